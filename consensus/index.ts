@@ -14,7 +14,7 @@ export { isFenced } from './replica/fence.ts';
 export type { ZoneMemory } from './replica/memory.ts';
 export { openZoneLog } from './replica/open-zone-log.ts';
 export type { ZoneLog } from './replica/open-zone-log.ts';
-export type { Proposal, ProposalJudge } from './replica/replica.ts';
+export type { Proposal, ProposalGuard } from './replica/replica.ts';
 export { replicaProtocol, snapshotsProtocol } from './replica/replica-protocol.ts';
 export { forgetReplicasOf } from './replica/replica-records.ts';
 export {

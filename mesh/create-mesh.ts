@@ -4,14 +4,14 @@ import type { Duplex } from 'node:stream';
 import { SkeinError } from '../runtime/index.ts';
 import type { ActorSystem, Carried, Clock, Logger } from '../runtime/index.ts';
 import type { AddressBook, AddressBookEntry } from './links/address-book.ts';
-import { createBookWriter } from './links/address-book-writer.ts';
+import { createAddressBookWriter } from './links/address-book-writer.ts';
 import { ENVELOPE_V2 } from './messages/envelope.ts';
 import { createHintBudget } from './facts/hint-budget.ts';
 import { createGossipGate } from './gossip-gate.ts';
 import { decodeGossip, decodeHint, originOf } from './gossip-message.ts';
 import { limitLines } from './log-rate-limit.ts';
 import type { FindMember } from './links/found-member.ts';
-import { learned } from './links/known-addresses.ts';
+import { withAnnouncedAddresses } from './links/known-addresses.ts';
 import type { JoinGrant } from './identity/membership-authority.ts';
 import { meshActor } from './mesh-actor.ts';
 import type { MeshCounters, MeshMessage } from './mesh-state.ts';
@@ -91,7 +91,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     hintsIgnored: 0,
   };
   const hints = createHintBudget();
-  const book = createBookWriter(options.addressBook, options.clock, log);
+  const book = createAddressBookWriter(options.addressBook, options.clock, log);
   const streams = new Map<string, StreamHandler>();
   const bookEntries = merged(await options.addressBook.load(), options.peers ?? [], transport.self);
 
@@ -244,7 +244,7 @@ function merged(
   for (const { peer, addresses } of peers) {
     const known = entries.get(peer);
     const all = [...new Set([...addresses, ...(known?.addresses ?? [])])];
-    entries.set(peer, learned(known, peer, all, 0));
+    entries.set(peer, withAnnouncedAddresses(known, peer, all, 0));
   }
   entries.delete(self);
   return [...entries.values()];

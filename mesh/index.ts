@@ -19,25 +19,25 @@ export type { Identity } from './identity/identity.ts';
 export { parseHostPort } from './libp2p/multiaddrs.ts';
 export { formatHostPort } from './links/host-port.ts';
 export { withoutWildcards } from './links/wildcard.ts';
-export { askWhoIsThere } from './libp2p/ask-identity.ts';
+export { askIdentity } from './libp2p/ask-identity.ts';
 export { askMembership } from './libp2p/ask-membership.ts';
 export { joinCluster } from './libp2p/join-cluster.ts';
 export type { Joined } from './libp2p/join-cluster.ts';
 export type { MemberVerdict } from './libp2p/member-handshake.ts';
 export { createLibp2pTransport } from './libp2p/libp2p-transport.ts';
-export { tieZone } from './libp2p/federate-zone.ts';
-export { tieRequest } from './identity/federation-request.ts';
-export type { TieGrant, TieRequest } from './identity/federation-request.ts';
+export { federateZone } from './libp2p/federate-zone.ts';
+export { federationRequest } from './identity/federation-request.ts';
+export type { FederationGrant, TieRequest } from './identity/federation-request.ts';
 export { joinRequest } from './identity/join-request.ts';
-export { isJoinProven, isTieProven, proveJoin, tokenKey } from './identity/join-proof.ts';
+export { isJoinProven, isFederationProven, proveJoin, tokenKey } from './identity/join-proof.ts';
 export { LABELS_LIMIT, TAINTS_LIMIT, UNREADY_LIMIT } from './facts/fact-values.ts';
 export type {
   JoinGrant,
   JoinRequest,
   MembershipAuthority,
   Renewal,
-  RenewalWish,
-  Standing,
+  RenewalRequest,
+  MembershipState,
 } from './identity/membership-authority.ts';
 export {
   checkCertificate,
@@ -63,19 +63,24 @@ export type {
   Transport,
   TransportHandlers,
 } from './transport.ts';
-export { createTies } from './federation/create-federation.ts';
+export { createFederationLinks } from './federation/create-federation.ts';
 export type { FederationAddressing } from './federation/create-federation.ts';
 export type {
-  GuestHandlers,
-  GuestLink,
-  GuestTransport,
+  RemoteHandlers,
+  RemoteLink,
+  RemoteTransport,
   KnownZone,
 } from './federation/remote-transport.ts';
 export { PASS_LIFE_MS } from './federation/remote-verification.ts';
 export { joinStreams } from './federation/joined-streams.ts';
-export { answerZone, askZone, talkOver } from './federation/message-stream.ts';
-export type { Talk } from './federation/message-stream.ts';
-export type { Ties, TieService, ZoneNews, ZoneSight } from './federation/federation.ts';
-export { ownNews } from './federation/own-status.ts';
+export { respondToZone, requestFromZone, openMessageStream } from './federation/message-stream.ts';
+export type { MessageStream } from './federation/message-stream.ts';
+export type {
+  FederationLinks,
+  FederationService,
+  ZoneStatusReport,
+  ZoneObservation,
+} from './federation/federation.ts';
+export { ownZoneReport } from './federation/own-status.ts';
 export type { OwnState } from './federation/own-status.ts';
-export { untied } from './federation/standalone.ts';
+export { standaloneLinks } from './federation/standalone.ts';

@@ -10,29 +10,29 @@ import {
   onFactsHint,
   onFactsMessage,
   setFacts,
-  tellFacts,
+  pushFacts,
   timeExchange,
 } from './facts/facts-exchange.ts';
-import { createFactsTalk } from './facts/exchange-state.ts';
+import { createExchangeState } from './facts/exchange-state.ts';
 import { createFailureDetector } from './membership/failure-detector.ts';
 import type { GossipMessage } from './gossip-message.ts';
 import { createLag } from './lag.ts';
 import { lookForMember, onFound } from './links/rediscovery.ts';
-import { cutLink, cutRevoked, knock, onLink } from './links/link-changes.ts';
+import { cutLink, cutRevoked, dialMissing, onLink } from './links/link-changes.ts';
 import { createLinks, keepLinks } from './links/link-policy.ts';
 import {
   applyClaims,
   applyOutcome,
   canJudge,
-  hearNews,
-  judgeOutlook,
-  lookAround,
-  lookIntoQuestions,
+  applyUpdates,
+  detectPartition,
+  probeRandomPeers,
+  checkReportedDeaths,
   memberOf,
   perform,
   publishDeaths,
 } from './membership/member-changes.ts';
-import { tellNews } from './membership/member-updates.ts';
+import { sendUpdates } from './membership/member-updates.ts';
 import { onSyncMessage, openSync } from './membership/member-sync.ts';
 import { createMembership } from './membership/membership.ts';
 import { newsFor, reachable, schedule, sendGossip, sendQuick } from './mesh-state.ts';
@@ -90,7 +90,7 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     news: createDissemination(),
     questions: new Map(),
     known,
-    talk: createFactsTalk(),
+    talk: createExchangeState(),
     addresses: new Map(args.bookEntries.map((entry) => [entry.peer, entry])),
     isNewsTimed: false,
     isLinksTimed: false,
@@ -106,7 +106,7 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
   state.talk.rumors.add(self);
   state.view.put({ type: 'status', member: memberOf(state, self)!, was: undefined });
   keepLinks(state);
-  knock(state, ctx);
+  dialMissing(state, ctx);
   schedule(ctx, 'round', timing.probeIntervalMs * ctx.random.float());
   schedule(ctx, 'sync', timing.syncIntervalMs * ctx.random.float());
   timeExchange(state, ctx);
@@ -139,7 +139,7 @@ function receive(state: MeshState, message: MeshMessage, ctx: MeshContext): Mesh
       return state;
     case 'last-facts':
       setFacts(state, message.facts, ctx);
-      for (const peer of reachable(state)) tellFacts(state, peer);
+      for (const peer of reachable(state)) pushFacts(state, peer);
       ctx.after('flush', LEAVE_FLUSH_MS, { type: 'flushed', left: message.told });
       return state;
     case 'flushed':
@@ -165,7 +165,7 @@ function onGossip(
   const nowMs = ctx.clock.monotonicMs();
   switch (message.type) {
     case 'ping': {
-      hearNews(state, from, message.news, ctx);
+      applyUpdates(state, from, message.news, ctx);
       const ack: GossipMessage = { type: 'ack', seq: message.seq, news: newsFor(state, from) };
       // Answers the way the ping came, since that way works.
       if (isDatagram) sendQuick(state, from, ack);
@@ -173,7 +173,7 @@ function onGossip(
       return;
     }
     case 'ack':
-      hearNews(state, from, message.news, ctx);
+      applyUpdates(state, from, message.news, ctx);
       perform(state, state.detector.ack(message.seq, from), ctx);
       return;
     case 'ping-request':
@@ -183,7 +183,7 @@ function onGossip(
       perform(state, state.detector.nack(message.seq, from), ctx);
       return;
     case 'news':
-      hearNews(state, from, message.news, ctx);
+      applyUpdates(state, from, message.news, ctx);
       return;
     case 'members-hash':
     case 'members-buckets':
@@ -221,8 +221,8 @@ function onDue(
         ),
         ctx,
       );
-      lookIntoQuestions(state, ctx);
-      lookAround(state, ctx);
+      checkReportedDeaths(state, ctx);
+      probeRandomPeers(state, ctx);
       return;
     case 'probes':
       perform(state, detector.wake(nowMs), ctx);
@@ -235,7 +235,7 @@ function onDue(
       return;
     }
     case 'news':
-      tellNews(state, ctx);
+      sendUpdates(state, ctx);
       return;
     case 'facts':
       exchangeFacts(state, ctx);
@@ -248,7 +248,7 @@ function onDue(
       return;
     case 'knock':
       lookForMember(state, ctx);
-      knock(state, ctx);
+      dialMissing(state, ctx);
       return;
     default:
       unreachable(what);
@@ -277,7 +277,7 @@ function syncWithOne(state: MeshState, ctx: MeshContext): void {
     state.outlook.note(peer, undefined, nowMs);
     state.view.drop(peer);
   }
-  judgeOutlook(state, ctx);
+  detectPartition(state, ctx);
   const [chosen] = state.links.up.sample(ctx.random, 1);
   if (chosen !== undefined) openSync(state, chosen);
 }

@@ -3,10 +3,10 @@
 import { shuffled } from '../runtime/index.ts';
 import type { Context, Result } from '../runtime/index.ts';
 import type { AddressBookEntry } from './links/address-book.ts';
-import type { BookWriter } from './links/address-book-writer.ts';
+import type { AddressBookWriter } from './links/address-book-writer.ts';
 import type { FindMember, FoundMember } from './links/found-member.ts';
 import type { Dissemination } from './membership/dissemination.ts';
-import type { FactsTalk } from './facts/exchange-state.ts';
+import type { ExchangeState } from './facts/exchange-state.ts';
 import type { Facts } from './facts/facts.ts';
 import type { FailureDetector } from './membership/failure-detector.ts';
 import { encodeGossip } from './gossip-message.ts';
@@ -36,7 +36,7 @@ export interface MeshArgs {
   readonly signer: PeerSigner;
   readonly timing: MeshTiming;
   readonly view: MeshView;
-  readonly book: BookWriter;
+  readonly book: AddressBookWriter;
   readonly bookEntries: readonly AddressBookEntry[];
   readonly facts: NodeFacts;
   readonly isRevoked: (peer: PeerId) => boolean;
@@ -128,7 +128,7 @@ export interface MeshState extends MeshArgs {
   /** Reported deaths that still have to be checked, at most QUESTIONS_LIMIT. */
   readonly questions: Map<PeerId, MemberUpdate>;
   readonly known: Facts;
-  readonly talk: FactsTalk;
+  readonly talk: ExchangeState;
   /** The entries of the address book: peers that are members or may return. */
   readonly addresses: Map<PeerId, AddressBookEntry>;
   isNewsTimed: boolean;
@@ -225,7 +225,7 @@ function doubtOf(state: MeshState, of: PeerId): MemberUpdate | undefined {
 }
 
 /** With fewer linked neighbours than this, gossip uses other links as well. */
-const NEIGHBOURS_LEAST = 3;
+const MIN_NEIGHBOURS = 3;
 
 /**
  * Some random living neighbours in the overlay to gossip with. Gossip over links on demand would keep these in use for
@@ -238,7 +238,7 @@ export function gossipPartners(
 ): readonly PeerId[] {
   const { overlay, links } = state;
   const near = [...overlay.neighbours()].filter((peer) => links.up.has(peer));
-  if (near.length < NEIGHBOURS_LEAST) return links.partners.sample(ctx.random, count);
+  if (near.length < MIN_NEIGHBOURS) return links.partners.sample(ctx.random, count);
   return shuffled(ctx.random, near).slice(0, count);
 }
 

@@ -2,7 +2,7 @@
 
 import type { Duplex } from 'node:stream';
 import type { RemoteResolver, Result } from '../runtime/index.ts';
-import type { ToldTie } from './federation/federation.ts';
+import type { PublishedReachability } from './federation/federation.ts';
 import type { LinkReport, PeerId } from './transport.ts';
 
 /** Quantities in the same form as in a Node's status. */
@@ -62,7 +62,7 @@ export interface NodeFacts {
   /** Published by a peer that does not know yet which of its pods run. No connections are routed to them meanwhile. */
   readonly isStarting?: boolean | undefined;
   /** The other zones that it can reach. */
-  readonly ties?: Readonly<Record<string, ToldTie>> | undefined;
+  readonly ties?: Readonly<Record<string, PublishedReachability>> | undefined;
   /** The uids of its pods that are not ready, although the log may still say so. It can only remove endpoints. */
   readonly unready?: readonly string[] | undefined;
   /** Published by a peer that holds replicas of other peers' pod logs: the names of their nodes, by peer. */

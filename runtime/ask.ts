@@ -15,7 +15,7 @@ import { randomHex } from './random.ts';
 import type { Random } from './random.ts';
 
 /** The most pending requests of one peer; one more gets `overloaded`. */
-const OPEN_QUESTIONS_LIMIT = 100_000;
+const PENDING_REQUESTS_LIMIT = 100_000;
 
 /** The first name of every path that answers travel to; no actor may have it. */
 export const askName = 'ask';
@@ -23,7 +23,7 @@ const askPrefix = `${askName}/`;
 
 type Settle = (outcome: Result<unknown>, id: string) => void;
 
-interface OpenQuestion {
+interface PendingRequest {
   readonly to: Address;
   /** The peer of `to`. No third peer may answer. */
   readonly peer: string;
@@ -36,7 +36,7 @@ export interface AskTable {
    * Opens a request. `settle` is called once, and never before this returns. Fails with `overloaded` when too many are
    * pending.
    */
-  readonly open: (to: Address, deadlineMs: number, settle: Settle) => Result<OpenedQuestion>;
+  readonly open: (to: Address, deadlineMs: number, settle: Settle) => Result<OpenedRequest>;
   /** False when nobody waits for this reply, or not any more. */
   readonly answer: (id: string, reply: unknown) => boolean;
   /** The peer that a request was sent to; undefined if the request is not pending. */
@@ -50,7 +50,7 @@ export interface AskTable {
   readonly size: () => number;
 }
 
-export interface OpenedQuestion {
+export interface OpenedRequest {
   readonly id: string;
   /** The address for the answer. */
   readonly replyTo: Address;
@@ -69,8 +69,8 @@ export interface AskTableOptions {
 }
 
 export function createAskTable(options: AskTableOptions): AskTable {
-  const { peer, clock, random, maxOpen = OPEN_QUESTIONS_LIMIT } = options;
-  const questions = new Map<string, OpenQuestion>();
+  const { peer, clock, random, maxOpen = PENDING_REQUESTS_LIMIT } = options;
+  const questions = new Map<string, PendingRequest>();
   // A reply to a request from an earlier run of this peer must not match a request of this run.
   const life = randomHex(random, 8);
   let lastNumber = 0;
@@ -103,7 +103,7 @@ export function createAskTable(options: AskTableOptions): AskTable {
       for (const [id, { to }] of lost) close(id, failed(cutOff(to)));
     },
     undeliverable: (to, message, reason) => {
-      const id = idOfQuestion(peer, message);
+      const id = idOfRequest(peer, message);
       const question = id === undefined ? undefined : questions.get(id);
       // A request has failed only if it was lost on its way to the actor that was asked. If that actor passed it on, it
       // may still reply itself.
@@ -115,7 +115,7 @@ export function createAskTable(options: AskTableOptions): AskTable {
   };
 }
 
-function idOfQuestion(peer: string, message: unknown): string | undefined {
+function idOfRequest(peer: string, message: unknown): string | undefined {
   if (typeof message !== 'object' || message === null || !('replyTo' in message)) return undefined;
   const replyTo = message.replyTo as { readonly address?: unknown } | null | undefined;
   if (typeof replyTo?.address !== 'string') return undefined;

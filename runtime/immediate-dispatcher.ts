@@ -7,7 +7,7 @@ import { createFifo } from './fifo.ts';
 const BUDGET_MS = 2;
 
 /** The clock is read once per this many turns: reading it costs as much as a small turn. */
-const TURNS_PER_LOOK = 16;
+const TURNS_PER_CLOCK_READ = 16;
 
 /** The most messages that one actor handles before the next gets its turn. */
 const messagesPerTurn = 32;
@@ -28,7 +28,7 @@ export function createImmediateDispatcher(): Dispatcher {
     // A turn that throws is a bug of the runtime: it surfaces as uncaught, the others still run.
     try {
       do {
-        for (let i = 0; i < TURNS_PER_LOOK; i++) {
+        for (let i = 0; i < TURNS_PER_CLOCK_READ; i++) {
           const turn = turns.shift();
           if (turn === undefined) return;
           turn();

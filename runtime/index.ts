@@ -15,7 +15,7 @@ export type { LogFields, Logger, LogLevel } from './log.ts';
 export { packageProgram, packageText } from './package-files.ts';
 export { untraced } from './processing.ts';
 export type { Processing } from './processing.ts';
-export { doorOf, isRef, question } from './protocol.ts';
+export { receiverChecksOf, isRef, question } from './protocol.ts';
 export type { Carried, Lane, Protocol, Unchecked } from './protocol.ts';
 export { pick, randomHex, randomUuid, shuffled } from './random.ts';
 export type { Random } from './random.ts';

@@ -35,10 +35,10 @@ export interface Protocol<M extends { readonly type: string }> {
 export type Carried = Pick<Protocol<never>, 'path' | 'lane'>;
 
 /**
- * The schema and sender check for the actor that receives a protocol's messages: `{ ...doorOf(protocol), start,
+ * The schema and sender check for the actor that receives a protocol's messages: `{ ...receiverChecksOf(protocol), start,
  * receive }`.
  */
-export function doorOf<M extends { readonly type: string }>(
+export function receiverChecksOf<M extends { readonly type: string }>(
   protocol: Protocol<M>,
 ): {
   readonly schema: MessageSchema;

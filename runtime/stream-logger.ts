@@ -30,7 +30,7 @@ const VALUE_LENGTH_LIMIT = 4_000;
  * The most unwritten characters if the reader is stuck. Further lines are dropped, and their number is logged once the
  * reader continues.
  */
-const MOST_WAITING = 1024 * 1024;
+const BUFFERED_LIMIT = 1024 * 1024;
 
 /** Never throws; errors of the stream are left to its owner. */
 export function createStreamLogger(options: StreamLoggerOptions): Logger {
@@ -41,7 +41,7 @@ export function createStreamLogger(options: StreamLoggerOptions): Logger {
 
   function write(time: Date, line: string): void {
     const { stream } = options;
-    if ((stream.writableLength ?? 0) > MOST_WAITING) {
+    if ((stream.writableLength ?? 0) > BUFFERED_LIMIT) {
       lost++;
       return;
     }

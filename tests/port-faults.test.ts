@@ -27,7 +27,7 @@ import { surveyMachine } from '../actors/node/health/node-machine-survey.ts';
 import { createNodeDnsSockets } from '../actors/node/routing/dns/node-dns-sockets.ts';
 import { createShellNetworkLinks } from '../actors/node/routing/pod-network/shell-network-links.ts';
 import { openUdpFrameSocket } from '../actors/node/routing/pod-network/udp-frame-socket.ts';
-import { openUdpWayProbes } from '../actors/node/routing/pod-network/udp-path-probes.ts';
+import { openUdpPathProbes } from '../actors/node/routing/pod-network/udp-path-probes.ts';
 import { hostDrivers } from '../actors/peer/containers/adapters.ts';
 import { hostProbe } from '../actors/peer/health/probe/adapters.ts';
 import { readStoredPeer } from '../actors/peer/host/stored-peer.ts';
@@ -373,9 +373,9 @@ const links: Faults = {
   },
   'frames and packets that find nobody are lost without harm': async () => {
     const [port = 0] = await somePorts(1);
-    const probes = valueOf(await openUdpWayProbes(HOST, port, () => true));
+    const probes = valueOf(await openUdpPathProbes(HOST, port, () => true));
     const opened = openFiles();
-    const late = await openUdpWayProbes(HOST, port, () => true);
+    const late = await openUdpPathProbes(HOST, port, () => true);
     assert.match(late.ok ? '' : late.error.message, /cannot test ways at 127\.0\.0\.1:/);
     assert.equal(openFiles(), opened, 'what is tried again and again keeps no socket');
     assert.equal(await probes.ask('127.0.0.2', 100, 20), false);

@@ -13,7 +13,7 @@ export interface GroupVersionKind {
 }
 
 /** Receives what webhooks and policies report besides their verdict. */
-export interface Hearing {
+export interface AdmissionObserver {
   readonly warn: (text: string) => void;
   /** For the audit log. */
   readonly annotate: (key: string, value: string) => void;
@@ -40,7 +40,7 @@ export interface AdmissionRequest {
   readonly old: KubernetesObject | undefined;
   /** The deadline on the monotonic clock, after which no webhook is called. */
   readonly untilMs: number;
-  readonly hearing: Hearing;
+  readonly hearing: AdmissionObserver;
 }
 
 /** The parts of a Kubernetes Status. */
@@ -95,7 +95,7 @@ export const namespaceOf = ({ served, namespace, name }: AdmissionRequest): stri
   served.id === 'Namespace' ? name : namespace;
 
 /** The request as webhooks and policies see it, without the objects. `form` is the version that they asked for. */
-export function described(request: AdmissionRequest, form: ServedKind) {
+export function describeRequest(request: AdmissionRequest, form: ServedKind) {
   const { served, subresource, other, user } = request;
   return {
     kind: other ?? kindOf(form),

@@ -12,17 +12,17 @@ import type { ChangeRules } from './change-rules.ts';
 import { createConfigurations } from './configurations.ts';
 import { mutateInRounds } from './mutation-rounds.ts';
 import type { Complete, Mutator } from './mutation-rounds.ts';
-import { meetings } from './policies/bound-policy.ts';
+import { bindingMatches } from './policies/bound-policy.ts';
 import { policyMutator } from './policies/mutating-policies.ts';
-import { judgePolicies } from './policies/validating-policies.ts';
-import { concernsSecurity, judgeSecurity, mayBeSecured } from './pod-security/pod-security.ts';
+import { evaluatePolicies } from './policies/validating-policies.ts';
+import { concernsSecurity, checkPodSecurity, mayBeSecured } from './pod-security/pod-security.ts';
 import { webhookMutator } from './webhooks/mutating-webhooks.ts';
-import { askValidating } from './webhooks/validating-webhooks.ts';
+import { callValidatingWebhooks } from './webhooks/validating-webhooks.ts';
 import { webhookForm } from './request-match.ts';
 import type { Hook, WebhookPorts } from './webhooks/webhook.ts';
 
 /** The total time for webhooks, across all attempts to write one object. */
-export const ADMISSION_MS = 34_000;
+export const ADMISSION_TIMEOUT_MS = 34_000;
 
 export interface Admission {
   /** Whether any webhook or policy could match a write of this kind. Very cheap. */
@@ -64,7 +64,7 @@ export function createAdmissionChain(options: AdmissionOptions): Admission {
           isAbout(hook, request),
         ) ||
         [...known.mutatingPolicies, ...known.validatingPolicies].some(
-          (policy) => meetings(policy, request, view).length > 0,
+          (policy) => bindingMatches(policy, request, view).length > 0,
         )
       );
     },
@@ -79,9 +79,9 @@ export function createAdmissionChain(options: AdmissionOptions): Admission {
     validate: async (request) => {
       const { validatingPolicies = [], validatingWebhooks = [] } = configurations() ?? {};
       return (
-        judgeSecurity(view, request) ??
-        (await judgePolicies(options, validatingPolicies, request)) ??
-        (await askValidating(options, validatingWebhooks, request))
+        checkPodSecurity(view, request) ??
+        (await evaluatePolicies(options, validatingPolicies, request)) ??
+        (await callValidatingWebhooks(options, validatingWebhooks, request))
       );
     },
   };

@@ -12,16 +12,16 @@ import { sameValue } from '../kinds/rules/field-rules.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import { admissionRevision, underAdmission } from '../objects/store/admission-record.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
-import type { Objects, ObjectWrite, Proposed, RefusedWrite } from '../objects/objects.ts';
+import type { Objects, ObjectWrite, ProposedWrite, RefusedWrite } from '../objects/objects.ts';
 import { admitPod } from '../objects/pod-admission/admission.ts';
-import { ADMISSION_MS } from './admission.ts';
+import { ADMISSION_TIMEOUT_MS } from './admission.ts';
 import type { Admission } from './admission.ts';
 import { forbidden, internalError, isRefusal } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
-import { preparedAgain } from './changed-object.ts';
-import { recharged, withoutExcess } from './changed-charges.ts';
+import { prepareMutated } from './changed-object.ts';
+import { recomputeCharges, withoutExcess } from './changed-charges.ts';
 import { refused } from './refused-write.ts';
-import type { Answer } from './refused-write.ts';
+import type { AdmissionResult } from './refused-write.ts';
 import { seenWrite } from './observed-write.ts';
 import type { SeenWrite } from './observed-write.ts';
 import { userOfWriter } from './writers.ts';
@@ -58,7 +58,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
       user: userOfWriter(behalf, node),
       options: {},
       isDryRun: false,
-      untilMs: clock.monotonicMs() + ADMISSION_MS,
+      untilMs: clock.monotonicMs() + ADMISSION_TIMEOUT_MS,
       hearing: { warn: () => undefined, annotate: () => undefined, waits },
     };
     return admission.concerns(request) ? { request, seen } : undefined;
@@ -84,7 +84,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
     const { served, other, old, user } = request;
     if (changed !== undefined && changed !== object && other === undefined) {
       const change = { changed, old, part, user, nowMs: clock.wallMs() };
-      const prepared = preparedAgain(served, change);
+      const prepared = prepareMutated(served, change);
       if (!prepared.ok) return refused(write, internalError(prepared.message));
       object = prepared.object;
     }
@@ -105,7 +105,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
       all: readonly ObjectWrite[],
       requests: ReturnType<typeof requestsOf>,
       known: KnownAnswer = () => undefined,
-    ): Promise<readonly Answer[]> =>
+    ): Promise<readonly AdmissionResult[]> =>
       Promise.all(
         all.map(async (one, i) => {
           const about = requests[i];
@@ -113,7 +113,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
           return known(one) ?? admitted(one, about.request, about.seen);
         }),
       );
-    let proposed: Proposed = { writes, ...(also !== undefined && { also }) };
+    let proposed: ProposedWrite = { writes, ...(also !== undefined && { also }) };
     let answers = withoutExcess(view, writes, await answersTo(writes, found));
     const refusals = refusedOf(writes, answers);
     const rest = refusals.length === 0 ? undefined : without?.(refusals);
@@ -128,7 +128,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
       if (one instanceof SkeinError) return failed(one);
       next.push(one);
     }
-    const charged = recharged(view, proposed.writes, next);
+    const charged = recomputeCharges(view, proposed.writes, next);
     if (charged instanceof SkeinError) return failed(charged);
     const { compare = [], success = [] }: Partial<Also> = proposed.also ?? {};
     const under = { compare: [...compare, ...underAdmission(store.view, decidedAt)], success };
@@ -138,18 +138,21 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
   return { view, write };
 }
 
-type KnownAnswer = (write: ObjectWrite) => Answer | undefined;
+type KnownAnswer = (write: ObjectWrite) => AdmissionResult | undefined;
 
 const refusedOf = (
   writes: readonly ObjectWrite[],
-  answers: readonly Answer[],
+  answers: readonly AdmissionResult[],
 ): readonly RefusedWrite[] =>
   answers.flatMap((answer, i) =>
     answer instanceof SkeinError ? [{ write: writes[i]!, why: answer.message }] : [],
   );
 
 /** Admission is not repeated for a new object that is unchanged. */
-function answersFor(writes: readonly ObjectWrite[], answers: readonly Answer[]): KnownAnswer {
+function answersFor(
+  writes: readonly ObjectWrite[],
+  answers: readonly AdmissionResult[],
+): KnownAnswer {
   const known = new Map(writes.map((write, i) => [write.object.metadata?.uid, i]));
   return ({ type, object }) => {
     const at = type === 'create' ? known.get(object.metadata?.uid) : undefined;

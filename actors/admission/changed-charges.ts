@@ -4,10 +4,10 @@ import { SkeinError } from '../../runtime/index.ts';
 import type { ObjectView, ObjectWrite } from '../objects/objects.ts';
 import { chargeQuotas } from '../objects/pod-admission/quota.ts';
 import { refused } from './refused-write.ts';
-import type { Answer } from './refused-write.ts';
+import type { AdmissionResult } from './refused-write.ts';
 
 /** The same writes with corrected charges, or the error of an exceeded quota. */
-export function recharged(
+export function recomputeCharges(
   view: ObjectView,
   before: readonly ObjectWrite[],
   writes: readonly ObjectWrite[],
@@ -28,14 +28,14 @@ export function recharged(
 export function withoutExcess(
   view: ObjectView,
   writes: readonly ObjectWrite[],
-  answers: readonly Answer[],
-): readonly Answer[] {
+  answers: readonly AdmissionResult[],
+): readonly AdmissionResult[] {
   const next = [...answers];
   for (let i = next.length - 1; i >= 0; i--) {
     const write = next[i]!;
     if (write instanceof SkeinError || write.type !== 'create' || write.kind !== 'Pod') continue;
     const accepted = next.flatMap((one) => (one instanceof SkeinError ? [] : [one]));
-    const charges = recharged(view, writes, accepted);
+    const charges = recomputeCharges(view, writes, accepted);
     if (!(charges instanceof SkeinError)) break;
     const name = JSON.stringify(write.object.metadata?.name);
     next[i] = refused(write, { message: `pods ${name} is forbidden: ${charges.message}` });

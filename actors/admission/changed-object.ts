@@ -18,7 +18,7 @@ export interface Change {
 }
 
 /** The object keeps its field managers, so fields that mutations added have no owner. */
-export function preparedAgain(
+export function prepareMutated(
   { stored }: ServedKind,
   { changed, old, part, user, nowMs }: Change,
 ): Prepared<KindId> {

@@ -11,7 +11,7 @@ import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
 import type { ObjectView } from '../objects/objects.ts';
-import { described } from './admission-request.ts';
+import { describeRequest } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { shown } from './presented-object.ts';
 
@@ -52,7 +52,7 @@ export function valuesOf(
   return {
     object: shown(request, form, request.object) ?? null,
     oldObject: shown(request, form, request.old) ?? null,
-    request: described(request, form),
+    request: describeRequest(request, form),
     namespaceObject: inNamespace ?? null,
     params,
     authorizer: authorizerOf(ask),
@@ -66,7 +66,7 @@ export function valuesOf(
   };
 }
 
-export function evaluated(
+export function evaluateExpression(
   compiled: Compiled,
   text: string,
   values: Values,

@@ -4,7 +4,7 @@ import type { Compiled } from '../cel/expression.ts';
 import { Budget } from '../cel/budget.ts';
 import type { MatchCondition } from '../kinds/admissionregistration/admission-kinds.ts';
 import { compileAdmission } from '../kinds/admissionregistration/admission-scope.ts';
-import { CONDITIONS_COST_LIMIT, evaluated } from './expression-run.ts';
+import { CONDITIONS_COST_LIMIT, evaluateExpression } from './expression-run.ts';
 
 export interface Condition {
   readonly text: string;
@@ -21,7 +21,7 @@ export const compileConditions = (
   }));
 
 /** False if any condition is false, even if others fail to evaluate. Otherwise an error, if there is one. */
-export function judgeConditions(
+export function evaluateConditions(
   conditions: readonly Condition[],
   values: () => Readonly<Record<string, unknown>>,
 ): boolean | { readonly error: string } {
@@ -30,7 +30,7 @@ export function judgeConditions(
   const known = values();
   const errors: string[] = [];
   for (const { text, compiled } of conditions) {
-    const outcome = evaluated(compiled, text, known, budget);
+    const outcome = evaluateExpression(compiled, text, known, budget);
     if (!outcome.ok) errors.push(outcome.error);
     else if (outcome.value === false) return false;
   }

@@ -5,7 +5,7 @@ import type { ObjectWrite } from '../objects/objects.ts';
 import type { Refusal } from './admission-request.ts';
 
 /** The write after mutation, or the refusal. */
-export type Answer = ObjectWrite | SkeinError;
+export type AdmissionResult = ObjectWrite | SkeinError;
 
 export function refused(
   { kind, object }: ObjectWrite,

@@ -15,7 +15,7 @@ export interface ServerHandle {
   readonly close: (graceMs: number) => Promise<void>;
 }
 
-export interface GatewayActorOptions {
+export interface ApiServerActorOptions {
   /** Opens the socket with this certificate. */
   readonly listen: (tls: TlsMaterial) => Promise<ServerHandle>;
   readonly tls: TlsMaterial;
@@ -23,7 +23,7 @@ export interface GatewayActorOptions {
   readonly onListening: (outcome: Result<{ readonly host: string; readonly port: number }>) => void;
 }
 
-export type GatewayMessage =
+export type ApiServerMessage =
   | { readonly type: 'replace-certificate'; readonly tls: TlsMaterial }
   /** Ends watches and lets requests finish; the actor stops when the socket is closed. */
   | { readonly type: 'stop'; readonly graceMs: number; readonly replyTo: ActorRef<Stopped> }
@@ -38,14 +38,14 @@ export interface Stopped {
 const ABRUPT_GRACE_MS = 0;
 
 interface State {
-  readonly options: GatewayActorOptions;
+  readonly options: ApiServerActorOptions;
   readonly server?: ServerHandle;
   /** A certificate that is newer than the one with which the socket was opened. */
   readonly pendingTls?: TlsMaterial;
 }
 
 /** The actor for the API's socket. */
-export const gatewayActor: Actor<GatewayMessage, State, GatewayActorOptions> = {
+export const apiServerActor: Actor<ApiServerMessage, State, ApiServerActorOptions> = {
   start: (options, ctx) => {
     ctx.run(
       async (signal) => {

@@ -24,14 +24,14 @@ import { mayNot } from './authorization/refusal.ts';
 import { createPresentCatalog } from './discovery/current-catalog.ts';
 import { answerPath } from './discovery/discovery.ts';
 import { writeAtHome } from './federation/forwarded-write.ts';
-import { checkGuest, homeOfWrite } from './federation/shared-write.ts';
+import { checkRemoteWrite, homeOfWrite } from './federation/shared-write.ts';
 import type { Exchange } from './exchange.ts';
 import { refuseForeignSite } from './cross-site-requests.ts';
 import { warningHeaders } from './exchange.ts';
 import { answerExtra, isExtraRoute } from './extra-requests.ts';
 import { answerKind } from './kind-requests.ts';
 import { inAskedForm } from './content-negotiation.ts';
-import { createKeptItems } from './protobuf/encoded-cache.ts';
+import { createEncodedCache } from './protobuf/encoded-cache.ts';
 import { createKindFinder } from './kind-finder.ts';
 import { createFlowControl } from './flow/flow-control.ts';
 import { createFlowOrder } from './flow/flow-order.ts';
@@ -39,7 +39,7 @@ import { createLargeRequests } from './flow/large-requests.ts';
 import { tenantOf } from './flow/tenant.ts';
 import { createRequestAccount } from './request-labels.ts';
 import { createPublication } from './openapi/publication.ts';
-import type { GatewayCounters, GatewayOptions } from './options.ts';
+import type { ApiCounters, ApiOptions } from './options.ts';
 import { isPrometheusPath } from './prometheus/prometheus-path.ts';
 import type { ApiRequest, ApiResponse, User, ProxyTarget } from './request/api-request.ts';
 import { refusal } from './request/api-request.ts';
@@ -59,8 +59,8 @@ import { answerReview } from './reviews/reviews.ts';
 import type { PodConnection } from './streams/pod-connection.ts';
 import { connectPod } from './streams/pod-connection.ts';
 import { answerProxy, proxyTarget } from './streams/proxy-target.ts';
-import type { Told } from './streams/one-way-websocket.ts';
-import { toldProtocol } from './streams/one-way-websocket.ts';
+import type { StreamingResponse } from './streams/one-way-websocket.ts';
+import { oneWayProtocol } from './streams/one-way-websocket.ts';
 import { createWatchCount } from './watch/watch-count.ts';
 import { ATTEMPTS_LIMIT } from './writes/commit.ts';
 import { DefinitionChanged } from './writes/definition-writes.ts';
@@ -70,14 +70,14 @@ export type UpgradeOutcome = (
   | PodConnection
   | { readonly type: 'proxy'; readonly target: ProxyTarget }
   /** A log or a watch, sent as messages of this protocol. */
-  | { readonly type: 'told'; readonly told: Told; readonly protocol: string }
+  | { readonly type: 'told'; readonly told: StreamingResponse; readonly protocol: string }
   | { readonly type: 'refused'; readonly response: ApiResponse }
 ) & {
   /** To be called when the connection has ended. */
   readonly ended?: () => void;
 };
 
-export interface Gateway {
+export interface ApiHandler {
   /** Never rejects: every error becomes a Status. */
   readonly handle: (request: ApiRequest) => Promise<ApiResponse>;
   /**
@@ -85,11 +85,11 @@ export interface Gateway {
    * upgrade. Never rejects.
    */
   readonly upgrade: (request: ApiRequest) => Promise<UpgradeOutcome>;
-  readonly counters: () => GatewayCounters;
+  readonly counters: () => ApiCounters;
 }
 
 /** Code 500 means a bug: its cause is logged, and the client gets no details. */
-function refuse(options: GatewayOptions, request: ApiRequest, error: unknown): ApiResponse {
+function refuse(options: ApiOptions, request: ApiRequest, error: unknown): ApiResponse {
   if (error instanceof StatusError) return refusal(error.status);
   if (error instanceof SkeinError) {
     return refusal(fromSkeinError(error, { group: '', plural: '', kind: '' }, '').status);
@@ -117,10 +117,10 @@ interface Turn {
 const standing = (entry: AuditEntry): Turn => ({ entry, leaveSeat: () => undefined });
 
 /** Handles the API requests of one peer. */
-export function createGateway(options: GatewayOptions): Gateway {
+export function createApiHandler(options: ApiOptions): ApiHandler {
   const { authorization } = options;
   const takeTurns = createTurns();
-  const keptItems = createKeptItems(options.memoryBytes);
+  const keptItems = createEncodedCache(options.memoryBytes);
   const count = createWatchCount();
   const servers = createExtensionServers(options.objects.view);
   const order = createFlowOrder(options.objects.view);
@@ -130,7 +130,7 @@ export function createGateway(options: GatewayOptions): Gateway {
   const own = createPresentCatalog(options.objects.view.kinds, REVIEWS, options.extras);
   const offers = createExtensionCatalog(options, servers);
   const catalog = createMergedCatalog(own, offers);
-  const counters = (): GatewayCounters => ({
+  const counters = (): ApiCounters => ({
     watches: count.open(),
     watchUse: count.use(),
     ...flow.counters(),
@@ -226,7 +226,7 @@ export function createGateway(options: GatewayOptions): Gateway {
       const target = targetOf(options, server, arrived, user);
       return { type: 'proxy', status: 200, headers: {}, target };
     }
-    if (arrived.guest !== undefined) checkGuest(options, route, arrived.guest);
+    if (arrived.guest !== undefined) checkRemoteWrite(options, route, arrived.guest);
     const { readBody } = arrived;
     // A watch would hold its body for as long as it lasts.
     const hasBody = readBody !== undefined && arrived.method !== 'GET';
@@ -298,7 +298,7 @@ export function createGateway(options: GatewayOptions): Gateway {
     if (route.type !== 'resource' || isExtraRoute(options.extras, route)) throw noSuchPath();
     const exchange = await exchangeOf(request, route, user, standing(entry));
     if (route.subresource === 'log' || route.verb === 'watch') {
-      const protocol = toldProtocol(request.headers);
+      const protocol = oneWayProtocol(request.headers);
       const response = await answerKind(exchange, count);
       return response.type === 'stream' || response.type === 'watch'
         ? { type: 'told', told: response, protocol }

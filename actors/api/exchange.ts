@@ -5,8 +5,8 @@ import { apiVersionOf } from '../kinds/kind-table.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
 import type { Authorization } from './authorization/authorizer.ts';
-import type { GatewayOptions } from './options.ts';
-import type { KeptItems } from './protobuf/encoded-cache.ts';
+import type { ApiOptions } from './options.ts';
+import type { EncodedCache } from './protobuf/encoded-cache.ts';
 import { formOf } from './request/accept.ts';
 import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
 import { json } from './request/api-request.ts';
@@ -20,14 +20,14 @@ import type { Named } from './status.ts';
 export type AnyDefinition = ServedKind;
 
 export interface Exchange {
-  readonly gateway: GatewayOptions;
+  readonly gateway: ApiOptions;
   readonly request: ApiRequest;
   readonly route: ResourceRoute;
   readonly definition: AnyDefinition;
   readonly user: User;
   readonly authorization: Authorization;
   readonly takeTurns: TakeTurns;
-  readonly keptItems: KeptItems;
+  readonly keptItems: EncodedCache;
   /** The texts for Warning headers, collected while the request is handled. */
   readonly warnings: string[];
   /** The revision of the webhooks and policies by which the request is handled. */

@@ -1,9 +1,9 @@
 // Routes requests for resources outside the kind table to their handlers.
 
-import type { Deed } from '../objects/store/write-origin.ts';
-import type { GatewayOptions } from './options.ts';
+import type { UserAction } from '../objects/store/write-origin.ts';
+import type { ApiOptions } from './options.ts';
 import type { ExtraColumn, ExtraResource, ExtraResources, ExtraVerb } from './extra-resources.ts';
-import { extraPlace } from './extra-resources.ts';
+import { extraGroupVersion } from './extra-resources.ts';
 import { formOf, requireAccepted } from './request/accept.ts';
 import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
 import { json } from './request/api-request.ts';
@@ -44,7 +44,7 @@ function table(body: unknown, columns: readonly ExtraColumn[]): unknown {
 }
 
 const isAt = (extra: ExtraResource, { group, version, plural }: ResourceRoute): boolean => {
-  const place = extraPlace(extra);
+  const place = extraGroupVersion(extra);
   return extra.plural === plural && place.group === group && place.version === version;
 };
 
@@ -72,7 +72,7 @@ function referral(location: string): ApiResponse {
 
 /** Answers with the result of the resource's handler. Throws 404, 405 and the handler's errors. */
 export async function answerExtra(
-  { extras, authorization }: GatewayOptions,
+  { extras, authorization }: ApiOptions,
   request: ApiRequest,
   route: ResourceRoute,
   user: User,
@@ -90,7 +90,7 @@ export async function answerExtra(
   const deed = { group, resource: extra.plural, subresource: '', namespace, verb, name };
   const behalf = { type: 'user', user, deed } as const;
   const { query } = request;
-  const may = (wish: Deed): boolean =>
+  const may = (wish: UserAction): boolean =>
     authorization.authorize(user, { type: 'resource', ...wish }).allowed;
   const reply = await extra.handler({ verb, namespace, name, query, body, user, may, behalf });
   const named = { group, plural: extra.plural, kind: extra.kind };

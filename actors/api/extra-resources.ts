@@ -3,7 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Result } from '../../runtime/index.ts';
 import { SKEIN_GROUP } from '../kinds/skein/placement.ts';
-import type { Behalf, Deed } from '../objects/store/write-origin.ts';
+import type { Behalf, UserAction } from '../objects/store/write-origin.ts';
 import type { User } from './request/api-request.ts';
 import type { JsonObject } from './request/json-object.ts';
 
@@ -22,7 +22,7 @@ export interface ExtraRequest {
   readonly body: JsonObject;
   readonly user: User;
   /** Whether the user may do this as well. */
-  readonly may: (deed: Deed) => boolean;
+  readonly may: (deed: UserAction) => boolean;
   /** On whose behalf the handler writes to the store. */
   readonly behalf: Behalf;
 }
@@ -78,7 +78,10 @@ export interface ExtraResource {
 export type ExtraResources = readonly ExtraResource[];
 
 /** The group and version of a resource. */
-export const extraPlace = ({ group = SKEIN_GROUP, version = SKEIN_VERSION }: ExtraResource) => ({
+export const extraGroupVersion = ({
+  group = SKEIN_GROUP,
+  version = SKEIN_VERSION,
+}: ExtraResource) => ({
   group,
   version,
 });

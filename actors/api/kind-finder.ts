@@ -2,16 +2,16 @@
 
 import { noSuchPath } from './status.ts';
 import type { ServedKind } from '../kinds/served-kinds.ts';
-import type { GatewayOptions } from './options.ts';
+import type { ApiOptions } from './options.ts';
 import type { ResourceRoute } from './request/route.ts';
 
-const BARRIER_MS = 2_000;
+const BARRIER_TIMEOUT_MS = 2_000;
 
 /** Returns the kind at a path, or throws 404 once it is certain that there is none. */
 export function createKindFinder({
   objects,
   store,
-}: Pick<GatewayOptions, 'objects' | 'store'>): (route: ResourceRoute) => Promise<ServedKind> {
+}: Pick<ApiOptions, 'objects' | 'store'>): (route: ResourceRoute) => Promise<ServedKind> {
   let running: Promise<unknown> = Promise.resolve();
   let next: Promise<unknown> | undefined;
   /**
@@ -20,7 +20,7 @@ export function createKindFinder({
   const caughtUp = (): Promise<unknown> => {
     next ??= running.then(() => {
       next = undefined;
-      running = store.barrier(BARRIER_MS);
+      running = store.barrier(BARRIER_TIMEOUT_MS);
       return running;
     });
     return next;

@@ -1,16 +1,16 @@
 // The options of the API server: the store, the objects, and ports to everything that it does not own.
 
 import type { Store } from '../../consensus/index.ts';
-import type { Ties } from '../../mesh/index.ts';
+import type { FederationLinks } from '../../mesh/index.ts';
 import type { Clock, Logger, Random } from '../../runtime/index.ts';
 import type { Admission } from '../admission/admission.ts';
 import type { AccountTokens } from '../objects/pki/account-claims.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { CallService } from '../objects/routing/services/service-client.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
 import type { LeafSource } from '../promql/leaf.ts';
-import type { AuditDesk } from './audit/audit-trail.ts';
+import type { AuditRecorder } from './audit/audit-trail.ts';
 import type { Authorization } from './authorization/authorizer.ts';
 import type { TokenReview } from './authentication.ts';
 import type { ExtraResources } from './extra-resources.ts';
@@ -20,7 +20,7 @@ import type { AnsweredRequest } from './request-labels.ts';
 import type { WatchUse } from './watch/watch-count.ts';
 
 /** The numbers of open watches, of seats in use (an expensive request has several), and of waiting requests. */
-export interface GatewayCounters {
+export interface ApiCounters {
   readonly watches: number;
   readonly watchUse: WatchUse;
   readonly seated: number;
@@ -29,7 +29,7 @@ export interface GatewayCounters {
   readonly levels: Iterable<Pick<LevelLimits, 'name' | 'seats'>>;
 }
 
-export interface GatewayOptions {
+export interface ApiOptions {
   readonly store: Store;
   readonly objects: Objects;
   /** Decides who may do what, from the roles in `objects`. */
@@ -55,13 +55,13 @@ export interface GatewayOptions {
   /** The series of all peers, for queries below /prometheus. Absent if no series are stored. */
   readonly series?: LeafSource | undefined;
   /** Fetches discovery data from extension API servers. Absent if discovery does not need it. */
-  readonly ask?: AskService;
+  readonly ask?: CallService;
   /** The memory of this process for data. Default: unlimited. */
   readonly memoryBytes?: number | undefined;
   /** What is recorded of requests, and where. Default: lines about changes and refusals in `log`. */
-  readonly audit?: AuditDesk | undefined;
+  readonly audit?: AuditRecorder | undefined;
   /** The federation links to the home zones of shared namespaces. Default: this zone writes all of its namespaces. */
-  readonly ties?: Pick<Ties, 'zones' | 'open'>;
+  readonly ties?: Pick<FederationLinks, 'zones' | 'open'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -74,7 +74,7 @@ export interface GatewayOptions {
   /** Why this peer should get no new requests, for /readyz; undefined when it is ready. */
   readonly unready: () => string | undefined;
   /** This peer's metrics in Prometheus' format, for /metrics. */
-  readonly metrics: (counters: GatewayCounters) => { readonly type: string; readonly text: string };
+  readonly metrics: (counters: ApiCounters) => { readonly type: string; readonly text: string };
   /** Called for every request when its answer begins. */
   readonly onAnswered: (request: AnsweredRequest) => void;
 }

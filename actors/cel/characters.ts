@@ -2,26 +2,26 @@
 // JavaScript's.
 
 /** Whether the unit is a low surrogate. */
-const isLatter = (code: number): boolean => code >= 0xdc_00 && code < 0xe0_00;
-const isFormer = (code: number): boolean => code >= 0xd8_00 && code < 0xdc_00;
+const isLowSurrogate = (code: number): boolean => code >= 0xdc_00 && code < 0xe0_00;
+const isHighSurrogate = (code: number): boolean => code >= 0xd8_00 && code < 0xdc_00;
 
 export function lengthOf(text: string): number {
   let length = text.length;
   for (let i = 1; i < text.length; i++) {
-    if (isLatter(text.charCodeAt(i)) && isFormer(text.charCodeAt(i - 1))) length--;
+    if (isLowSurrogate(text.charCodeAt(i)) && isHighSurrogate(text.charCodeAt(i - 1))) length--;
   }
   return length;
 }
 
 /** The UTF-16 index of the code point with this index; `undefined` beyond the end. */
-export function placeOf(text: string, character: number): number | undefined {
+export function unitIndexOf(text: string, character: number): number | undefined {
   let place = 0;
   for (let i = 0; i < character; i++) {
     if (place >= text.length) return undefined;
     const isPair =
-      isFormer(text.charCodeAt(place)) &&
+      isHighSurrogate(text.charCodeAt(place)) &&
       place + 1 < text.length &&
-      isLatter(text.charCodeAt(place + 1));
+      isLowSurrogate(text.charCodeAt(place + 1));
     place += isPair ? 2 : 1;
   }
   return place;
@@ -34,7 +34,10 @@ export function compareTexts(one: string, two: string): number {
   for (let i = 0; i < length; i++) {
     const [a, b] = [one.charCodeAt(i), two.charCodeAt(i)];
     if (a === b) continue;
-    const [isHalf, isOtherHalf] = [isFormer(a) || isLatter(a), isFormer(b) || isLatter(b)];
+    const [isHalf, isOtherHalf] = [
+      isHighSurrogate(a) || isLowSurrogate(a),
+      isHighSurrogate(b) || isLowSurrogate(b),
+    ];
     return isHalf === isOtherHalf ? a - b : isHalf ? 1 : -1;
   }
   return one.length - two.length;

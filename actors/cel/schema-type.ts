@@ -1,6 +1,6 @@
 // Derives CEL types from the schemas of Kubernetes objects, with the sizes that bound the cost of expressions.
 
-import { escapedName, isWord } from './field-names.ts';
+import { escapedName, isReservedWord } from './field-names.ts';
 import { BOOL, DOUBLE, INT } from './value-type.ts';
 import type { ObjectField, ValueType } from './value-type.ts';
 
@@ -111,7 +111,7 @@ function objectType(schema: ValueSchema, name: string, isResource: boolean): Val
   for (const field of Object.keys(fields)) {
     names.set(escapedName(field), field);
     // Reserved words may follow a dot, so both `self.namespace` and `self.__namespace__` are valid.
-    if (isWord(field)) names.set(field, field);
+    if (isReservedWord(field)) names.set(field, field);
   }
   return {
     kind: 'object',

@@ -27,8 +27,8 @@ export type SubresourceName =
 export type StatusSubresource = 'approval' | 'status';
 
 /** The metadata fields that clients may set. */
-export const SAID_METADATA = ['annotations', 'finalizers', 'labels', 'ownerReferences'] as const;
-export type SaidMetadata = (typeof SAID_METADATA)[number];
+export const CLIENT_METADATA = ['annotations', 'finalizers', 'labels', 'ownerReferences'] as const;
+export type ClientMetadata = (typeof CLIENT_METADATA)[number];
 
 /** The user who requests a change, as authenticated. */
 export interface Requester {
@@ -109,7 +109,7 @@ export interface Strategy<K extends KindId> {
    * The metadata fields that a write of the status cannot change. By default it may change all of them, such as
    * labels.
    */
-  readonly keptByStatus?: readonly SaidMetadata[];
+  readonly keptByStatus?: readonly ClientMetadata[];
   /**
    * Keeps the old values of fields that an update of the status may not change, and sets those that only the server
    * decides.

@@ -1,6 +1,7 @@
 // The paths of an object's desired and current replica counts, for the scale subresource.
 
 import { setOwnField } from './schema/own-field.ts';
+import { isObject } from '../values/json-object.ts';
 
 type Path = readonly string[];
 
@@ -16,11 +17,6 @@ export const USUAL_SCALE: ScalePaths = {
   wanted: ['spec', 'replicas'],
   present: ['status', 'replicas'],
 };
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const fieldAt = (object: unknown, path: Path): unknown =>
   path.reduce<unknown>(

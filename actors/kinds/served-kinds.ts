@@ -45,7 +45,7 @@ export interface ServedKinds {
   readonly ofReference: (apiVersion: string, kind: string) => KindId | undefined;
 }
 
-const placeOf = (group: string, version: string, plural: string): string =>
+const apiPathOf = (group: string, version: string, plural: string): string =>
   `${group}/${version}/${plural}`;
 
 const groupOf = (apiVersion: string): string => apiVersion.split('/').slice(0, -1).join('/');
@@ -58,7 +58,7 @@ export function servedKindsOf(forms: readonly ServedKind[]): ServedKinds {
   for (const form of forms) {
     const { id, stored, isServed = true } = form;
     const { group, version, plural, kind } = form.names;
-    const place = placeOf(group, version, plural);
+    const place = apiPathOf(group, version, plural);
     if (isServed && !byPlace.has(place)) byPlace.set(place, form);
     if (!byName.has(`${group}/${kind}`)) byName.set(`${group}/${kind}`, id);
     if (!byId.has(id)) byId.set(id, stored);
@@ -66,7 +66,7 @@ export function servedKindsOf(forms: readonly ServedKind[]): ServedKinds {
   return {
     all: [...byPlace.values()],
     ids: [...byId.keys()],
-    at: (group, version, plural) => byPlace.get(placeOf(group, version, plural)),
+    at: (group, version, plural) => byPlace.get(apiPathOf(group, version, plural)),
     stored: (id) => byId.get(id),
     ofReference: (apiVersion, kind) => byName.get(`${groupOf(apiVersion)}/${kind}`),
   };

@@ -4,7 +4,7 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { formatFieldError, withErrorLimit } from './rules/field-errors.ts';
 import type { FieldError } from './rules/field-errors.ts';
 import { kindDefinition } from './kind-table.ts';
-import { SAID_METADATA } from './kind-definition.ts';
+import { CLIENT_METADATA } from './kind-definition.ts';
 import type {
   NamedKind,
   PartName,
@@ -270,7 +270,7 @@ export function metadataByStatus(
   old: Readonly<ObjectMeta>,
 ): ObjectMeta {
   const metadata: Record<string, unknown> = { ...old };
-  for (const field of SAID_METADATA) {
+  for (const field of CLIENT_METADATA) {
     if (keptByStatus.includes(field)) continue;
     if (next[field] === undefined) delete metadata[field];
     else metadata[field] = next[field];

@@ -11,13 +11,13 @@ import type { Objects, ObjectView, ObjectWrite } from './objects.ts';
 import { hash32, hash64 } from '../kinds/values/stable-hash.ts';
 
 /** How long an event is retained after it was last written. */
-export const EVENT_KEPT_MS = 3_600_000;
+export const EVENT_RETENTION_MS = 3_600_000;
 /** Different messages make at most this many events for one object, reason and component. */
 export const EVENTS_PER_REASON = 8;
 /** This many occurrences are counted without delay. */
-const COUNTED_AT_ONCE = 10;
+const COUNT_BURST = 10;
 /** After that, only one occurrence is counted per interval. */
-const COUNTED_EVERY_MS = 300_000;
+const COUNT_INTERVAL_MS = 300_000;
 const MESSAGE_LIMIT = 1_024;
 /** How much of the object's name is used, so that the event's name stays valid. */
 const NAME_LIMIT = 200;
@@ -57,7 +57,7 @@ export function recordEvent(view: ObjectView, occurrence: Occurrence): ObjectWri
   }
   const count = known.count ?? 1;
   const sinceMs = occurrence.nowMs - (parseTimestamp(known.lastTimestamp) ?? 0);
-  if (count >= COUNTED_AT_ONCE && sinceMs < COUNTED_EVERY_MS) return undefined;
+  if (count >= COUNT_BURST && sinceMs < COUNT_INTERVAL_MS) return undefined;
   const object: Event = {
     ...known,
     message: shortened(occurrence.message),
@@ -90,7 +90,7 @@ export function lastWrittenMs({ metadata, lastTimestamp }: Event): number {
 
 /** Whether the event was last written so long ago that it can be deleted. */
 export const isEventExpired = (event: Event, nowMs: number): boolean =>
-  nowMs - lastWrittenMs(event) > EVENT_KEPT_MS;
+  nowMs - lastWrittenMs(event) > EVENT_RETENTION_MS;
 
 function eventName(occurrence: Occurrence): string {
   const { regarding, fieldPath = '', type, reason, message, component } = occurrence;

@@ -12,7 +12,7 @@ export const isEnding = ({ metadata }: KubernetesObject): boolean =>
   metadata?.deletionTimestamp !== undefined;
 
 /** Whether the object has terminated completely, and only a finalizer keeps it from being removed. */
-export const isOnlyKept = (object: KubernetesObject): boolean =>
+export const isHeldByFinalizer = (object: KubernetesObject): boolean =>
   isEnding(object) &&
   finalizersOf(object).length > 0 &&
   object.metadata?.deletionGracePeriodSeconds === 0;
@@ -55,7 +55,7 @@ export function withoutFinalizer(
 ): ObjectWrite {
   const finalizers = finalizersOf(object).filter((name) => name !== finalizer);
   const next = { ...object, metadata: { ...object.metadata, finalizers } };
-  const isOver = isEnding(object) && finalizers.length === 0 && !isLetGoByOthers(kind, object);
+  const isOver = isEnding(object) && finalizers.length === 0 && !isRemovedByOthers(kind, object);
   return isOver ? remove(kind, next) : update(kind, next);
 }
 
@@ -63,7 +63,7 @@ export function withoutFinalizer(
  * Other components remove these objects: a namespace is removed by its collector once it is empty, and a pod by its
  * node, which holds its resources.
  */
-const isLetGoByOthers = (kind: KindId, object: KubernetesObject): boolean =>
+const isRemovedByOthers = (kind: KindId, object: KubernetesObject): boolean =>
   kind === 'Namespace' || (kind === 'Pod' && ((object as Pod).spec?.nodeName ?? '') !== '');
 
 export const withFinalizer = (

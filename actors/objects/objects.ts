@@ -6,7 +6,12 @@ import type { Behalf } from './store/write-origin.ts';
 import type { KindId, ObjectKey, ObjectTypes, Stored } from '../kinds/kinds.ts';
 import type { ServedKinds } from '../kinds/served-kinds.ts';
 import type { Labels, Selector } from '../kinds/values/label-selectors.ts';
-import type { LabelledKind, LeadingKind, Place, SelectingKind } from './store/selection-index.ts';
+import type {
+  LabelledKind,
+  RoutingKind,
+  RoutingTarget,
+  SelectingKind,
+} from './store/selection-index.ts';
 
 export interface ObjectChange<K extends KindId = KindId> {
   readonly kind: K;
@@ -67,7 +72,10 @@ export interface ObjectView {
     labels: Labels | undefined,
   ) => readonly Stored<K>[];
   /** The Services with this cluster address, or the slices with such an endpoint, in key order. */
-  readonly listLeadingTo: <K extends LeadingKind>(kind: K, place: Place) => readonly Stored<K>[];
+  readonly listLeadingTo: <K extends RoutingKind>(
+    kind: K,
+    place: RoutingTarget,
+  ) => readonly Stored<K>[];
   /** The pods that have succeeded or failed, in key order. */
   readonly endedPods: () => readonly Stored<'Pod'>[];
   /** The Events that were last written longest ago, oldest first, without those that are being deleted. */
@@ -95,7 +103,7 @@ export type ObjectWrite =
   | { readonly type: 'delete'; readonly kind: KindId; readonly object: ObjectTypes[KindId] };
 
 /** What is written together. `also` adds comparisons and operations on keys without objects. */
-export interface Proposed {
+export interface ProposedWrite {
   readonly writes: readonly ObjectWrite[];
   readonly also?: Pick<Transaction, 'compare' | 'success'>;
 }
@@ -106,14 +114,14 @@ export interface RefusedWrite {
 }
 
 /** A writer's hooks for the admission of its writes. */
-export interface Asking {
+export interface AdmissionHooks {
   /** Called before an external service is asked, which may take long. */
   readonly waits?: () => void;
   /**
    * What to write instead if admission refuses these writes. Undefined for nothing, which is the default. Called at
    * most once.
    */
-  readonly without?: (refused: readonly RefusedWrite[]) => Proposed | undefined;
+  readonly without?: (refused: readonly RefusedWrite[]) => ProposedWrite | undefined;
 }
 
 export interface Objects {
@@ -127,6 +135,6 @@ export interface Objects {
     writes: readonly ObjectWrite[],
     also?: Pick<Transaction, 'compare' | 'success'>,
     behalf?: Behalf,
-    asking?: Asking,
+    asking?: AdmissionHooks,
   ) => Promise<Result<{ readonly revision: number }>>;
 }

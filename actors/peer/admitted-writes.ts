@@ -12,11 +12,11 @@ import { changeRules } from '../api/patch/change-rules.ts';
 import type { Store } from '../../consensus/index.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
 import { createConversion } from '../objects/conversion/conversion.ts';
-import type { Convert, HearConverter } from '../objects/conversion/conversion.ts';
+import type { Convert, ConverterListener } from '../objects/conversion/conversion.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { SawCertificate } from '../objects/routing/services/certificate-validity.ts';
-import type { AskService } from '../objects/routing/services/service-client.ts';
-import { FOLLOWING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
+import type { CertificateObserver } from '../objects/routing/services/certificate-validity.ts';
+import type { CallService } from '../objects/routing/services/service-client.ts';
+import { MIRRORING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 interface AdmittedWritesParts {
@@ -24,12 +24,12 @@ interface AdmittedWritesParts {
   readonly plain: Objects;
   readonly store: Store;
   readonly authorization: Authorization;
-  readonly ask: AskService;
+  readonly ask: CallService;
   /** The name of this peer's Node. */
   readonly node: string;
   readonly onCall: (call: WebhookCall) => void;
-  readonly onConversion: HearConverter;
-  readonly sawCertificate: SawCertificate;
+  readonly onConversion: ConverterListener;
+  readonly sawCertificate: CertificateObserver;
 }
 
 /**
@@ -37,7 +37,7 @@ interface AdmittedWritesParts {
  * exempt.
  */
 const isSeen = (behalf: Behalf): boolean =>
-  behalf.type !== 'duty' || behalf.duty === FOLLOWING_DUTY;
+  behalf.type !== 'duty' || behalf.duty === MIRRORING_DUTY;
 
 export function admitWrites(
   { plain, store, authorization, ask, node, ...hearing }: AdmittedWritesParts,

@@ -1,21 +1,21 @@
 // Creates the API server of a peer.
 
 import { speaks } from '../../consensus/index.ts';
-import { createGateway } from '../api/api-server.ts';
-import type { Gateway } from '../api/api-server.ts';
+import { createApiHandler } from '../api/api-server.ts';
+import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
-import type { GatewayOptions } from '../api/options.ts';
+import type { ApiOptions } from '../api/options.ts';
 import type { RunningPeer } from './feature.ts';
 
 export function createPeerApi(
   { options, ports, parts, streams, measuring }: RunningPeer,
-  admission: Pick<GatewayOptions, 'admission' | 'ask' | 'authorization' | 'convert'>,
+  admission: Pick<ApiOptions, 'admission' | 'ask' | 'authorization' | 'convert'>,
   resources: ExtraResources,
-): Gateway {
+): ApiHandler {
   const { clock, random, log } = ports;
   const { store, objects, ties, secretKeys } = parts;
   const { requests, print: metrics } = measuring.exposition;
-  return createGateway({
+  return createApiHandler({
     store,
     objects,
     ...admission,

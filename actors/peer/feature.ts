@@ -2,16 +2,16 @@
 
 import type { StoreView } from '../../consensus/index.ts';
 import type { ActorRef } from '../../runtime/index.ts';
-import type { Gateway } from '../api/api-server.ts';
+import type { ApiHandler } from '../api/api-server.ts';
 import type { Authorization } from '../api/authorization/authorizer.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
-import type { GatewayCounters } from '../api/options.ts';
+import type { ApiCounters } from '../api/options.ts';
 import type { NodeStatusMessage } from '../node/containers/node-status/node-status-actor.ts';
 import type { ExtensionMemory } from '../node/health/extension-memory.ts';
 import type { MachineSurvey } from '../node/health/machine-survey.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
 import type { Convert } from '../objects/conversion/conversion.ts';
-import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { CallService } from '../objects/routing/services/service-client.ts';
 import type { RecordRule } from '../objects/store/proposed-writes.ts';
 import type { LeafSource } from '../promql/leaf.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
@@ -19,7 +19,7 @@ import type { Fencing } from './containers/fencing.ts';
 import type { PodAccess } from './containers/node-basics.ts';
 import type { Measuring } from './metrics/measuring.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts, PeerParts, Work } from './peer-parts.ts';
+import type { OpenedParts, PeerParts, NodeParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 /** A peer uses these members in their order here. Only `start` may have side effects. */
@@ -38,7 +38,7 @@ export interface StartedFeature {
   /** What `skein doctor` learns about the feature on this machine. */
   readonly survey?: () => Promise<Partial<MachineSurvey>>;
   /** Called once the API server exists. */
-  readonly onApi?: (api: Gateway) => void;
+  readonly onApi?: (api: ApiHandler) => void;
   /** Called first when the peer stops, while its actors still run. */
   readonly prepareStop?: () => void;
   /** Called after the actors have stopped. With `endPods` the peer leaves nothing running on the machine. */
@@ -51,7 +51,7 @@ export interface OpenedPeer {
   readonly ports: PeerPorts;
   readonly parts: OpenedParts;
   /** Calls a server in the cluster through its Service. */
-  readonly ask: AskService;
+  readonly ask: CallService;
   readonly convert: Convert;
   readonly series: () => LeafSource;
   readonly readLog: PodStreams['logs'];
@@ -66,7 +66,7 @@ export interface GuardContext {
 }
 
 /** The node of a peer that runs pods. */
-export interface RunningNode extends Work {
+export interface RunningNode extends NodeParts {
   readonly fencing: Fencing;
   /** Writes the conditions of the Node. */
   readonly status: ActorRef<NodeStatusMessage>;
@@ -84,7 +84,7 @@ export interface RunningPeer {
   readonly streams: PodStreams;
   readonly measuring: Measuring;
   readonly extensions: ExtensionMemory;
-  readonly counters: () => GatewayCounters;
+  readonly counters: () => ApiCounters;
   /** The surveys of all features together. */
   readonly survey: () => Promise<Partial<MachineSurvey>>;
 }

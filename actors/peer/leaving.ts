@@ -5,26 +5,26 @@
 import type { PeerParts } from './peer-parts.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 import { failed, ok, SkeinError, wait } from '../../runtime/index.ts';
-import type { Gateway } from '../api/api-server.ts';
+import type { ApiHandler } from '../api/api-server.ts';
 import { bodyOf } from '../api/request/api-request.ts';
 import type { Status } from '../api/status.ts';
 import type { Objects } from '../objects/objects.ts';
-import { onlyCopies } from '../objects/storage/replicated-volumes.ts';
-import { onlySnapshots } from '../objects/storage/volume-replicas.ts';
+import { soleReplicaRefusal } from '../objects/storage/replicated-volumes.ts';
+import { soleSnapshotRefusal } from '../objects/storage/volume-replicas.ts';
 
 /** How long the Node of a peer that has just started may take to appear in the log. */
-const REGISTERED_MS = 10_000;
-const DRAIN_MS = 90_000;
-const COPIES_MS = 20_000;
-const LOOK_EVERY_MS = 100;
+const REGISTRATION_TIMEOUT_MS = 10_000;
+const DRAIN_TIMEOUT_MS = 90_000;
+const REPLICA_REMOVAL_TIMEOUT_MS = 20_000;
+const POLL_INTERVAL_MS = 100;
 /**
  * A pod that does not end is evicted again, because the first request may have been lost, for example without a
  * leader.
  */
-const EVICT_AGAIN_MS = 3_000;
+const EVICT_RETRY_MS = 3_000;
 const ATTEMPTS_LIMIT = 20;
 /** An error message names at most this many pods. */
-const HELD_TOLD = 5;
+const LISTED_PODS_LIMIT = 5;
 
 /** Asks the API to evict a pod. Resolves with the reason if a disruption budget forbids it. */
 export type Evict = (pod: {
@@ -34,7 +34,7 @@ export type Evict = (pod: {
 
 /** Evicts pods through this peer's own API, as the user of its node. So grace periods and disruption budgets apply. */
 export const evictThrough =
-  (gateway: Gateway, node: string): Evict =>
+  (gateway: ApiHandler, node: string): Evict =>
   async ({ namespace, name }) => {
     const eviction = {
       apiVersion: 'policy/v1',
@@ -95,7 +95,7 @@ export async function leaveZone(
   }
   // If the Node were registered after its removal, it would stay forever.
   const isKnown = work?.registered ?? Promise.resolve(true);
-  const isLate = wait(clock, REGISTERED_MS).then(() => false);
+  const isLate = wait(clock, REGISTRATION_TIMEOUT_MS).then(() => false);
   if (!(await Promise.race([isKnown, isLate]))) {
     const sentence =
       'the zone has not taken in the Node of this peer yet: ask again once it is Ready';
@@ -106,12 +106,13 @@ export async function leaveZone(
   const drained = await drain(objects, name, evict, clock);
   if (!drained.ok) return drained;
   const why =
-    onlyCopies(objects.view.list('PersistentVolume'), name) ?? onlySnapshots(store.view, name);
+    soleReplicaRefusal(objects.view.list('PersistentVolume'), name) ??
+    soleSnapshotRefusal(store.view, name);
   if (why !== undefined) {
     return failed(new SkeinError('unavailable', `${why}: ask again then, or delete it`));
   }
   // Otherwise their DRBD devices would keep running without a peer. A disk that hangs does not block leaving.
-  await Promise.race([work?.leaveCopies(), wait(clock, COPIES_MS)]);
+  await Promise.race([work?.leaveCopies(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);
   work?.letGo();
   const removed = await removeNode(objects, name);
   if (!removed.ok) return removed;
@@ -137,7 +138,7 @@ async function drain(
   evict: Evict,
   clock: Clock,
 ): Promise<Result<void>> {
-  const untilMs = clock.monotonicMs() + DRAIN_MS;
+  const untilMs = clock.monotonicMs() + DRAIN_TIMEOUT_MS;
   const askedAtMs = new Map<string, number>();
   const held = new Map<string, string>();
   for (;;) {
@@ -147,21 +148,21 @@ async function drain(
       const reasons = pods.flatMap(({ metadata }) => held.get(metadata?.uid ?? '') ?? []);
       const sentence =
         reasons.length > 0
-          ? `${reasons.length} pods may not go now: ${reasons.slice(0, HELD_TOLD).join('; ')}. Run more of them, or change the budget, and ask again`
-          : `${pods.length} pods did not end in ${DRAIN_MS / 1000} s; delete them with --grace-period=0 and ask again`;
+          ? `${reasons.length} pods may not go now: ${reasons.slice(0, LISTED_PODS_LIMIT).join('; ')}. Run more of them, or change the budget, and ask again`
+          : `${pods.length} pods did not end in ${DRAIN_TIMEOUT_MS / 1000} s; delete them with --grace-period=0 and ask again`;
       return failed(new SkeinError('timeout', sentence));
     }
     for (const { metadata } of pods) {
       const { namespace = '', name: pod = '', uid = '', deletionTimestamp } = metadata ?? {};
       const nowMs = clock.monotonicMs();
-      const isAsked = nowMs - (askedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) < EVICT_AGAIN_MS;
+      const isAsked = nowMs - (askedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) < EVICT_RETRY_MS;
       if (isAsked || deletionTimestamp !== undefined) continue;
       askedAtMs.set(uid, nowMs);
       const why = await evict({ namespace, name: pod });
       if (why === undefined) held.delete(uid);
       else held.set(uid, `${namespace}/${pod}: ${why}`);
     }
-    await wait(clock, LOOK_EVERY_MS);
+    await wait(clock, POLL_INTERVAL_MS);
   }
 }
 

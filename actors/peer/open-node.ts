@@ -1,9 +1,12 @@
 // Opens the node of a peer: its addresses, its container driver and what pods need, its Node object, and its fence.
 
 import { awaitFormerHolder } from '../node/containers/fencing/writer-lease.ts';
-import { keepNode, takePlace } from '../node/containers/node-status/node-registration.ts';
+import {
+  maintainNode,
+  allocateNodeAddresses,
+} from '../node/containers/node-status/node-registration.ts';
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
-import { createFrontBoard } from '../node/routing/listener-status.ts';
+import { createListenerRegistry } from '../node/routing/listener-status.ts';
 import { openDevices } from './containers/devices.ts';
 import { startFencing } from './containers/fencing.ts';
 import type { Fencing } from './containers/fencing.ts';
@@ -12,7 +15,7 @@ import type { RunningNode, RunningPeer } from './feature.ts';
 import { openProbe } from './health/probe/node-probe.ts';
 import { shareImages } from './images/feature.ts';
 import type { PeerOptions } from './peer-options.ts';
-import type { OpenedParts, Work } from './peer-parts.ts';
+import type { OpenedParts, NodeParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { joinPods, openPodNetwork } from './routing/pod-network.ts';
 import { openServiceNetwork } from './routing/service-network.ts';
@@ -23,10 +26,10 @@ import { createRemotePodStreams } from './witness.ts';
 
 export interface OpenedNode extends Pick<RunningPeer, 'access' | 'streams'> {
   /** Undefined on a witness and in safe mode. */
-  readonly work: Work | undefined;
+  readonly work: NodeParts | undefined;
   /** Undefined on a witness. */
   readonly fencing: Fencing | undefined;
-  readonly streams: Work['streams'];
+  readonly streams: NodeParts['streams'];
 }
 
 /** A witness gets only streams to the pods of other nodes. Resolves with undefined if the peer ended meanwhile. */
@@ -41,7 +44,7 @@ export async function openNode(
     return { work: undefined, access: undefined, fencing: undefined, streams };
   }
   const { safeMode } = options;
-  const work = safeMode ? undefined : await openWork(options, ports, parts, signal);
+  const work = safeMode ? undefined : await openNodeParts(options, ports, parts, signal);
   const access = safeMode ? await startSafeNode(options, safeMode, ports, parts, signal) : work;
   if (access === undefined) return undefined;
   const fencing = await startFencing(options, ports, parts, access);
@@ -66,16 +69,16 @@ export function runningNode(
 }
 
 /** Takes the node's addresses, and starts to register the Node. */
-async function openWork(
+async function openNodeParts(
   options: PeerOptions,
   ports: PeerPorts,
   parts: OpenedParts,
   signal: AbortSignal,
-): Promise<Work | undefined> {
+): Promise<NodeParts | undefined> {
   const { store, mesh } = parts;
   const registration = registrationOf(ports, parts, signal);
   const self = { name: options.name, peerId: mesh.self };
-  const place = await takePlace(registration, self);
+  const place = await allocateNodeAddresses(registration, self);
   await awaitFormerHolder({ view: store.view, node: self.name, peer: mesh.self }, ports, signal);
   if (place === undefined || signal.aborted) return undefined;
   mesh.setFacts({ nodeAddress: place.nodeAddress });
@@ -89,7 +92,7 @@ async function openWork(
   const { reserved, ...serviceNetwork } = await openServiceNetwork(ports, parts);
   const access = openPodAccess(options.name, parts, driver);
   const { judge } = access;
-  const node = keepNode(registration, {
+  const node = maintainNode(registration, {
     ...self,
     ...place,
     zone: options.zone,
@@ -113,7 +116,7 @@ async function openWork(
     devices,
     logs,
     podNetwork,
-    fronts: createFrontBoard(),
+    fronts: createListenerRegistry(),
     proxy: ports.services.createProxy?.(place.nodeAddress),
     probe: openProbe({ node: options.name, ...place, driver, judge }, ports, parts),
   };

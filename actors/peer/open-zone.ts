@@ -6,26 +6,26 @@ import {
   replicaProtocol,
   snapshotsProtocol,
 } from '../../consensus/index.ts';
-import type { Proposal, ProposalJudge, ZoneLog } from '../../consensus/index.ts';
+import type { Proposal, ProposalGuard, ZoneLog } from '../../consensus/index.ts';
 import { createMesh } from '../../mesh/index.ts';
 import type { Mesh } from '../../mesh/index.ts';
 import { SkeinError, createActorSystem } from '../../runtime/index.ts';
 import type { ActorSystem, Clock } from '../../runtime/index.ts';
 import type { WebhookCall } from '../admission/webhooks/webhook-call.ts';
 import { createAuthorization } from '../api/authorization/authorizer.ts';
-import type { GatewayOptions } from '../api/options.ts';
+import type { ApiOptions } from '../api/options.ts';
 import { createExtensionMemory } from '../node/health/extension-memory.ts';
 import type { ExtensionMemory } from '../node/health/extension-memory.ts';
-import { copiesProtocol } from '../node/logs/replicas/replica-protocol.ts';
+import { logReplicationProtocol } from '../node/logs/replicas/replica-protocol.ts';
 import { createWebhookMeter } from '../node/metrics/telemetry/peer/webhook-meter.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { CallService } from '../objects/routing/services/service-client.ts';
 import { parsedObjectsWithin } from '../objects/store/object-cache.ts';
 import { createObjects } from '../objects/store/object-store.ts';
 import { createSealingStore, openedTransaction } from '../objects/store/sealing/sealing-store.ts';
-import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
+import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
 import { admitWrites } from './admitted-writes.ts';
-import { sparingFirstRelease } from './containers/first-release-streams.ts';
+import { withFirstReleaseGuard } from './containers/first-release-streams.ts';
 import type { OpenedPeer } from './feature.ts';
 import { openFederation } from './federation/feature.ts';
 import { othersInZone, peerHealth } from './peer-health.ts';
@@ -37,14 +37,12 @@ import { protocolAt } from './upgrade/supported-level.ts';
 /** What the Raft log needs of parts that are made from its own content. They are set once they exist. */
 export interface LateParts {
   objects?: Objects;
-  judge?: ProposalJudge;
-  secretKeys?: SecretKeyKeeping | undefined;
+  judge?: ProposalGuard;
+  secretKeys?: SecretKeyring | undefined;
 }
 
 export interface OpenedZone
-  extends
-    Pick<OpenedPeer, 'convert' | 'parts'>,
-    Pick<GatewayOptions, 'admission' | 'authorization'> {
+  extends Pick<OpenedPeer, 'convert' | 'parts'>, Pick<ApiOptions, 'admission' | 'authorization'> {
   readonly extensions: ExtensionMemory;
   readonly webhooks: ReturnType<typeof createWebhookMeter>;
   /** Call it after the actors have stopped. */
@@ -56,7 +54,7 @@ export async function openZone(
   options: PeerOptions,
   ports: PeerPorts,
   known: LateParts,
-  ask: AskService,
+  ask: CallService,
   opened: (() => Promise<void>)[],
 ): Promise<OpenedZone> {
   const { clock, random, log, dispatcher, processing, onFailure } = ports;
@@ -120,11 +118,11 @@ async function joinMesh(
       protocol: protocolAt(NEWEST_LEVEL),
       ...(options.isWitness === true ? { isWitness: true } : { isStarting: true }),
     },
-    protocols: [replicaProtocol, snapshotsProtocol, copiesProtocol],
+    protocols: [replicaProtocol, snapshotsProtocol, logReplicationProtocol],
     ...ports.mesh.revocations,
     ...(timing !== undefined && { timing }),
   });
-  return sparingFirstRelease(anyStreams);
+  return withFirstReleaseGuard(anyStreams);
 }
 
 function openRaftLog(
@@ -158,7 +156,7 @@ export const stillOpening = (): SkeinError =>
   new SkeinError('overloaded', 'the leader of the zone is still starting: ask again');
 
 /** The write guard checks Secrets as their author wrote them, before they were sealed. */
-const openedProposal = (proposal: Proposal, keys: SecretKeyKeeping | undefined): Proposal =>
+const openedProposal = (proposal: Proposal, keys: SecretKeyring | undefined): Proposal =>
   keys === undefined
     ? proposal
     : { ...proposal, transaction: openedTransaction(proposal.transaction, keys) };

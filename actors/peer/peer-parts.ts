@@ -1,25 +1,28 @@
 // The types of a peer's parts, in the order in which they are created.
 
 import type { Store, ZoneLog } from '../../consensus/index.ts';
-import type { Mesh, Ties } from '../../mesh/index.ts';
+import type { Mesh, FederationLinks } from '../../mesh/index.ts';
 import type { ActorSystem, Result } from '../../runtime/index.ts';
 import type { NodeDevices } from '../node/containers/devices/node-devices.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
-import type { KeptNode, NodePlace } from '../node/containers/node-status/node-registration.ts';
+import type {
+  NodeRegistration,
+  NodeAddresses,
+} from '../node/containers/node-status/node-registration.ts';
 import type { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import type { NodeVolumes } from '../node/containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { SharedImages } from '../node/images/open-images.ts';
 import type { HttpProxy } from '../node/ingress/http-proxy.ts';
 import type { LogArchive } from '../node/logs/log-archive.ts';
-import type { FrontBoard } from '../node/routing/listener-status.ts';
-import type { OpenedPackets } from '../node/routing/nftables/open-nftables.ts';
+import type { ListenerRegistry } from '../node/routing/listener-status.ts';
+import type { OpenedNftables } from '../node/routing/nftables/open-nftables.ts';
 import type { WorkingPodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
-import type { PolicyJudge } from '../node/routing/policies/policy-evaluator.ts';
+import type { PolicyEvaluator } from '../node/routing/policies/policy-evaluator.ts';
 import type { RunningPods } from '../node/routing/policies/running-pods.ts';
-import type { CharterDesk } from '../objects/federation/charter.ts';
+import type { CharterClient } from '../objects/federation/charter.ts';
 import type { Objects } from '../objects/objects.ts';
-import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
+import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
 import type { NodeProbe } from './health/probe/probe-run.ts';
 
 /** The parts that exist as soon as the log is open. */
@@ -27,25 +30,25 @@ export interface OpenedParts {
   readonly system: ActorSystem;
   readonly mesh: Mesh;
   /** The federation links to other zones. */
-  readonly ties: Ties;
+  readonly ties: FederationLinks;
   /** Changes the charter. */
-  readonly charter: CharterDesk;
+  readonly charter: CharterClient;
   readonly zoneLog: ZoneLog;
   readonly store: Store;
   readonly objects: Objects;
   /** Undefined where Secrets are not sealed. */
-  readonly secretKeys: SecretKeyKeeping | undefined;
+  readonly secretKeys: SecretKeyring | undefined;
 }
 
 /** The parts that exist before the API. The extra API resources are made from them. */
 export interface PeerParts extends OpenedParts {
   /** Undefined at a witness. */
-  readonly work: Work | undefined;
+  readonly work: NodeParts | undefined;
 }
 
 /** The parts that only a full peer has, not a witness: its Node, and what its pods need. */
-export interface Work extends KeptNode {
-  readonly place: NodePlace;
+export interface NodeParts extends NodeRegistration {
+  readonly place: NodeAddresses;
   readonly driver: ContainerDriver;
   /** Undefined if pods have no images, or the engine's content cannot be read. */
   readonly images: SharedImages | undefined;
@@ -56,9 +59,9 @@ export interface Work extends KeptNode {
   readonly devices: NodeDevices | undefined;
   /** Undefined where pods have no logs. */
   readonly logs: LogArchive | undefined;
-  readonly fronts: FrontBoard;
+  readonly fronts: ListenerRegistry;
   /** This peer's rules in the kernel. Absent where Services pass through this process. */
-  readonly packets: OpenedPackets | undefined;
+  readonly packets: OpenedNftables | undefined;
   /** The ingress proxy; undefined if the machine has none. */
   readonly proxy: HttpProxy | undefined;
   /** Whether this node serves the cluster addresses of Services. */
@@ -70,7 +73,7 @@ export interface Work extends KeptNode {
   readonly streams: ReturnType<typeof createPodStreams>;
   readonly runningPods: RunningPods;
   /** Evaluates network policies for connections that this peer forwards in userspace. */
-  readonly judge: PolicyJudge;
+  readonly judge: PolicyEvaluator;
   /** Undefined in the simulator. */
   readonly probe: NodeProbe | undefined;
   /** Undefined where pods are processes. */

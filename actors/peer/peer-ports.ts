@@ -6,15 +6,15 @@ import type {
   AddressBook,
   FindMember,
   FederationAddressing,
-  GuestTransport,
+  RemoteTransport,
   MeshTiming,
   PeerId,
   PeerSigner,
   Transport,
 } from '../../mesh/index.ts';
 import type { Clock, Dispatcher, Logger, Processing, Random, Result } from '../../runtime/index.ts';
-import type { AskUrl } from '../admission/webhooks/url-client.ts';
-import type { GatewayOptions } from '../api/options.ts';
+import type { CallUrl } from '../admission/webhooks/url-client.ts';
+import type { ApiOptions } from '../api/options.ts';
 import type { ContainerDriver } from '../node/containers/driver/container-driver.ts';
 import type { DnsConfig } from '../node/containers/driver/pod-config.ts';
 import type { PodFiles } from '../node/containers/manifest/pod-files.ts';
@@ -24,32 +24,32 @@ import type { StaticPodSource } from '../node/containers/static/static-pod-sourc
 import type { NodeDevicesOptions } from '../node/containers/devices/node-devices.ts';
 import type { CsiDirectory } from '../node/storage/csi/csi-directory.ts';
 import type { MachineRecords } from '../node/containers/machine-records.ts';
-import type { BroughtRecord } from '../node/containers/volumes/attached-volumes.ts';
+import type { AttachmentRecord } from '../node/containers/volumes/attached-volumes.ts';
 import type { Signers } from '../node/containers/volumes/pod-certificates.ts';
 import type { VolumeDisk } from '../node/containers/volumes/volume-disk.ts';
 import type { IscsiDisks } from '../node/storage/iscsi/iscsi-disk.ts';
 import type { VolumeMounts } from '../node/containers/volumes/volume-mounts.ts';
-import type { CopyDevices } from '../node/storage/drbd/replica-devices.ts';
+import type { ReplicaDevices } from '../node/storage/drbd/replica-devices.ts';
 import type { MachineSurvey } from '../node/health/machine-survey.ts';
 import type { LogArchive } from '../node/logs/log-archive.ts';
 import type { Scrape } from '../node/metrics/scrape/scrape-target.ts';
 import type { DnsOptions } from '../node/routing/dns/dns-actor.ts';
-import type { FrontListener } from '../node/routing/proxy-listener.ts';
+import type { ProxyListener } from '../node/routing/proxy-listener.ts';
 import type { AddressAnnouncer } from '../objects/routing/address-announcer.ts';
 import type { UsedNetwork } from '../objects/routing/range-choice.ts';
-import type { OpenMachinePackets } from '../node/routing/nftables/open-nftables.ts';
+import type { OpenHostNftables } from '../node/routing/nftables/open-nftables.ts';
 import type { MachinePodNetwork } from '../node/routing/pod-network/open-pod-network.ts';
 import type { HttpProxy } from '../node/ingress/http-proxy.ts';
 import type { OpenServiceRange } from '../node/routing/service-range.ts';
 import type { ImagePorts } from '../node/images/open-images.ts';
 import type { Load } from '../node/metrics/telemetry/load-actor.ts';
 import type { ExpositionOptions } from '../node/metrics/telemetry/peer/exposition.ts';
-import type { OwnExportsParts } from '../node/metrics/telemetry/exporters/own-exports.ts';
+import type { OwnExportsDependencies } from '../node/metrics/telemetry/exporters/own-exports.ts';
 import type { ReadMachineState } from '../objects/containers/machine-state.ts';
 import type { MakeFrontProxyKeys } from '../zone/pki/front-proxy/front-proxy-actor.ts';
 import type { CertificateSigner } from '../zone/pki/signing/signing-actor.ts';
-import type { SecretKeyKeeping } from '../zone/pki/secret-key-distribution.ts';
-import type { TellReceiver } from '../zone/health/receivers/receiver.ts';
+import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
+import type { NotifyReceiver } from '../zone/health/receivers/receiver.ts';
 import type { AcmeClient } from '../zone/ingress/acme/acme-client.ts';
 import type { ProbeKernel } from '../zone/replication/node-lifecycle/silence-actor.ts';
 import type { BackupWork } from '../zone/backup/backup-actor.ts';
@@ -89,7 +89,7 @@ export interface MeshPorts {
   /** Called with other addresses that a claim with this peer's signature names. */
   readonly selfElsewhere?: (addresses: readonly string[]) => void;
   /** Links to peers of other zones. Absent where none can be reached. */
-  readonly guests?: GuestTransport;
+  readonly guests?: RemoteTransport;
   readonly federation?: FederationAddressing;
   /** Tells which memberships the log has ended, and reports each new one. */
   readonly revocations?: {
@@ -108,7 +108,7 @@ export interface ZoneLogPorts {
   /** The memory for the log and its state. Default: unlimited. */
   readonly memory?: ZoneMemory;
   /** Manages the keys that encrypt Secrets. Without it they are stored unencrypted. */
-  readonly keepSecretKeys?: (store: Store) => SecretKeyKeeping;
+  readonly keepSecretKeys?: (store: Store) => SecretKeyring;
   /** Awaited before a Raft log that seems to be a stale copy is discarded. Rejects if this peer has to end instead. */
   readonly beforeSetAside?: () => Promise<void>;
 }
@@ -145,13 +145,13 @@ export interface PodPorts {
   /** The device drivers of this machine, and the records of what they prepared. Absent if there can be none. */
   readonly openDevices?: () => Pick<NodeDevicesOptions, 'plugins' | 'records'>;
   /** Records the volumes that this machine has attached for its pods. Absent where volumes are only directories. */
-  readonly broughtVolumes?: MachineRecords<BroughtRecord>;
+  readonly broughtVolumes?: MachineRecords<AttachmentRecord>;
   /** Mounts network and block volumes for this driver's pods. */
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
   /** Logs in to iSCSI targets. Absent in the simulator. */
   readonly iscsiDisks?: IscsiDisks;
   /** The DRBD devices of replicated volumes. Absent without a real machine. */
-  readonly copies?: CopyDevices;
+  readonly copies?: ReplicaDevices;
   /** The CSI drivers on this machine. Absent if the peer does not look for any. */
   readonly openStorageDrivers?: () => CsiDirectory;
   /** The machine's present DNS configuration. If absent, it is not known, and pods get what their engine chooses. */
@@ -177,17 +177,17 @@ export interface MetricsPorts {
   readonly budgetBytes: number;
   /** Scrapes the metrics of pods. */
   readonly scrape: Scrape;
-  readonly measureMachine: OwnExportsParts['measureMachine'];
-  readonly measureClaims: OwnExportsParts['measureClaims'];
+  readonly measureMachine: OwnExportsDependencies['measureMachine'];
+  readonly measureClaims: OwnExportsDependencies['measureClaims'];
 }
 
 /** The addresses on which Services and this node answer. */
 export interface ServicePorts {
-  readonly listener: FrontListener;
+  readonly listener: ProxyListener;
   /** Where this peer itself listens for others. */
   readonly ownPorts?: readonly number[];
   /** For UDP. */
-  readonly datagramListener?: FrontListener;
+  readonly datagramListener?: ProxyListener;
   /**
    * Cluster addresses and DNS names of Services. Absent if pods are processes, because these reach Services on
    * loopback.
@@ -208,7 +208,7 @@ export interface ServicePorts {
 export interface ClusterNetwork extends Pick<DnsOptions, 'sockets' | 'resolvers'> {
   readonly openServiceRange: OpenServiceRange;
   /** Absent where Services always pass through this process. */
-  readonly openPackets?: OpenMachinePackets;
+  readonly openPackets?: OpenHostNftables;
   /** Claims and announces load balancer addresses. */
   readonly announcer: AddressAnnouncer;
   /** The networks of this machine, and the remote addresses that it is connected to. */
@@ -217,24 +217,24 @@ export interface ClusterNetwork extends Pick<DnsOptions, 'sockets' | 'resolvers'
 
 /** Who may use the API, and which resources it serves besides those of Kubernetes. */
 export interface ApiPorts {
-  readonly reviewToken: GatewayOptions['reviewToken'];
-  readonly hasEnded?: GatewayOptions['hasEnded'];
-  readonly accountTokens: GatewayOptions['accountTokens'];
+  readonly reviewToken: ApiOptions['reviewToken'];
+  readonly hasEnded?: ApiOptions['hasEnded'];
+  readonly accountTokens: ApiOptions['accountTokens'];
   /** Signs certificates for users. Absent if there is no certificate authority. */
   readonly certificates?: CertificateSigner;
   /** Creates the front-proxy keys that extension API servers trust. Absent where there are no such servers. */
   readonly frontProxyKeys?: MakeFrontProxyKeys;
   /** Asks webhooks outside the cluster. Default: by HTTPS. */
-  readonly askUrl?: AskUrl;
+  readonly askUrl?: CallUrl;
   /** Connects to this peer's own API over the network, for clients that come through other zones. */
   readonly enter?: () => Promise<Duplex | undefined>;
   /** Makes the backups of the schedule. Absent in a zone without an authority. */
   readonly backups?: (parts: OpenedParts) => BackupWork;
-  readonly audit?: GatewayOptions['audit'];
+  readonly audit?: ApiOptions['audit'];
   /** Orders certificates for Ingresses. Absent where no authority can be reached. */
   readonly acme?: AcmeClient;
   /** Sends notifications to alert receivers. Absent if none can be reached. */
-  readonly tellReceiver?: TellReceiver;
+  readonly tellReceiver?: NotifyReceiver;
   /** Creates the API resources that need the machine's keys or credentials. */
-  readonly extras: (parts: PeerParts) => GatewayOptions['extras'];
+  readonly extras: (parts: PeerParts) => ApiOptions['extras'];
 }

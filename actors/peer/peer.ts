@@ -4,18 +4,18 @@
 //   stop:  features are warned -> leadership is transferred -> actors -> features, in reverse -> mesh -> Raft log
 
 import { failed } from '../../runtime/index.ts';
-import type { Gateway } from '../api/api-server.ts';
-import type { GatewayCounters } from '../api/options.ts';
+import type { ApiHandler } from '../api/api-server.ts';
+import type { ApiCounters } from '../api/options.ts';
 import { haltAllPods } from '../node/containers/found-pods.ts';
 import type { MachineSurvey } from '../node/health/machine-survey.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';
 import type { ObjectView } from '../objects/objects.ts';
 import { createServiceClient } from '../objects/routing/services/service-client.ts';
-import type { AskService } from '../objects/routing/services/service-client.ts';
+import type { CallService } from '../objects/routing/services/service-client.ts';
 import type { LeafSource } from '../promql/leaf.ts';
 import { dutyActor } from '../zone/duties/duty-actor.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
-import { fromItsLevelOn } from '../zone/duties/format-level-gate.ts';
+import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
 import { createPeerApi } from './api-server.ts';
 import type { RunningPeer, StartedFeature } from './feature.ts';
 import { FEATURES } from './features.ts';
@@ -30,11 +30,11 @@ import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, PeerParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { supervision } from './supervision.ts';
-import { letIn } from './witness.ts';
-import { createPeerJudge } from './write-guard.ts';
+import { waitForAdmission } from './witness.ts';
+import { createPeerWriteGuard } from './write-guard.ts';
 
 export interface Peer extends PeerParts {
-  readonly gateway: Gateway;
+  readonly gateway: ApiHandler;
   readonly streams: PodStreams;
   /**
    * Resolves once the zone has this peer's Node, or has admitted a witness. Resolves with false if the peer ended
@@ -68,8 +68,8 @@ async function compose(
   const { clock, random, log } = ports;
   const closing = new AbortController();
   options.signal?.addEventListener('abort', () => closing.abort(), { once: true });
-  const known: LateParts & { ask?: AskService; streams?: PodStreams } = {};
-  const ask: AskService = (question) =>
+  const known: LateParts & { ask?: CallService; streams?: PodStreams } = {};
+  const ask: CallService = (question) =>
     known.ask?.(question) ?? Promise.resolve(failed(stillOpening()));
   const readLog: PodStreams['logs'] = (...asked) =>
     known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening()));
@@ -79,7 +79,7 @@ async function compose(
   const { mesh, store, objects } = zoneParts;
   const openedPeer = { options, ports, parts: zoneParts, ask, convert, series, readLog };
   const duties = FEATURES.flatMap((feature) => feature.duties?.(openedPeer) ?? []);
-  known.judge = createPeerJudge({
+  known.judge = createPeerWriteGuard({
     store,
     objects,
     authorization,
@@ -98,8 +98,8 @@ async function compose(
   known.streams = streams;
   const calling = { view: objects.view, streams, clock, random };
   known.ask = createServiceClient({ ...calling, sawCertificate: extensions.sawCertificate });
-  const registered = work?.registered ?? letIn(parts, ports, closing.signal);
-  const counters = (): GatewayCounters => gateway.counters();
+  const registered = work?.registered ?? waitForAdmission(parts, ports, closing.signal);
+  const counters = (): ApiCounters => gateway.counters();
   const measuring: Measuring = startMeasuring(options, ports, { ...parts, webhooks, counters });
 
   const node = runningNode(options.name, parts, openedNode);
@@ -121,7 +121,7 @@ async function compose(
   );
   if (options.safeMode === undefined) spawnDuties(parts, ownDuties(duties, options));
   const resources = features.flatMap((feature) => feature.resources ?? []);
-  const gateway: Gateway = createPeerApi(
+  const gateway: ApiHandler = createPeerApi(
     running,
     { admission, authorization, convert, ask },
     resources,
@@ -141,7 +141,7 @@ function spawnDuties(
   duties: readonly DutyDefinition[],
 ): void {
   for (const duty of duties) {
-    const definition = fromItsLevelOn(duty, store);
+    const definition = gatedByFormatLevel(duty, store);
     system.spawn(`duty-${definition.name}`, dutyActor, { definition, store, mesh }, supervision);
   }
 }

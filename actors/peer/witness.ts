@@ -8,18 +8,18 @@ import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
 /** The timeout of each attempt to reach the zone. */
-const KNOCK_MS = 2_000;
-const KNOCK_AGAIN_MS = 250;
+const BARRIER_TIMEOUT_MS = 2_000;
+const BARRIER_RETRY_MS = 250;
 
 /** A witness is ready once its zone has admitted it and answers. Resolves with false if the peer ended before. */
-export async function letIn(
+export async function waitForAdmission(
   { store }: OpenedParts,
   { clock }: PeerPorts,
   signal: AbortSignal,
 ): Promise<boolean> {
   while (!signal.aborted) {
-    if ((await store.barrier(KNOCK_MS)).ok) return true;
-    await wait(clock, KNOCK_AGAIN_MS);
+    if ((await store.barrier(BARRIER_TIMEOUT_MS)).ok) return true;
+    await wait(clock, BARRIER_RETRY_MS);
   }
   return false;
 }

@@ -1,20 +1,20 @@
 // Creates the write guard, which checks each write while this peer leads, from the record rules of all features.
 
-import type { ProposalJudge, Store, StoreView } from '../../consensus/index.ts';
+import type { ProposalGuard, Store, StoreView } from '../../consensus/index.ts';
 import type { Clock, Logger } from '../../runtime/index.ts';
 import type { Authorization } from '../api/authorization/authorizer.ts';
-import { createUserJudge } from '../api/authorization/user-writes.ts';
+import { createUserWriteGuard } from '../api/authorization/user-writes.ts';
 import type { Objects } from '../objects/objects.ts';
 import { admissionRecordRule } from '../objects/store/admission-record.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
-import { refuseAtCopy } from '../zone/federation/mirroring/record-rules.ts';
+import { refuseAtMirror } from '../zone/federation/mirroring/record-rules.ts';
 import { clusterKey, parsePeer, peerKey, sealedAuthorityKey } from '../zone/pki/records.ts';
 import { createRefusalLog } from '../zone/write-guard/refusal-log.ts';
 import { lockRule } from '../zone/write-guard/shared-records.ts';
-import { createProposalJudge } from '../zone/write-guard/write-guard.ts';
+import { createWriteGuard } from '../zone/write-guard/write-guard.ts';
 import { FEATURES } from './features.ts';
 
-export interface PeerJudgeParts {
+export interface WriteGuardDependencies {
   readonly store: Pick<Store, 'view'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly authorization: Authorization;
@@ -26,19 +26,19 @@ export interface PeerJudgeParts {
   readonly log: Logger;
 }
 
-export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
+export function createPeerWriteGuard(parts: WriteGuardDependencies): ProposalGuard {
   const { store, objects, clock, log } = parts;
   const nodeOf = memberNames(store.view, parts.saidName);
   const duties = new Map(parts.duties.map((duty) => [duty.name, duty]));
-  const users = createUserJudge(parts.authorization, objects.view.kinds);
+  const users = createUserWriteGuard(parts.authorization, objects.view.kinds);
   const context = { view: store.view, duties, nodeOf, authorization: parts.authorization };
-  return createProposalJudge({
+  return createWriteGuard({
     store: store.view,
     view: objects.view,
     users: {
       ...users,
       refuseWrite: (user, deed, object) =>
-        refuseAtCopy(object, store.view) ?? users.refuseWrite(user, deed, object),
+        refuseAtMirror(object, store.view) ?? users.refuseWrite(user, deed, object),
     },
     duties,
     nodeOf,
@@ -55,7 +55,7 @@ export function createPeerJudge(parts: PeerJudgeParts): ProposalJudge {
 /** Finds names in the member list of the log. Every write needs this, so each record is only parsed once. */
 function memberNames(
   view: StoreView,
-  saidName: PeerJudgeParts['saidName'],
+  saidName: WriteGuardDependencies['saidName'],
 ): (peer: string) => string | undefined {
   const known = new Map<string, { readonly revision: number; readonly name: string | undefined }>();
   return (peer) => {

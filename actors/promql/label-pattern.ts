@@ -3,7 +3,7 @@
 import { patternSize } from '../values/pattern-size.ts';
 import { userPattern, type UserPattern } from '../values/user-pattern.ts';
 import type { QueryBudget } from './query-budget.ts';
-import { QuestionError } from './query-error.ts';
+import { QueryError } from './query-error.ts';
 
 /** For the `size` of all regular expressions in one request. */
 export const PATTERN_SIZE_LIMIT = 5_000;
@@ -19,14 +19,14 @@ export interface LabelPattern {
   readonly instructions: number;
 }
 
-/** Throws a `QuestionError`, in which `where` says where the pattern stands. */
+/** Throws a `QueryError`, in which `where` says where the pattern stands. */
 export function labelPattern(text: string, where: string, budget?: QueryBudget): LabelPattern {
   const { instructions, size } = patternSize(text);
-  if (size > PATTERN_SIZE_LIMIT) throw new QuestionError(PATTERNS_TOO_LARGE);
+  if (size > PATTERN_SIZE_LIMIT) throw new QueryError(PATTERNS_TOO_LARGE);
   budget?.charge(size * COMPILE_WORK);
   const pattern = userPattern(`^(?s:${text})$`);
   if (pattern.ok) return { groups: pattern.groups, instructions };
-  throw new QuestionError(
+  throw new QueryError(
     `the pattern "${text}" ${where} is not a regular expression: ${pattern.problem}`,
   );
 }
@@ -34,7 +34,7 @@ export function labelPattern(text: string, where: string, budget?: QueryBudget):
 /** The work for a match of this many characters times instructions. Most matches end long before the worst case. */
 export function matchWork(product: number): number {
   if (product <= MATCH_LIMIT) return 100 + product / 4;
-  throw new QuestionError(
+  throw new QueryError(
     `a label is too long for its regular expression, the limit is ${MATCH_LIMIT} characters times instructions: use a shorter expression`,
   );
 }

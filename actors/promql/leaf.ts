@@ -85,7 +85,7 @@ export interface Leaf {
   readonly fold?: Fold | undefined;
 }
 
-export interface LeafQuestion {
+export interface LeafQuery {
   readonly leaf: Leaf;
   readonly steps: Steps;
 }
@@ -126,7 +126,7 @@ export interface MetricDescription {
 }
 
 /**
- * The samples of all peers. Each promise rejects with a `QuestionError` if more than `SERIES_LIMIT` series or
+ * The samples of all peers. Each promise rejects with a `QueryError` if more than `SERIES_LIMIT` series or
  * `VALUES_LIMIT` values would be returned, since a sum over a part of them would be wrong. An unreachable peer is no
  * error: it is reported as missing. A query's matchers already exclude what the user may not read. `user` is charged
  * for the memory: see `OpenBudget`.
@@ -139,7 +139,7 @@ export interface LeafSource {
    * same series, for example when a pod has moved: each peer's result is returned, and the evaluator merges them.
    */
   readonly answer: (
-    questions: readonly LeafQuestion[],
+    questions: readonly LeafQuery[],
     user?: string,
   ) => Promise<{
     readonly series: readonly (readonly LeafSeries[])[];

@@ -57,7 +57,7 @@ function cachedTest({ test, results }: ValueTest, text: string): boolean {
   return fits;
 }
 
-/** Whether labels fit all matchers. Throws a `QuestionError` for a pattern that is invalid or too expensive. */
+/** Whether labels fit all matchers. Throws a `QueryError` for a pattern that is invalid or too expensive. */
 export function labelsTest(
   matchers: readonly Matcher[],
   budget?: QueryBudget,

@@ -1,7 +1,7 @@
 // The work and memory that one query may cost. Work is counted in steps of about 20 ns: one for each calculated value.
 
 import type { Labels } from './labels.ts';
-import { QuestionError } from './query-error.ts';
+import { QueryError } from './query-error.ts';
 
 export const MIB = 1024 * 1024;
 export const MEMORY_LIMIT_BYTES = 128 * MIB;
@@ -47,7 +47,7 @@ export class QueryBudget {
   #work = 0;
   #sliceEnds = SLICE_WORK;
   #heldBytes = 0;
-  #closed: QuestionError | undefined;
+  #closed: QueryError | undefined;
 
   constructor(options: BudgetOptions = {}) {
     this.#options = options;
@@ -61,13 +61,13 @@ export class QueryBudget {
     return this.#heldBytes;
   }
 
-  /** Counts work where no pause is possible. Throws a `QuestionError` past the limit. */
+  /** Counts work where no pause is possible. Throws a `QueryError` past the limit. */
   charge(work: number): void {
     if (this.#closed !== undefined) throw this.#closed;
     const { workLimit = EVALUATION_WORK_LIMIT } = this.#options;
     this.#work += work;
     if (this.#work <= workLimit) return;
-    throw new QuestionError(
+    throw new QueryError(
       `the query takes too much work, the limit is ${workLimit} steps: select fewer series, a shorter time or a larger step`,
     );
   }
@@ -95,11 +95,11 @@ export class QueryBudget {
     return results;
   }
 
-  /** Counts memory that is about to be used, or is released if negative. Throws a `QuestionError` past the limit. */
+  /** Counts memory that is about to be used, or is released if negative. Throws a `QueryError` past the limit. */
   hold(bytes: number): void {
     if (this.#closed !== undefined) throw this.#closed;
     if (this.#heldBytes + bytes > MEMORY_LIMIT_BYTES) {
-      throw new QuestionError(
+      throw new QueryError(
         `the query needs too much memory, the limit is ${MEMORY_LIMIT_BYTES / MIB} MiB: select fewer series, a shorter time or a larger step`,
       );
     }
@@ -119,7 +119,7 @@ export class QueryBudget {
   }
 
   /** Releases all memory. From now on, every use of the budget throws `reason`. */
-  close(reason = new QuestionError('the query has ended')): void {
+  close(reason = new QueryError('the query has ended')): void {
     if (this.#closed !== undefined) return;
     this.#closed = reason;
     this.#options.resized?.(-this.#heldBytes);

@@ -8,7 +8,7 @@ export const shortened = (message: string): string =>
     ? message
     : `${message.slice(0, MESSAGE_LIMIT / 2)}…${message.slice(1 - MESSAGE_LIMIT / 2)}`;
 
-export class QuestionError extends Error {
+export class QueryError extends Error {
   override readonly name = 'QuestionError';
 
   constructor(message: string) {
@@ -19,14 +19,14 @@ export class QuestionError extends Error {
 }
 
 /** The query is refused because of other queries, and may succeed later. */
-export class OverloadError extends QuestionError {}
+export class OverloadError extends QueryError {}
 
 /** The same error, for a position in the query's text: `1:5: ...` is the fifth character of the first line. */
-export function errorAt(text: string, at: number, problem: string): QuestionError {
-  return new QuestionError(`${placeIn(text, at)}: ${problem}`);
+export function errorAt(text: string, at: number, problem: string): QueryError {
+  return new QueryError(`${positionIn(text, at)}: ${problem}`);
 }
 
-export function placeIn(text: string, at: number): string {
+export function positionIn(text: string, at: number): string {
   const before = text.slice(0, at).split('\n');
   return `${before.length}:${before.at(-1)!.length + 1}`;
 }

@@ -10,11 +10,11 @@ import type { Labels } from './labels.ts';
 import { LOOKBACK_MS, type LeafSource, type Missing, type Samples, type Steps } from './leaf.ts';
 import type { Matcher } from './matchers.ts';
 import { QueryBudget } from './query-budget.ts';
-import { QuestionError } from './query-error.ts';
+import { QueryError } from './query-error.ts';
 import { typeWords } from './syntax/expression.ts';
-import { parseQuestion } from './syntax/parser.ts';
+import { parseQuery } from './syntax/parser.ts';
 
-export interface Question {
+export interface PromQuery {
   readonly text: string;
   /** One step (`stepMs` 0) for an instant, several for a graph. */
   readonly steps: Steps;
@@ -28,32 +28,32 @@ export interface Question {
   readonly user?: string;
 }
 
-export interface AnswerRow {
+export interface ResultRow {
   readonly labels: Labels;
   /** One for each step, `NO_VALUE` where there is none. */
   readonly values: Float64Array;
 }
 
-export type AnswerValue =
+export type ResultValue =
   | { readonly type: 'scalar'; readonly values: Float64Array }
   | { readonly type: 'string'; readonly value: string }
-  | { readonly type: 'vector'; readonly rows: readonly AnswerRow[] }
+  | { readonly type: 'vector'; readonly rows: readonly ResultRow[] }
   /** Only for an instant: all samples of a range. */
   | {
       readonly type: 'range';
       readonly rows: readonly { readonly labels: Labels; readonly samples: Samples }[];
     };
 
-export interface Answer extends Notes {
-  readonly value: AnswerValue;
+export interface QueryResult extends Notes {
+  readonly value: ResultValue;
   readonly missing: Missing;
 }
 
-/** Rejects with a `QuestionError` if the query is invalid or exceeds a limit. */
-export async function answerQuestion(
+/** Rejects with a `QueryError` if the query is invalid or exceeds a limit. */
+export async function evaluateQuery(
   source: Pick<LeafSource, 'answer'>,
-  question: Question,
-): Promise<Answer> {
+  question: PromQuery,
+): Promise<QueryResult> {
   const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, budget: new QueryBudget() };
   const evaluation = new Evaluation({ ...defaults, ...question });
   const { text, steps } = question;
@@ -66,11 +66,11 @@ export async function answerQuestion(
   return { value: await value(), missing, ...evaluation.notes };
 }
 
-function planValue(text: string, planner: Planner): Later<AnswerValue> {
-  const node = parseQuestion(text, planner.steps);
+function planValue(text: string, planner: Planner): Later<ResultValue> {
+  const node = parseQuery(text, planner.steps);
   const isInstant = planner.steps.stepMs === 0;
   if (!isInstant && (node.type === 'range' || node.type === 'string')) {
-    throw new QuestionError(
+    throw new QueryError(
       `a graph shows an instant vector or a scalar, and this is ${typeWords[node.type]}`,
     );
   }

@@ -60,7 +60,7 @@ function lastStep(window: Window, isCounter: boolean): readonly [number, number]
 }
 
 /** The index of the best value according to the comparison. */
-function placeOf(
+function bestIndexOf(
   { values, first, end }: Window,
   better: (a: number, b: number) => boolean,
 ): number {
@@ -130,8 +130,8 @@ export const rangeFunctions: Readonly<
   },
   idelta: (window) => lastStep(window, false)?.[0] ?? NO_VALUE,
   avg_over_time: (window) => exactMean(sizeOf(window), valueAt(window)),
-  min_over_time: (window) => window.values[placeOf(window, (a, b) => a < b)]!,
-  max_over_time: (window) => window.values[placeOf(window, (a, b) => a > b)]!,
+  min_over_time: (window) => window.values[bestIndexOf(window, (a, b) => a < b)]!,
+  max_over_time: (window) => window.values[bestIndexOf(window, (a, b) => a > b)]!,
   sum_over_time: ({ values, first, end }) => {
     const sum = new ExactSum();
     for (let at = first; at < end; at++) sum.add(values[at]!);
@@ -145,8 +145,8 @@ export const rangeFunctions: Readonly<
   stdvar_over_time: (window) => exactVariance(sizeOf(window), valueAt(window)),
   quantile_over_time: (window, [share]) => quantileOf(share!, valuesOf(window)),
   mad_over_time: deviation,
-  ts_of_min_over_time: (window) => seconds(window.times[placeOf(window, (a, b) => a <= b)]!),
-  ts_of_max_over_time: (window) => seconds(window.times[placeOf(window, (a, b) => a >= b)]!),
+  ts_of_min_over_time: (window) => seconds(window.times[bestIndexOf(window, (a, b) => a <= b)]!),
+  ts_of_max_over_time: (window) => seconds(window.times[bestIndexOf(window, (a, b) => a >= b)]!),
   ts_of_first_over_time: ({ times, first }) => seconds(times[first]!),
   ts_of_last_over_time: ({ times, end }) => seconds(times[end - 1]!),
   changes: (window) => steps(window, (a, b) => a !== b && !(Number.isNaN(a) && Number.isNaN(b))),

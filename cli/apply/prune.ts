@@ -10,7 +10,7 @@ import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
 
 /** The same kinds as in kubectl, as GROUP/VERSION/KIND. */
-const USUAL = [
+const DEFAULT_KINDS = [
   'core/v1/ConfigMap',
   'core/v1/Endpoints',
   'core/v1/PersistentVolumeClaim',
@@ -31,7 +31,7 @@ const USUAL = [
 
 /** The kinds that may be deleted. Refuses names of unknown kinds. */
 export function prunedKinds(allowed: readonly string[], resources: Resources): readonly Resource[] {
-  return (allowed.length === 0 ? USUAL : allowed).map((words) => {
+  return (allowed.length === 0 ? DEFAULT_KINDS : allowed).map((words) => {
     const [group = '', version = '', kind = '', ...more] = words.split('/');
     const apiVersion = group === 'core' || group === '' ? version : `${group}/${version}`;
     const resource = more.length === 0 ? resources.ofKind(apiVersion, kind) : undefined;
@@ -52,7 +52,7 @@ export interface Pruned {
  * The objects to prune: they were applied earlier, match the labels, and are in a namespace of the manifests, but in no
  * manifest.
  */
-export async function forgottenObjects(
+export async function objectsToPrune(
   client: Client,
   kinds: readonly Resource[],
   placed: readonly Placed[],

@@ -9,9 +9,9 @@ import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 /**
  * A machine that does not respond in this time is unreachable. A peer that does not complete the handshake is skipped.
  */
-const CONNECT_MS = 3_000;
+const CONNECT_TIMEOUT_MS = 3_000;
 /** The timeout for responses; slower commands set their own. */
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** The largest answer that is read into memory. */
 const ANSWER_LIMIT_BYTES = 256 * 1024 * 1024;
 
@@ -125,13 +125,13 @@ function send(
     };
     const onConnected = (): void => {
       connected = true;
-      allow(request.timeoutMs ?? ANSWER_MS, 'connected, but ');
+      allow(request.timeoutMs ?? RESPONSE_TIMEOUT_MS, 'connected, but ');
     };
-    allow(CONNECT_MS);
+    allow(CONNECT_TIMEOUT_MS);
     outgoing.on('socket', (socket) => {
       if (outgoing.reusedSocket) return onConnected();
       // The machine accepted the connection, so its peer is only busy.
-      if (!hasNext) socket.once('connect', () => allow(ANSWER_MS));
+      if (!hasNext) socket.once('connect', () => allow(RESPONSE_TIMEOUT_MS));
       socket.once('secureConnect', onConnected);
     });
     outgoing.on('error', (error) => fail(reasonOf(error, peer), error));

@@ -7,7 +7,7 @@ import { SKEIN_API } from './alerts.ts';
 
 const SECRETS = '/api/v1/namespaces/kube-system/secrets';
 /** A receiver has 15 s to answer. */
-const PATIENCE_MS = 25_000;
+const TEST_TIMEOUT_MS = 25_000;
 
 /** Guesses the type of receiver from its URL. */
 export function receiverType({ protocol, hostname, pathname }: URL): string {
@@ -34,7 +34,7 @@ function secretOf(url: URL, type: string, token: string | undefined) {
 async function test(client: Client, receiver: string): Promise<void> {
   const body = { apiVersion: 'skein.dev/v1', kind: 'AlertTest', spec: { receiver } };
   const path = `${SKEIN_API}/alerttests`;
-  await client.json({ method: 'POST', path, body, timeoutMs: PATIENCE_MS });
+  await client.json({ method: 'POST', path, body, timeoutMs: TEST_TIMEOUT_MS });
 }
 
 export const alertsToCommand: Command = {

@@ -33,7 +33,7 @@ interface List<T> {
 
 const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'TOLD'];
 
-function toldText({ status }: AlertObject, nowMs: number): string {
+function notifiedText({ status }: AlertObject, nowMs: number): string {
   const { told, partOf, silencedBy } = status;
   if (silencedBy !== undefined) return `nobody (${silencedBy})`;
   if (partOf !== undefined) return `with ${partOf}`;
@@ -56,7 +56,7 @@ export function alertsText(alerts: readonly AlertObject[], nowMs: number): strin
     agoText(one.status.since, nowMs),
     one.spec.rule,
     one.spec.title,
-    toldText(one, nowMs),
+    notifiedText(one, nowMs),
   ]);
   const details = ordered.map(({ spec: { title, why = '', remedy = '' } }) =>
     [title, why, remedy === '' ? '' : `-> ${remedy}`]

@@ -4,7 +4,7 @@ import type { ApplyOptions, Placed } from '../apply/apply-manifest.ts';
 import { applyManifest, foreseenOutcome } from '../apply/apply-manifest.ts';
 import { filedObjects } from '../apply/filed-objects.ts';
 import type { Manifest } from '../apply/manifests.ts';
-import { forgottenObjects, prunedKinds } from '../apply/prune.ts';
+import { objectsToPrune, prunedKinds } from '../apply/prune.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
 import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
@@ -29,14 +29,14 @@ const DRY_RUNS: Readonly<Record<string, string>> = {
   server: ' (server dry run)',
 };
 
-interface Wish {
+interface ApplyRequest {
   /** One of none, client and server. */
   readonly dryRun: string;
   /** The labels of -l: only matching objects are applied and pruned. */
   readonly labels: readonly (readonly [string, string])[];
 }
 
-function labelsOf(selector: string): Wish['labels'] {
+function labelsOf(selector: string): ApplyRequest['labels'] {
   return selector.split(',').map((part) => {
     const [, key, value] = /^\s*([\w./-]+)\s*==?\s*([\w.-]*)\s*$/.exec(part) ?? [];
     if (key !== undefined && value !== undefined) return [key, value];
@@ -45,7 +45,7 @@ function labelsOf(selector: string): Wish['labels'] {
 }
 
 /** Combines the flags. Throws wrong usage if they contradict each other. */
-function wishOf(args: Arguments): Wish {
+function applyRequestOf(args: Arguments): ApplyRequest {
   const kustomization = args.text('kustomize');
   if (kustomization !== undefined) {
     const line = `kubectl kustomize ${kustomization} | skein apply -f -`;
@@ -66,20 +66,20 @@ function wishOf(args: Arguments): Wish {
   return { dryRun, labels: selector === undefined ? [] : labelsOf(selector) };
 }
 
-const hasLabels = ({ object }: Manifest, wanted: Wish['labels']): boolean => {
+const hasLabels = ({ object }: Manifest, wanted: ApplyRequest['labels']): boolean => {
   const { labels } = (object['metadata'] ?? {}) as { labels?: Readonly<Record<string, unknown>> };
   return wanted.every(([key, value]) => labels?.[key] === value);
 };
 
 async function prune(
   invocation: Invocation,
-  { dryRun }: Wish,
+  { dryRun }: ApplyRequest,
   placed: readonly Placed[],
 ): Promise<void> {
   const { args, terminal } = invocation;
   const { client, resources } = await invocation.session();
   const kinds = prunedKinds(args.texts('prune-allowlist'), await resources());
-  const doomed = await forgottenObjects(client, kinds, placed, args.text('selector'));
+  const doomed = await objectsToPrune(client, kinds, placed, args.text('selector'));
   const query = { dryRun: dryRun === 'server' ? 'All' : undefined };
   await eachOf(
     invocation,
@@ -117,7 +117,7 @@ export const applyCommand: Command = {
   examples: ['skein apply -f examples/hello.yaml', 'cat web.yaml | skein apply -f -'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    const wish = wishOf(args);
+    const wish = applyRequestOf(args);
     const { client } = await invocation.session();
     const options: ApplyOptions = {
       isDryRun: wish.dryRun === 'server',

@@ -10,7 +10,7 @@ import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
 
 const NAME = 'authority rotate';
 const PATH = '/apis/skein.dev/v1/authorityrotations';
-const LOOK_EVERY_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 interface Rotation {
   readonly status: {
@@ -46,7 +46,7 @@ async function untilStep(
   for (;;) {
     const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
     if (isThere(status)) return status;
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_INTERVAL_MS);
   }
 }
 

@@ -15,17 +15,17 @@ import { pathOf } from '../client/resources.ts';
 
 const NAME = 'cp';
 /** How much of the error output in the container is kept. */
-const COMPLAINT_LIMIT = 4_096;
+const STDERR_LIMIT = 4_096;
 
 /** A path in a container, or on this machine if there is no pod. */
-interface Place {
+interface CopyLocation {
   readonly namespace?: string;
   readonly pod?: string;
   readonly path: string;
 }
 
 /** Parses `[[NAMESPACE/]POD:]PATH`. A text that begins with a dot or a slash is always a local path. */
-export function parsePlace(text: string): Place {
+export function parseLocation(text: string): CopyLocation {
   const colon = text.indexOf(':');
   if (colon < 0 || /^[./]/.test(text)) return { path: text };
   const [pod = '', namespace, ...more] = text.slice(0, colon).split('/').toReversed();
@@ -49,7 +49,7 @@ interface Ended {
 /** Runs a command in the container. */
 async function runThere(
   { args, session, terminal }: Invocation,
-  { pod = '', namespace }: Place,
+  { pod = '', namespace }: CopyLocation,
   words: readonly string[],
   { input, out = new PassThrough().resume() }: Streams = {},
 ): Promise<Ended> {
@@ -59,7 +59,7 @@ async function runThere(
   let complaint = '';
   const err = new Writable({
     write: (chunk: Buffer, _encoding, done) => {
-      complaint = (complaint + chunk.toString('utf8')).slice(0, COMPLAINT_LIMIT);
+      complaint = (complaint + chunk.toString('utf8')).slice(0, STDERR_LIMIT);
       done();
     },
   });
@@ -78,7 +78,7 @@ function check({ code, complaint }: Ended, deed: string): void {
 const isDirectory = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-const isDirectoryThere = async (invocation: Invocation, place: Place): Promise<boolean> =>
+const isDirectoryThere = async (invocation: Invocation, place: CopyLocation): Promise<boolean> =>
   (await runThere(invocation, place, ['test', '-d', place.path])).code === 0;
 
 /** Makes sure that no program takes the path for a flag. */
@@ -88,7 +88,7 @@ const plainPath = (path: string): string => (path.startsWith('-') ? `./${path}` 
 const targetOf = (path: string, isInto: boolean, source: string): string =>
   isInto || path.endsWith('/') ? join(path, basename(source)) : path;
 
-async function upload(invocation: Invocation, from: string, to: Place): Promise<void> {
+async function upload(invocation: Invocation, from: string, to: CopyLocation): Promise<void> {
   const { args, terminal } = invocation;
   const source = resolve(terminal.directory, from);
   if (statSync(source, { throwIfNoEntry: false }) === undefined) {
@@ -114,7 +114,7 @@ async function upload(invocation: Invocation, from: string, to: Place): Promise<
   check(ended, `copy to ${to.pod}:${to.path}`);
 }
 
-async function download(invocation: Invocation, from: Place, to: string): Promise<void> {
+async function download(invocation: Invocation, from: CopyLocation, to: string): Promise<void> {
   const { terminal } = invocation;
   const isWhole = await isDirectoryThere(invocation, from);
   const path = resolve(terminal.directory, to);
@@ -163,7 +163,7 @@ export const cpCommand: Command = {
     if (from === undefined || to === undefined || more.length > 0) {
       throw wrongUsage('Say from where and to where: FILE POD:FILE, or POD:FILE FILE.', NAME);
     }
-    const [source, target] = [parsePlace(from), parsePlace(to)];
+    const [source, target] = [parseLocation(from), parseLocation(to)];
     if ((source.pod === undefined) === (target.pod === undefined)) {
       throw wrongUsage('One of the two must be in a pod: POD:FILE.', NAME);
     }

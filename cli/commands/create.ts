@@ -9,7 +9,7 @@ import { createCommandOf } from '../create/maker.ts';
 import { networkMakers } from '../create/network-makers.ts';
 import { policyMakers } from '../create/policy-makers.ts';
 import { workloadMakers } from '../create/workload-makers.ts';
-import { deedFlags, deedsOf, makeObject } from '../objects/write-options.ts';
+import { writeFlags, writeOptionsOf, makeObject } from '../objects/write-options.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import { fileFlags } from './apply.ts';
 import { createTokenCommand } from './create-token.ts';
@@ -37,7 +37,7 @@ const createFromFiles: Command = {
   name: 'create',
   summary: 'Create the objects of a file; fails for those that exist',
   usage: '-f FILE',
-  flags: { ...fileFlags, ...namespaceFlag, ...deedFlags },
+  flags: { ...fileFlags, ...namespaceFlag, ...writeFlags },
   asksPeer: true,
   examples: [
     'skein create -f examples/hello.yaml',
@@ -45,7 +45,7 @@ const createFromFiles: Command = {
   ],
   run: async (invocation) => {
     checkWords(invocation);
-    const deeds = deedsOf(invocation);
+    const deeds = writeOptionsOf(invocation);
     await eachOf(
       invocation,
       await filedObjects(invocation, { mayLackName: true }),

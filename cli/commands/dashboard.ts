@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import type { Client } from '../client/client.ts';
 import { createClient } from '../client/client.ts';
 import type { Command, Invocation } from '../shell/command.ts';
-import { openLocalDoor } from '../dashboard/local-server.ts';
+import { startLocalServer } from '../dashboard/local-server.ts';
 import { openBrowser } from '../dashboard/open-browser.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { PeerObject } from './peers.ts';
@@ -63,7 +63,7 @@ export const dashboardCommand: Command = {
     if (port > LARGEST_PORT) throw wrongUsage(`--port ${port} is above ${LARGEST_PORT}.`, NAME);
     const client = await clientOfAll(invocation);
     await checkPage(client);
-    const door = await openLocalDoor(client, port);
+    const door = await startLocalServer(client, port);
     const show = async (): Promise<void> => {
       const link = door.link();
       terminal.out(`${link}\n`);

@@ -16,24 +16,24 @@ const WAIT_LIMIT_SECONDS = 3_600;
 /** Kubernetes' own clients use this by default: owners are deleted first, and their dependents afterwards. */
 const PROPAGATION = ['background', 'foreground', 'orphan'];
 
-interface Doomed {
+interface DeleteTarget {
   readonly resource: Resource;
   readonly namespace: string;
   readonly name: string;
 }
 
-async function byFile(invocation: Invocation): Promise<readonly Doomed[]> {
+async function byFile(invocation: Invocation): Promise<readonly DeleteTarget[]> {
   const placed = await filedObjects(invocation);
   return placed.map((one) => ({ ...one, name: one.manifest.name }));
 }
 
-async function byWords(invocation: Invocation): Promise<readonly Doomed[]> {
+async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]> {
   const { args } = invocation;
   const { client, resources, namespace } = await invocation.session();
   const targets = targetsOf(await resources(), args.positionals, 'delete');
   const isAll = args.isSet('all') === true;
   const labelSelector = args.text('selector');
-  const doomed: Doomed[] = [];
+  const doomed: DeleteTarget[] = [];
   for (const { resource, name } of targets) {
     if (name !== '') doomed.push({ resource, namespace, name });
     else if (!isAll && labelSelector === undefined) {
@@ -78,7 +78,7 @@ function waitSeconds({ args }: Invocation): number {
 }
 
 /** The uid of the deleted object, to tell it from a new one with the same name. */
-async function uidOf(invocation: Invocation, doomed: Doomed): Promise<string | undefined> {
+async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<string | undefined> {
   const { client } = await invocation.session();
   const path = pathOf(doomed.resource, doomed.namespace, doomed.name);
   const { metadata } = await client.json<ApiObject>({ path });
@@ -114,7 +114,7 @@ export const deleteCommand: Command = {
     const { client } = await invocation.session();
     const all = isByFile ? await byFile(invocation) : await byWords(invocation);
     if (all.length === 0 && !isByFile) terminal.err('No resources found\n');
-    const waiting: (Doomed & { readonly uid: string | undefined })[] = [];
+    const waiting: (DeleteTarget & { readonly uid: string | undefined })[] = [];
     await eachOf(invocation, all, async (doomed) => {
       const { resource, namespace, name } = doomed;
       try {

@@ -30,7 +30,7 @@ export interface Diagnosis {
 export const DIAGNOSIS_PATH = '/apis/skein.dev/v1/diagnoses/self';
 
 /** The peer that is asked waits up to 3 s for the others. */
-const PATIENCE_MS = 15_000;
+const DIAGNOSIS_TIMEOUT_MS = 15_000;
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
@@ -91,7 +91,7 @@ export const doctorCommand: Command = {
     }
     const diagnosis = await client.json<Diagnosis>({
       path: DIAGNOSIS_PATH,
-      timeoutMs: PATIENCE_MS,
+      timeoutMs: DIAGNOSIS_TIMEOUT_MS,
     });
     terminal.out(isValue ? formatValue(diagnosis, format) : diagnosisText(diagnosis));
     return isHealthy(diagnosis) ? EXIT.done : EXIT.refused;

@@ -39,7 +39,7 @@ export interface Evacuation {
 }
 
 /** Such as `aws 5, paris 7`. */
-export const copiesText = (copies: Readonly<Record<string, number>>, sign = ''): string =>
+export const replicasText = (copies: Readonly<Record<string, number>>, sign = ''): string =>
   Object.entries(copies)
     .map(([zone, count]) => `${zone} ${sign}${count}`)
     .join(', ');
@@ -52,7 +52,7 @@ function movesText({ moves, pinned = [] }: Evacuation['status']): string {
   const rows = moves.map(({ namespace, name, copies, to, addedPrice = 0 }) => [
     `${namespace}/${name}`,
     String(copies),
-    copiesText(to),
+    replicasText(to),
     addedPrice === 0 ? '-' : `${addedPrice > 0 ? '+' : ''}${priceText(addedPrice)}`,
   ]);
   return formatTable([['DEPLOYMENT', 'COPIES', 'TO', 'PRICE AN HOUR'], ...rows]);

@@ -11,7 +11,7 @@ import {
   portOf,
 } from '../create/maker.ts';
 import type { Fields } from '../create/maker.ts';
-import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { askedByName, objectsOf } from '../objects/object-selection.ts';
 import type { Found } from '../output/object-output.ts';
@@ -132,13 +132,13 @@ export const exposeCommand: Command = {
     'session-affinity': { value: 'HOW', help: 'None (default) or ClientIP' },
     ...fileFlags,
     ...namespaceFlag,
-    ...deedFlags,
+    ...writeFlags,
   },
   asksPeer: true,
   examples: ['skein expose deploy/hello --port 80 --target-port 8080'],
   run: async (invocation) => {
     const { args } = invocation;
-    const deeds = deedsOf(invocation);
+    const deeds = writeOptionsOf(invocation);
     const { client } = await invocation.session();
     const all = await askedByName(invocation);
     await eachOf(invocation, all, async (asked) => {

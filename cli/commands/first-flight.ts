@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { packageProgram } from '../../runtime/index.ts';
 import type { Command } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import { fly } from '../demo/demo.ts';
+import { runDemo } from '../demo/demo.ts';
 import { pinnedPort } from '../demo/ports.ts';
 
 export const firstFlightCommand: Command = {
@@ -27,7 +27,7 @@ export const firstFlightCommand: Command = {
     }
     const { SKEIN_MESH_PORT, SKEIN_API_PORT, npm_lifecycle_event } = terminal.environment;
     terminal.goOnUnread();
-    return fly({
+    return runDemo({
       // Peers keep their zone, so each kind of demo has peers of its own.
       directory: join(terminal.directory, '.skein', ...(zones === undefined ? [] : ['zones'])),
       kubeconfig: join(terminal.directory, '.skein', 'kubeconfig'),

@@ -21,7 +21,7 @@ import { watchFrom, withQuery } from '../client/watch.ts';
 import { fileFlags } from './apply.ts';
 
 /** The requested objects and the output format. */
-interface Wish {
+interface GetRequest {
   readonly all: readonly Asked[];
   readonly selection: Selection;
   /** Undefined for the server's table. */
@@ -70,7 +70,7 @@ const inZone = (found: Found, zone: string | undefined): Found => {
 
 async function printObjects(
   invocation: Invocation,
-  { all, selection, sorting }: Wish,
+  { all, selection, sorting }: GetRequest,
   printer: ObjectPrinter,
 ): Promise<readonly CommandFailure[]> {
   const parts = await partsOf(invocation);
@@ -108,7 +108,7 @@ async function* tablesOf(
   invocation: Invocation,
   client: Client,
   asked: Asked,
-  { selection, sorting }: Wish,
+  { selection, sorting }: GetRequest,
 ): AsyncGenerator<ServerTable> {
   if (sorting === undefined) {
     // Only these two columns need the metadata, which are longer than the row itself.
@@ -127,7 +127,10 @@ async function* tablesOf(
   yield { ...first, rows: sorting.sort(rows, ({ object }) => object) };
 }
 
-async function printTables(invocation: Invocation, wish: Wish): Promise<readonly CommandFailure[]> {
+async function printTables(
+  invocation: Invocation,
+  wish: GetRequest,
+): Promise<readonly CommandFailure[]> {
   const { all, isWide } = wish;
   const parts = await partsOf(invocation);
   const kinds = new Set(all.map(({ resource }) => resource));
@@ -164,7 +167,7 @@ async function printTables(invocation: Invocation, wish: Wish): Promise<readonly
   return parts.length === 1 ? failures : missed(failures, printed > 0);
 }
 
-async function follow(invocation: Invocation, wish: Wish): Promise<void> {
+async function follow(invocation: Invocation, wish: GetRequest): Promise<void> {
   const { client, parts } = await invocation.session();
   const { terminal } = invocation;
   if (parts !== undefined) throw wrongUsage('--watch follows one zone: --zone NAME.', 'get');
@@ -245,7 +248,7 @@ export const getCommand: Command = {
         fieldSelector: args.text('field-selector'),
       },
     };
-    const wish: Wish = { ...given, all: await askedObjects(invocation) };
+    const wish: GetRequest = { ...given, all: await askedObjects(invocation) };
     if (wish.all.length === 0) return;
     if (args.isSet('watch') === true) {
       await follow(invocation, wish);

@@ -19,7 +19,7 @@ const LOAD = 'images load';
 const UNLOAD = 'images unload';
 const PATH = '/apis/skein.dev/v1/loadedimages';
 /** In base64, a chunk is still within the API's limit for a body. */
-const PIECE_BYTES = 2 << 20;
+const CHUNK_BYTES = 2 << 20;
 
 interface LoadedList {
   readonly items: readonly {
@@ -65,7 +65,7 @@ async function send(
     await put(offset, content.subarray(offset));
     return;
   }
-  const options = { start: offset, highWaterMark: PIECE_BYTES };
+  const options = { start: offset, highWaterMark: CHUNK_BYTES };
   for await (const bytes of createReadStream(content, options)) {
     offset = await put(offset, bytes as Buffer);
   }

@@ -14,7 +14,7 @@ type Field = 'labels' | 'annotations';
 /** The new values; null removes one. */
 type Changes = Readonly<Record<string, string | null>>;
 
-interface Wish {
+interface LabelRequest {
   readonly words: readonly string[];
   readonly changes: Changes;
 }
@@ -22,7 +22,7 @@ interface Wish {
 const isChange = (word: string): boolean => word.includes('=') || /[^-]-$/.test(word);
 
 /** Separates the arguments `KIND NAME k=v other-` into objects and changes. */
-export function parseChanges(positionals: readonly string[], command: string): Wish {
+export function parseChanges(positionals: readonly string[], command: string): LabelRequest {
   const first = positionals.findIndex(isChange);
   const words = first < 0 ? positionals : positionals.slice(0, first);
   const wanted = first < 0 ? [] : positionals.slice(first);

@@ -7,7 +7,7 @@ import type { PeerStatus } from './status.ts';
 import { STATUS_PATH } from './status.ts';
 
 /** The peer answers only after it has left, and draining takes as long as its pods need to end. */
-const LEAVE_MS = 150_000;
+const LEAVE_TIMEOUT_MS = 150_000;
 
 export const leaveCommand: Command = {
   name: 'leave',
@@ -37,7 +37,7 @@ export const leaveCommand: Command = {
       method: 'POST',
       path: '/apis/skein.dev/v1/leaves',
       body: { apiVersion: 'skein.dev/v1', kind: 'Leave' },
-      timeoutMs: LEAVE_MS,
+      timeoutMs: LEAVE_TIMEOUT_MS,
     });
     terminal.out(`${status.name} left\n`);
   },

@@ -103,7 +103,7 @@ async function printFound(
 }
 
 /** If the pod's node does not respond, another node may have a replica of its log. */
-async function printLogOrCopy(
+async function printLogOrReplica(
   invocation: Invocation,
   session: Session,
   resources: Resources,
@@ -214,7 +214,7 @@ export const logsCommand: Command = {
       const all = args.isSet('all-containers') === true;
       const containers = all ? containersOf(pod) : [args.text('container')];
       for (const container of containers) {
-        await printLogOrCopy(invocation, session, resources, pod, container);
+        await printLogOrReplica(invocation, session, resources, pod, container);
       }
     }
     return EXIT.done;

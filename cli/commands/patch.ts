@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command, Invocation } from '../shell/command.ts';
 import { eachOf, namespaceFlag } from '../shell/command.ts';
-import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { askedByName, objectsOf } from '../objects/object-selection.ts';
 import { pathOf } from '../client/resources.ts';
@@ -64,7 +64,7 @@ export const patchCommand: Command = {
     subresource: { value: 'NAME', help: 'a part of the object: status, scale or resize' },
     ...fileFlags,
     ...namespaceFlag,
-    ...deedFlags,
+    ...writeFlags,
   },
   asksPeer: true,
   examples: [
@@ -74,7 +74,7 @@ export const patchCommand: Command = {
   run: async (invocation) => {
     const patch = readPatch(invocation);
     const contentType = contentTypeOf(invocation, patch);
-    const deeds = deedsOf(invocation);
+    const deeds = writeOptionsOf(invocation);
     const { client } = await invocation.session();
     const all = await askedByName(invocation);
     await eachOf(invocation, all, async (asked) => {

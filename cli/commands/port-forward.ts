@@ -16,13 +16,13 @@ const LARGEST_PORT = 65_535;
 const LOCALHOST = ['127.0.0.1', '::1'];
 
 /** A local port, with 0 for any free one, and the remote port by number or name. */
-interface Wish {
+interface PortMapping {
   readonly local: number | undefined;
   readonly remote: string;
 }
 
 /** Parses `8080:80`, `80`, `:80` and `8080:http`. */
-export function parseForward(text: string): Wish {
+export function parseForward(text: string): PortMapping {
   const [, local, remote = ''] = /^(?:(\d*):)?([a-z0-9-]+)$/i.exec(text) ?? [];
   const isPort = (port: string, least: number): boolean =>
     Number(port) >= least && Number(port) <= LARGEST_PORT;
@@ -96,7 +96,7 @@ const shownHost = (host: string): string => (host.includes(':') ? `[${host}]` : 
 /** `localhost` has an IPv4 and an IPv6 address, and a machine may lack one of them. */
 async function listenAll(
   { args, terminal }: Invocation,
-  wish: Wish,
+  wish: PortMapping,
   port: number,
   accept: (local: Socket) => void,
 ): Promise<readonly Server[]> {
@@ -128,7 +128,7 @@ async function listenAll(
 async function forward(
   invocation: Invocation,
   pod: ApiObject,
-  wishes: readonly (readonly [Wish, number])[],
+  wishes: readonly (readonly [PortMapping, number])[],
 ): Promise<void> {
   const { terminal, session } = invocation;
   const { client, resources } = await session();

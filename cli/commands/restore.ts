@@ -64,7 +64,7 @@ async function restore(invocation: Invocation): Promise<number> {
     try {
       // A pod that already waits for the claim must not start before it is filled.
       const wanted = claim === undefined ? object : withPendingRestore(object as object);
-      done = await bringBack(client, resource, wanted, settings, claim !== undefined);
+      done = await restoreObject(client, resource, wanted, settings, claim !== undefined);
       terminal.out(`${name} ${done}${settings.isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
       const failure = asFailure(error);
@@ -161,7 +161,7 @@ const namedIn = (resources: Resources, words: readonly string[]): readonly Named
     throw wrongUsage(`Name which of the ${resource.plural}: KIND/NAME.`, 'restore');
   });
 
-async function bringBack(
+async function restoreObject(
   client: Client,
   resource: Resource,
   object: ApiObject,

@@ -13,7 +13,7 @@ import {
   portOf,
 } from '../create/maker.ts';
 import type { Fields } from '../create/maker.ts';
-import { deedFlags, deedsOf } from '../objects/write-options.ts';
+import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 import { mergePatched } from '../objects/merge-patch.ts';
@@ -142,7 +142,7 @@ export const runCommand: Command = {
     'pod-running-timeout': { value: 'TIME', help: 'how long it may take to start (default: 1m)' },
     rm: { help: 'with -i or --attach: delete the pod at the end' },
     ...namespaceFlag,
-    ...deedFlags,
+    ...writeFlags,
   },
   asksPeer: true,
   examples: [
@@ -166,7 +166,7 @@ export const runCommand: Command = {
     const pod = podOf(args, name);
     const isExposed = args.isSet('expose') === true;
     const built = isExposed ? [serviceOf(args, pod), pod] : [pod];
-    const deeds = deedsOf(invocation);
+    const deeds = writeOptionsOf(invocation);
     const startMs = startMsOf(args);
     if (!stays || deeds.dryRun !== 'none') {
       await makeBuilt(invocation, built, deeds);

@@ -8,8 +8,8 @@ import type { ZoneObject } from './zones.ts';
 
 const NAME = 'spread';
 /** If the zones have not agreed within this time, the user is told so. */
-const PATIENCE_MS = 10_000;
-const LOOK_EVERY_MS = 250;
+const AGREEMENT_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 250;
 
 interface Placement {
   readonly metadata: { readonly generation?: number };
@@ -48,7 +48,7 @@ async function put<T>(client: Client, path: string, name: string, body: object):
   }
 }
 
-async function haveNamespace(client: Client, name: string): Promise<void> {
+async function ensureNamespace(client: Client, name: string): Promise<void> {
   const path = '/api/v1/namespaces';
   try {
     await client.json({ path: `${path}/${encodeURIComponent(name)}` });
@@ -85,8 +85,8 @@ async function answered(client: Client, path: string, placed: Placement): Promis
   let found = placed;
   const isAnswered = (): boolean =>
     (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0);
-  for (let waited = 0; waited < PATIENCE_MS && !isAnswered(); waited += LOOK_EVERY_MS) {
-    await delay(LOOK_EVERY_MS);
+  for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
+    await delay(POLL_INTERVAL_MS);
     found = await client.json<Placement>({ path: `${path}/placement` });
   }
   return found;
@@ -143,7 +143,7 @@ export const spreadCommand: Command = {
       status?.homeOf?.includes(namespace) === true;
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
     const others = (zones ?? known).filter((zone) => zone !== home?.metadata?.name);
-    await haveNamespace(client, namespace);
+    await ensureNamespace(client, namespace);
     const isAdopting = args.isSet('adopt') === true;
     const path = placementsIn(namespace);
     const placed = await put<Placement>(client, path, 'placement', {

@@ -6,7 +6,7 @@ import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 
 /** The address of a Service at one peer. */
-export interface Front {
+export interface Frontend {
   readonly namespace: string;
   readonly service: string;
   readonly portName?: string;
@@ -39,7 +39,7 @@ export interface PeerStatus {
     /** Absent for a witness. */
     readonly nodeAddress?: string;
     readonly fullDisks?: readonly string[];
-    readonly fronts: readonly Front[];
+    readonly fronts: readonly Frontend[];
   };
 }
 

@@ -10,7 +10,7 @@ interface NewToken {
 }
 
 /** The resource and the body of the request for the token. */
-function wishOf(args: Arguments): { readonly plural: string; readonly body: unknown } {
+function tokenRequestOf(args: Arguments): { readonly plural: string; readonly body: unknown } {
   const ttl = args.text('ttl');
   const ttlSeconds = ttl === undefined ? undefined : parseSeconds(ttl);
   if (ttl !== undefined && (ttlSeconds === undefined || ttlSeconds === 0)) {
@@ -66,7 +66,7 @@ export const tokenCreateCommand: Command = {
   asksPeer: true,
   examples: ['skein token create --ttl 1h > token', 'skein token create --api --ttl 15m'],
   run: async ({ args, terminal, session }) => {
-    const { plural, body } = wishOf(args);
+    const { plural, body } = tokenRequestOf(args);
     const { client } = await session();
     const { status } = await client.json<NewToken>({
       method: 'POST',

@@ -28,7 +28,7 @@ interface Metrics extends ApiObject {
 }
 
 /** One line of the table: the names and the use. */
-interface Taker {
+interface UsageRow {
   readonly names: readonly string[];
   readonly usage: Usage;
 }
@@ -50,12 +50,12 @@ const shareText = (part: number, whole: number): string =>
   whole === 0 ? '<unknown>' : `${Math.floor((100 * part) / whole)}%`;
 
 /** Sorts by the field of --sort-by, the greatest first, otherwise by name. */
-function ordered(takers: readonly Taker[], { args }: Invocation): readonly Taker[] {
+function ordered(takers: readonly UsageRow[], { args }: Invocation): readonly UsageRow[] {
   const given = args.text('sort-by');
   const by = SORTS.find((one) => one === given);
   if (by !== undefined) return takers.toSorted((a, b) => b.usage[by] - a.usage[by]);
   if (given !== undefined) throw wrongUsage(`--sort-by ${given} is not cpu or memory.`, NAME);
-  const name = ({ names }: Taker): string => names.join('/');
+  const name = ({ names }: UsageRow): string => names.join('/');
   return takers.toSorted((a, b) => (name(a) < name(b) ? -1 : 1));
 }
 
@@ -113,7 +113,7 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
   const place = isEverywhere ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`;
   const withContainers = args.isSet('containers') === true;
   const metrics = await readMetrics(invocation, place, name);
-  const takers = metrics.flatMap(({ metadata, containers = [] }): readonly Taker[] => {
+  const takers = metrics.flatMap(({ metadata, containers = [] }): readonly UsageRow[] => {
     const names = [...(isEverywhere ? [metadata?.namespace ?? ''] : []), metadata?.name ?? ''];
     if (!withContainers) {
       return [{ names, usage: sumOf(containers.map(({ usage }) => usageOf(usage))) }];
@@ -124,7 +124,7 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
     ...(isEverywhere ? ['NAMESPACE'] : []),
     ...(withContainers ? ['POD', 'NAME'] : ['NAME']),
   ];
-  const rowOf = ({ names, usage }: Taker): string[] => [
+  const rowOf = ({ names, usage }: UsageRow): string[] => [
     ...names,
     cpuText(usage),
     memoryText(usage),

@@ -8,7 +8,7 @@ import { wrongUsage } from '../shell/failure.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import { formatTable } from '../output/table.ts';
 import { targetsOf } from '../client/resources.ts';
-import { copiesText, priceText } from './evacuate.ts';
+import { replicasText, priceText } from './evacuate.ts';
 
 const NAME = 'why';
 
@@ -55,7 +55,7 @@ function explanationText({ status }: Explanation, nowMs: number): string {
     String(copies),
     String(ready),
     price === undefined ? '-' : priceText(price),
-    copiesText(ifLost, '+') || '-',
+    replicasText(ifLost, '+') || '-',
   ]);
   const zoneHeader = ['ZONE', 'COPIES', 'READY', 'PRICE OF ONE', 'IF IT IS LOST'];
   const tables = [

@@ -11,7 +11,7 @@ interface Written {
   readonly status?: unknown;
 }
 
-interface LateEdit {
+interface UnreplicatedWrite {
   readonly spec: {
     readonly kind: string;
     readonly namespace: string;
@@ -22,13 +22,13 @@ interface LateEdit {
   readonly status: { readonly home: string; readonly foundAt: string; readonly why?: string };
 }
 
-const whatOf = ({ spec: { before, after } }: LateEdit): string => {
+const whatOf = ({ spec: { before, after } }: UnreplicatedWrite): string => {
   if (after === undefined) return 'deleted';
   return before === undefined ? 'made' : 'changed';
 };
 
 /** The object as a manifest that can be applied over what is there now. */
-function manifestOf({ spec: { after } }: LateEdit): readonly unknown[] {
+function manifestOf({ spec: { after } }: UnreplicatedWrite): readonly unknown[] {
   if (after === undefined) return [];
   const { status: _status, metadata = {}, ...rest } = after;
   const { name, namespace, labels, annotations } = metadata;
@@ -51,7 +51,7 @@ export const zonesLateCommand: Command = {
     }
     const { client } = await session();
     const path = '/apis/skein.dev/v1/lateedits';
-    const { items } = await client.json<{ readonly items: readonly LateEdit[] }>({ path });
+    const { items } = await client.json<{ readonly items: readonly UnreplicatedWrite[] }>({ path });
     if (output === 'yaml') {
       const manifests = items.flatMap(manifestOf);
       terminal.out(writeYaml({ apiVersion: 'v1', kind: 'List', items: manifests }));

@@ -2,8 +2,8 @@
 
 import type { Command, Invocation } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
-import type { Deeds } from '../objects/write-options.ts';
-import { deedFlags, deedsOf, makeObject } from '../objects/write-options.ts';
+import type { WriteOptions } from '../objects/write-options.ts';
+import { writeFlags, writeOptionsOf, makeObject } from '../objects/write-options.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Resource } from '../client/resources.ts';
 import { fullName } from '../client/resources.ts';
@@ -88,7 +88,7 @@ function unservedKind({ apiVersion = '', kind = '' }: ApiObject): Resource {
 export async function makeBuilt(
   invocation: Invocation,
   built: readonly ApiObject[],
-  deeds: Deeds = deedsOf(invocation),
+  deeds: WriteOptions = writeOptionsOf(invocation),
   done?: string,
 ): Promise<void> {
   for (const object of built) {
@@ -136,7 +136,7 @@ export function createCommandOf(maker: Maker): Command {
     aliases: aliases.map((alias) => `create ${alias}`),
     summary: maker.summary,
     usage: `${choice}NAME${maker.usage === undefined ? '' : ` ${maker.usage}`}`,
-    flags: { ...maker.flags, ...(namespaced ? namespaceFlag : {}), ...deedFlags },
+    flags: { ...maker.flags, ...(namespaced ? namespaceFlag : {}), ...writeFlags },
     asksPeer: true,
     examples: maker.examples,
     run: async (invocation) => {

@@ -5,7 +5,7 @@ import { targetText } from './findings.ts';
 import { apiPath } from './route.ts';
 import type { Workload } from './workloads.ts';
 
-export interface Deed {
+export interface Action {
   /** The label of its button. */
   readonly name: string;
   /** Shown while the action can still be cancelled: `Restarting web`. */
@@ -50,7 +50,7 @@ export function versionOf({ controller }: Workload): string | undefined {
 }
 
 /** Whether two actions count as one: the user clicked twice, or corrected a number. */
-export const isSameDeed = (one: Deed, other: Deed): boolean =>
+export const isSameAction = (one: Action, other: Action): boolean =>
   one.name === other.name && one.path === other.path;
 
 const pathOf = ({ kind, namespace, name }: Workload): string =>
@@ -68,7 +68,7 @@ export function needOf(
   return { verb, group, resource, subresource, namespace, name };
 }
 
-export function scaleDeed(workload: Workload, replicas: number): Deed {
+export function scaleAction(workload: Workload, replicas: number): Action {
   const { name } = workload;
   return {
     name: 'Scale',
@@ -83,7 +83,7 @@ export function scaleDeed(workload: Workload, replicas: number): Deed {
 }
 
 /** Replaces all pods, one after another. `now` is the time as the API writes it. */
-export function restartDeed(workload: Workload, now: string): Deed {
+export function restartAction(workload: Workload, now: string): Action {
   const annotations = { 'kubectl.kubernetes.io/restartedAt': now };
   return {
     name: 'Restart',
@@ -98,7 +98,7 @@ export function restartDeed(workload: Workload, now: string): Deed {
 }
 
 /** Goes back to this template of an earlier revision. */
-export function undoDeed(workload: Workload, revision: number, template: unknown): Deed {
+export function undoAction(workload: Workload, revision: number, template: unknown): Action {
   return {
     name: 'Undo last change',
     doing: `Taking ${workload.name} back to revision ${revision}`,
@@ -112,7 +112,7 @@ export function undoDeed(workload: Workload, revision: number, template: unknown
 }
 
 /** Also deletes its pods. */
-export const deleteDeed = (workload: Workload): Deed => ({
+export const deleteAction = (workload: Workload): Action => ({
   name: 'Delete',
   doing: `Deleting ${workload.name}`,
   done: `${workload.name} is deleted`,

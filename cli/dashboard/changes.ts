@@ -1,7 +1,7 @@
 // Lists recent changes, the newest first: creations, rollouts, restarts, moves, and machines that joined or left.
 
 import { plural } from './health.ts';
-import type { Controller, Happening, Node, Peer } from './objects.ts';
+import type { Controller, ClusterEvent, Node, Peer } from './objects.ts';
 import { conditionOf, lastTimeOf, timeOf } from './objects.ts';
 import { endText } from './pod-state.ts';
 import type { Workload } from './workloads.ts';
@@ -19,7 +19,7 @@ export interface Recent {
   readonly workloads: readonly Workload[];
   readonly nodes: Iterable<Node>;
   readonly peers: Iterable<Peer>;
-  readonly events: Iterable<Happening>;
+  readonly events: Iterable<ClusterEvent>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -88,7 +88,7 @@ function ofPeer({ metadata, status = {} }: Peer): Change[] {
   return change(status.endedAt, name, 'was removed', 'were removed');
 }
 
-const ofEvent = (event: Happening): Change[] =>
+const ofEvent = (event: ClusterEvent): Change[] =>
   TOLD.has(event.reason ?? '')
     ? change(lastTimeOf(event), event.involvedObject?.name ?? '', event.message ?? '')
     : [];

@@ -1,10 +1,10 @@
 // The Events of a workload, the newest first.
 
-import type { Happening } from './objects.ts';
+import type { ClusterEvent } from './objects.ts';
 import { lastTimeOf } from './objects.ts';
 import type { Workload } from './workloads.ts';
 
-export interface Told {
+export interface ShownEvent {
   readonly time: string;
   readonly reason: string;
   readonly message: string;
@@ -16,14 +16,14 @@ const EVENTS_LIMIT = 20;
 /** Covers the workload, its pods, and the objects between them. A message that several share appears once. */
 export function eventsAbout(
   { namespace, kind, name, pods }: Workload,
-  events: readonly Happening[],
-): readonly Told[] {
+  events: readonly ClusterEvent[],
+): readonly ShownEvent[] {
   const names = new Set(pods.map((pod) => `Pod/${pod.name}`)).add(`${kind}/${name}`);
   for (const { pod } of pods) {
     for (const owner of pod.metadata?.ownerReferences ?? [])
       names.add(`${owner.kind}/${owner.name}`);
   }
-  const told = new Map<string, Told>();
+  const told = new Map<string, ShownEvent>();
   const sorted = events
     .filter(({ involvedObject: of = {} }) => {
       return of.namespace === namespace && names.has(`${of.kind}/${of.name}`);

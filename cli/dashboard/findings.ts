@@ -3,7 +3,7 @@
 import type { Health } from './health.ts';
 import { asSentence, byHealth, plural } from './health.ts';
 import type { Machine } from './machines.ts';
-import type { DoctorFinding, SilentAlert } from './objects.ts';
+import type { DoctorFinding, SilencedAlert } from './objects.ts';
 import type { Workload } from './workloads.ts';
 import { stateText } from './workloads.ts';
 
@@ -153,7 +153,7 @@ function ofDoctor({ severity, sentence, remedy = '' }: DoctorFinding): Finding {
 const ORDER: readonly Finding['health'][] = ['fault', 'attention', 'note'];
 
 /** The silence of each finding, by the finding's id. */
-const silencesOf = (alerts: readonly SilentAlert[]): ReadonlyMap<string, string> =>
+const silencesOf = (alerts: readonly SilencedAlert[]): ReadonlyMap<string, string> =>
   new Map(
     alerts.flatMap(({ metadata = {}, spec = {}, status = {} }) => {
       const { kind = '', name = '' } = spec;
@@ -167,7 +167,7 @@ export function findingsOf(
   machines: readonly Machine[],
   workloads: readonly Workload[],
   told: readonly DoctorFinding[],
-  alerts: readonly SilentAlert[] = [],
+  alerts: readonly SilencedAlert[] = [],
 ): readonly Finding[] {
   const silences = silencesOf(alerts);
   const away = new Set(machines.filter(({ word }) => word === 'away').map(({ name }) => name));

@@ -20,10 +20,10 @@ const HOST = '127.0.0.1';
 const ROOT = '/ui/';
 /** The files of the page. `/ui/../api` is not among them: it is a path of the API, for which one needs the token. */
 const FILE = /^\/ui\/(?:\w+\.\w+)?$/;
-const WORD_BYTES = 24;
+const NONCE_BYTES = 24;
 const BODY_LIMIT_BYTES = 1024 * 1024;
 /** The timeout for a peer to begin its response. The doctor queries all machines first. */
-const ANSWER_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 /** A stream that a peer refused closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 const BROKEN = 1_011;
@@ -44,13 +44,13 @@ const PASSED_HEADERS = [
   'x-content-type-options',
 ];
 
-export interface LocalDoor {
+export interface LocalServer {
   /** A URL that opens the dashboard once. */
   readonly link: () => string;
   readonly close: () => Promise<void>;
 }
 
-const newWord = (): string => randomBytes(WORD_BYTES).toString('base64url');
+const newNonce = (): string => randomBytes(NONCE_BYTES).toString('base64url');
 
 function isSame(given: string, known: string): boolean {
   const [one, other] = [Buffer.from(given), Buffer.from(known)];
@@ -82,7 +82,7 @@ async function requestOf(message: IncomingMessage): Promise<Request> {
   return {
     method: message.method ?? 'GET',
     path: message.url ?? '/',
-    timeoutMs: ANSWER_MS,
+    timeoutMs: RESPONSE_TIMEOUT_MS,
     ...(accept !== undefined && { accept }),
     ...(contentType !== undefined && { contentType }),
     ...(text !== '' && { body: JSON.parse(text) as unknown }),
@@ -126,8 +126,8 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
 }
 
 /** Starts the server. With port 0 the system chooses one. */
-export async function openLocalDoor(client: Client, wantedPort: number): Promise<LocalDoor> {
-  const token = newWord();
+export async function startLocalServer(client: Client, wantedPort: number): Promise<LocalServer> {
+  const token = newNonce();
   const words = new Set<string>();
   const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => SPOKEN });
   const server = createServer();
@@ -182,7 +182,7 @@ export async function openLocalDoor(client: Client, wantedPort: number): Promise
 
   return {
     link: () => {
-      const word = newWord();
+      const word = newNonce();
       words.add(word);
       return `http://${HOST}:${port}${ROOT}#word=${word}`;
     },

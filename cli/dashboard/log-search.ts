@@ -36,7 +36,7 @@ const nameIn = <T>(table: Readonly<Record<string, T>>, key = ''): T | undefined 
   Object.hasOwn(table, key) ? table[key] : undefined;
 
 /** The parameters of GET /apis/skein.dev/v1/logs. */
-export function logQuestion({ typed, since }: LogSearch): URLSearchParams {
+export function logSearchQuery({ typed, since }: LogSearch): URLSearchParams {
   const question = new URLSearchParams({ since });
   for (const token of typed.match(TOKENS) ?? []) {
     const [, place, value = ''] = /^(\w+):(.+)$/.exec(token) ?? [];

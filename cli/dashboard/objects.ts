@@ -105,7 +105,7 @@ export interface Node extends AnyObject {
   };
 }
 
-export interface Happening extends AnyObject {
+export interface ClusterEvent extends AnyObject {
   readonly type?: string;
   readonly reason?: string;
   readonly message?: string;
@@ -141,7 +141,7 @@ export interface DoctorFinding {
 }
 
 /** The fields of an alert that say whether it is silenced. */
-export interface SilentAlert {
+export interface SilencedAlert {
   readonly metadata?: { readonly namespace?: string };
   readonly spec?: { readonly kind?: string; readonly name?: string };
   readonly status?: { readonly silencedBy?: string };
@@ -159,5 +159,5 @@ export function timeOf(text: string | undefined): number | undefined {
   return Number.isNaN(time) ? undefined : time;
 }
 
-export const lastTimeOf = ({ series, lastTimestamp, eventTime, metadata }: Happening): string =>
+export const lastTimeOf = ({ series, lastTimestamp, eventTime, metadata }: ClusterEvent): string =>
   series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';

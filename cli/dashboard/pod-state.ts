@@ -31,7 +31,7 @@ const SLOW_MS = 3 * 60_000;
 const RECENT_MS = 10 * 60_000;
 const RESTARTS_LIMIT = 3;
 /** Termination messages may be long, and are cut. The log has the whole text. */
-const MESSAGE_LETTERS = 200;
+const MESSAGE_LIMIT = 200;
 
 const OF_IMAGES = new Set([
   'ErrImagePull',
@@ -48,7 +48,7 @@ const OF_SETTINGS = new Set([
 ]);
 
 const short = (text: string): string =>
-  text.length > MESSAGE_LETTERS ? `${text.slice(0, MESSAGE_LETTERS)}…` : text;
+  text.length > MESSAGE_LIMIT ? `${text.slice(0, MESSAGE_LIMIT)}…` : text;
 
 /** Why a container ended: `it ended with code 1: no such file`. */
 export function endText({ reason, exitCode = 0, message = '' }: EndedContainer): string {

@@ -13,7 +13,7 @@ import { refused } from '../shell/failure.ts';
 /**
  * How long a peer has to stop itself and its pods, which keep running if it is killed. Busy machines need a long time.
  */
-const STOP_MS = 60_000;
+const STOP_TIMEOUT_MS = 60_000;
 
 /** The values in the line `ready …`. */
 export interface Ready {
@@ -63,7 +63,7 @@ export function parseReady(line: string): Ready | undefined {
 }
 
 /** The last error message in the peer's log. */
-function lastWords(logFile: string): string {
+function lastError(logFile: string): string {
   const text = readFileSync(logFile, 'utf8');
   const at = text.lastIndexOf('\nskein: ');
   if (at >= 0) return text.slice(at + '\nskein: '.length).trim();
@@ -99,7 +99,7 @@ export function startChild(options: ChildOptions): ChildPeer {
       if (said !== undefined) resolve(said);
     });
     void exited.then((exit) =>
-      reject(refused(`${options.name} ${exitText(exit)}: ${lastWords(options.logFile)}`)),
+      reject(refused(`${options.name} ${exitText(exit)}: ${lastError(options.logFile)}`)),
     );
   });
   ready.catch(() => undefined);
@@ -113,7 +113,7 @@ export function startChild(options: ChildOptions): ChildPeer {
     stop: async () => {
       if (hasExited()) return true;
       child.kill('SIGTERM');
-      const timeout = delay(STOP_MS, 'late' as const, { ref: false });
+      const timeout = delay(STOP_TIMEOUT_MS, 'late' as const, { ref: false });
       if ((await Promise.race([exited, timeout])) !== 'late') return true;
       child.kill('SIGKILL');
       await exited;

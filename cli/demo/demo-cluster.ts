@@ -18,13 +18,13 @@ export const PEER_NAMES = ['peer-1', 'peer-2', 'peer-3'] as const;
 
 const ZONE = 'home';
 /** With a zone for each peer: their names, in the order of the peers. */
-export const FLIGHT_ZONES = ['office', 'paris', 'aws'] as const;
+export const DEMO_ZONES = ['office', 'paris', 'aws'] as const;
 /** The file that a peer writes when it becomes a member; after that it needs no token. */
 const MEMBERSHIP_FILE = 'membership.json';
 /** How long a peer has to start when it is only restarted to end its pods. */
 const REVIVE_MS = 60_000;
 
-export interface FlockOptions {
+export interface DemoClusterOptions {
   /** The directory `.skein`, with a folder for each peer, their logs, the kubeconfig and the ports. */
   readonly directory: string;
   /** Default: in that directory. */
@@ -38,7 +38,7 @@ export interface FlockOptions {
   readonly interrupted: AbortSignal;
 }
 
-export interface Flock {
+export interface DemoCluster {
   /** Resolves when all peers are ready and the kubeconfig is written. */
   readonly start: () => Promise<void>;
   readonly kubeconfig: string;
@@ -91,7 +91,7 @@ async function createToken(access: PeerAccess, newZone?: string): Promise<string
 }
 
 /** Does not start anything yet. */
-export function createFlock(options: FlockOptions): Flock {
+export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
   const { directory, interrupted, tell, hasZones = false } = options;
   const planFile = join(directory, 'ports.json');
   const kubeconfig = options.kubeconfig ?? join(directory, 'kubeconfig');
@@ -113,7 +113,7 @@ export function createFlock(options: FlockOptions): Flock {
       ['api-listen', `127.0.0.1:${plan.api[index]}`],
       ['label', `topology.kubernetes.io/zone=rack-${index + 1}`],
       ...(address === undefined
-        ? [['zone', hasZones ? FLIGHT_ZONES[index]! : ZONE] as const]
+        ? [['zone', hasZones ? DEMO_ZONES[index]! : ZONE] as const]
         : [['token', '-'] as const]),
     ];
     const verb = address === undefined ? ['up'] : ['join', address];
@@ -168,7 +168,7 @@ export function createFlock(options: FlockOptions): Flock {
       const [own] = readKubeconfig(ready.get(first)!.kubeconfig).peers;
       const shared = hasZones ? undefined : await createToken(own!);
       const tokenOf = (name: string): Promise<string> => {
-        const zone = FLIGHT_ZONES[PEER_NAMES.findIndex((one) => one === name)];
+        const zone = DEMO_ZONES[PEER_NAMES.findIndex((one) => one === name)];
         return createToken(own!, zone);
       };
       await Promise.all(

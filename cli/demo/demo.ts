@@ -17,13 +17,13 @@ import type { Terminal } from '../shell/terminal.ts';
 import { waitUntil } from '../client/watch.ts';
 import type { ChildPeer } from './child-peer.ts';
 import { exitText } from './child-peer.ts';
-import type { Flock } from './demo-cluster.ts';
-import { clientOf, createFlock, PEER_NAMES } from './demo-cluster.ts';
+import type { DemoCluster } from './demo-cluster.ts';
+import { clientOf, createDemoCluster, PEER_NAMES } from './demo-cluster.ts';
 import { podProblems } from './pod-problems.ts';
 import type { DemoEvent, DemoPod } from './pod-problems.ts';
 import type { PinnedPorts } from './ports.ts';
 import { answersOf, frontOf } from './service-check.ts';
-import { flightSummary, zonesSummary } from './summary.ts';
+import { demoSummary, zonesSummary } from './summary.ts';
 
 /** A Deployment and a Service named hello. */
 const EXAMPLE = 'examples/hello.yaml';
@@ -31,10 +31,10 @@ const REPLICAS = 3;
 /** The example's namespace if there are several zones. */
 const SHARED_NAMESPACE = 'shop';
 const READY_MS = 180_000;
-const ANSWER_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 const PROBLEMS_INTERVAL_MS = 10_000;
 
-export interface FlightOptions {
+export interface DemoOptions {
   readonly directory: string;
   /** The path at which `skein` finds the kubeconfig. */
   readonly kubeconfig: string;
@@ -106,8 +106,8 @@ function reportProblems(
 
 /** Applies the example and returns its address at each peer. */
 async function bringUp(
-  flock: Flock,
-  options: FlightOptions,
+  flock: DemoCluster,
+  options: DemoOptions,
   tell: (words: string) => void,
 ): Promise<readonly (readonly [string, string])[]> {
   const { interrupted } = options.terminal;
@@ -133,7 +133,7 @@ async function bringUp(
       },
       'the replicas of deployment.apps/hello to be ready',
     );
-    const check = { timeoutMs: ANSWER_MS, interrupted };
+    const check = { timeoutMs: RESPONSE_TIMEOUT_MS, interrupted };
     // A zone with a pod of its own answers by itself.
     const fronts = await Promise.all(clients.map((one) => frontOf(one, 'hello', 1, check)));
     const answers = options.hasZones
@@ -149,8 +149,8 @@ async function bringUp(
 
 /** Enter restarts dead peers. Resolves at Ctrl-C, or when no peer is left. */
 async function stay(
-  flock: Flock,
-  { terminal }: FlightOptions,
+  flock: DemoCluster,
+  { terminal }: DemoOptions,
   tell: (words: string) => void,
   allDead: Promise<void>,
 ): Promise<number> {
@@ -168,7 +168,7 @@ async function stay(
 }
 
 /** Runs until Ctrl-C. Never rejects, and always stops everything that it started. */
-export async function fly(options: FlightOptions): Promise<number> {
+export async function runDemo(options: DemoOptions): Promise<number> {
   const { terminal } = options;
   const began = performance.now();
   const tell = (sentence: string): void => {
@@ -187,7 +187,7 @@ export async function fly(options: FlightOptions): Promise<number> {
   };
   const { directory, kubeconfig, program, pinned, hasZones } = options;
   const { interrupted } = terminal;
-  const flock = createFlock({
+  const flock = createDemoCluster({
     directory,
     kubeconfig,
     program,
@@ -206,7 +206,7 @@ export async function fly(options: FlightOptions): Promise<number> {
     const shown = relative(terminal.directory, directory) || directory;
     const victim = { name, pid: flock.pidOf(name) };
     const facts = { addresses, victim, directory: shown, skein: options.skein };
-    terminal.out(hasZones ? zonesSummary(facts) : flightSummary(facts));
+    terminal.out(hasZones ? zonesSummary(facts) : demoSummary(facts));
     code = await stay(flock, options, tell, allDead);
   } catch (error) {
     if (!interrupted.aborted) {

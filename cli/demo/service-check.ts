@@ -3,16 +3,16 @@
 import { get } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
-import type { Front, PeerStatus } from '../commands/status.ts';
+import type { Frontend, PeerStatus } from '../commands/status.ts';
 import { STATUS_PATH } from '../commands/status.ts';
 import { refused } from '../shell/failure.ts';
 
 /** How often the peers are asked again. */
-const ASK_AGAIN_MS = 100;
-const ANSWER_MS = 2_000;
+const POLL_INTERVAL_MS = 100;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
 /** Returns the body of one answer. */
-export function ask(address: string, limitMs = ANSWER_MS): Promise<string> {
+export function ask(address: string, limitMs = RESPONSE_TIMEOUT_MS): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = get(`http://${address}/`, { agent: false, timeout: limitMs }, (response) => {
       response.setEncoding('utf8');
@@ -45,7 +45,7 @@ async function repeatUntil<T>(
     } catch (error) {
       trouble = `: ${(error as Error).message}`;
     }
-    await delay(ASK_AGAIN_MS);
+    await delay(POLL_INTERVAL_MS);
   }
   throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${trouble}.`);
 }
@@ -56,7 +56,7 @@ export const frontOf = (
   service: string,
   endpoints: number,
   options: CheckOptions,
-): Promise<Front> =>
+): Promise<Frontend> =>
   repeatUntil(`a front of ${service} with ${endpoints} endpoints`, options, async () => {
     const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
     return status.fronts.find((front) => front.service === service && front.endpoints >= endpoints);

@@ -1,6 +1,6 @@
 // The demo's summary: where the Service responds, what to try, and how to stop.
 
-export interface FlightFacts {
+export interface DemoFacts {
   /** HOST:PORT of the service at each peer. */
   readonly addresses: readonly (readonly [peer: string, address: string])[];
   readonly victim: { readonly name: string; readonly pid: number };
@@ -12,7 +12,7 @@ export interface FlightFacts {
 type Try = readonly [command: string, what: string];
 
 function summary(
-  { addresses, directory }: FlightFacts,
+  { addresses, directory }: DemoFacts,
   where: string,
   tries: readonly Try[],
 ): string {
@@ -31,7 +31,7 @@ function summary(
 }
 
 /** A short text for people. */
-export const flightSummary = (facts: FlightFacts): string => {
+export const demoSummary = (facts: DemoFacts): string => {
   const { addresses, victim, skein } = facts;
   return summary(facts, 'at every peer', [
     [`curl http://${addresses[0]?.[1] ?? ''}`, 'three pods take turns'],
@@ -45,7 +45,7 @@ export const flightSummary = (facts: FlightFacts): string => {
 };
 
 /** The same for three zones of one peer each. */
-export const zonesSummary = (facts: FlightFacts): string => {
+export const zonesSummary = (facts: DemoFacts): string => {
   const { addresses, victim, skein } = facts;
   return summary(facts, 'in every zone', [
     [`curl http://${addresses[1]?.[1] ?? ''}`, 'from the second zone'],

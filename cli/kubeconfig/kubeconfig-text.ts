@@ -7,10 +7,10 @@ const data = (key: string, text: string | undefined): Record<string, string> =>
   text === undefined ? {} : { [`${key}-data`]: Buffer.from(text).toString('base64') };
 
 /** A context. Without a certificate authority of its own, it uses that of the peer that was asked. */
-type Place = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
+type KubeconfigContext = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
 /** The text of the file. All contexts have the credentials of `own`. */
-export function kubeconfigText(own: PeerAccess, places: readonly Place[]): string {
+export function kubeconfigText(own: PeerAccess, places: readonly KubeconfigContext[]): string {
   const user = 'skein-admin';
   return writeYaml({
     apiVersion: 'v1',

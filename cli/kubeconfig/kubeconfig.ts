@@ -23,7 +23,7 @@ const usualFiles = ({ environment, directory }: Surroundings): readonly string[]
     .map((path) => resolve(directory, path));
 
 /** The default places of the kubeconfig, in the order in which they are tried. */
-export function kubeconfigPlaces(surroundings: Surroundings): readonly string[] {
+export function kubeconfigPaths(surroundings: Surroundings): readonly string[] {
   const { directory, home } = surroundings;
   return [
     join(directory, '.skein', 'kubeconfig'),
@@ -45,7 +45,7 @@ export function chooseKubeconfig(flag: string | undefined, surroundings: Surroun
     const by = flag === undefined ? 'SKEIN_KUBECONFIG' : '--kubeconfig';
     throw refused(`${by} names ${path}, and there is no such file. Name one that exists.`);
   }
-  const found = kubeconfigPlaces(surroundings).find((path) => existsSync(path));
+  const found = kubeconfigPaths(surroundings).find((path) => existsSync(path));
   if (found !== undefined) return found;
   throw new CommandFailure(
     EXIT.unreachable,

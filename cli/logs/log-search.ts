@@ -11,7 +11,7 @@ const PAGE_LINES_WITH_CONTEXT = 1_000;
 /** The most lines that are held before the first is printed. */
 const LINES_LIMIT = 200_000;
 /** A search may take 15 s at the peer. */
-const ANSWER_MS = 45_000;
+const SEARCH_TIMEOUT_MS = 45_000;
 
 export interface LogLine {
   readonly time: string;
@@ -55,7 +55,7 @@ async function onePage(
   const pairs = query.map(([name, value]): [string, string] => [name, value]);
   const path = `${PATH}?${new URLSearchParams(pairs).toString()}`;
   const lines: LogLine[] = [];
-  for await (const text of linesOf(await client.stream({ path, timeoutMs: ANSWER_MS }))) {
+  for await (const text of linesOf(await client.stream({ path, timeoutMs: SEARCH_TIMEOUT_MS }))) {
     const part = JSON.parse(text) as LogLine | End;
     if ('end' in part) return { lines, end: part };
     lines.push(part);

@@ -9,7 +9,7 @@ import type { ApiObject } from '../client/watch.ts';
 import { withQuery } from '../client/watch.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 
-export const deedFlags: FlagDefinitions = {
+export const writeFlags: FlagDefinitions = {
   'dry-run': {
     value: 'WHERE',
     help: 'change nothing: client only shows it, server checks it too',
@@ -27,7 +27,7 @@ const NOTES: Readonly<Record<DryRun, string>> = {
 };
 
 /** The settings for all changes of one command. */
-export interface Deeds {
+export interface WriteOptions {
   readonly dryRun: DryRun;
   /** Query parameters for requests that change something. */
   readonly query: { readonly dryRun: 'All' | undefined; readonly fieldValidation: 'Strict' };
@@ -36,7 +36,7 @@ export interface Deeds {
 }
 
 /** Parses the flags above. Throws wrong usage. */
-export function deedsOf({ args, terminal, command }: Invocation): Deeds {
+export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOptions {
   const given = args.text('dry-run') ?? 'none';
   const dryRun = DRY_RUNS.find((one) => one === given);
   if (dryRun === undefined) {
@@ -61,7 +61,7 @@ export function deedsOf({ args, terminal, command }: Invocation): Deeds {
 /** Creates the object, unless this is a dry run of the client, and prints the result. Throws the API's error. */
 export async function makeObject(
   invocation: Invocation,
-  deeds: Deeds,
+  deeds: WriteOptions,
   { resource, object }: Found,
   done = 'created',
 ): Promise<void> {

@@ -13,7 +13,7 @@ import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { withMountedClaim } from './claim-holder.ts';
 import type { ClaimMount } from './claim-holder.ts';
-import { atOneMoment } from './frozen-claim.ts';
+import { withSnapshot } from './frozen-claim.ts';
 import type { SavedClaim } from './frozen-claim.ts';
 import type { HeldClaim } from './claim-pods.ts';
 
@@ -21,7 +21,7 @@ import type { HeldClaim } from './claim-pods.ts';
 const load = () => import('../../actors/index.ts');
 
 /** In base64, a chunk is still within the API's limit for a body. */
-const PIECE_BYTES = 2 << 20;
+const CHUNK_BYTES = 2 << 20;
 
 /** The file with the data of a claim. */
 export const fileOf = (
@@ -65,7 +65,7 @@ export async function saveClaims(
     try {
       // Its empty volume must not replace the file that has its data.
       if (claim.isPending) throw refused('it waits for its data: skein restore FILE --volumes');
-      const how = await atOneMoment(invocation, claim, async (held, isSnapshot) => {
+      const how = await withSnapshot(invocation, claim, async (held, isSnapshot) => {
         const freeze = !isSnapshot && args.isSet('freeze') === true;
         const [file, seal] = [fileOf(backup, claim), { label, lock, passphrase }];
         await withMountedClaim(invocation, held, (mount) =>
@@ -153,7 +153,7 @@ export async function fillClaim(
       let waiting = Buffer.alloc(0);
       for await (const chunk of state) {
         waiting = Buffer.concat([waiting, chunk]);
-        if (waiting.length < PIECE_BYTES) continue;
+        if (waiting.length < CHUNK_BYTES) continue;
         await put(waiting, false);
         waiting = Buffer.alloc(0);
       }

@@ -33,7 +33,7 @@ interface SnapshotStatus {
 }
 
 /** `act` gets the claim itself if no snapshot can be taken of it. */
-export async function atOneMoment<T>(
+export async function withSnapshot<T>(
   invocation: Invocation,
   claim: SavedClaim,
   act: (claim: HeldClaim, isFrozen: boolean) => Promise<T>,

@@ -46,10 +46,10 @@ async function makeDirectory(path: string): Promise<void> {
 }
 
 async function open(path: string, access: Access): Promise<DiskFile> {
-  const handle = await files.open(path, flagsOf(access), 0o600).catch(told(path));
+  const handle = await files.open(path, flagsOf(access), 0o600).catch(rethrowFor(path));
   const syncsItself = access !== 'write-through' || hasTrustedDsync;
   // Some file systems assign blocks late, so a full disk may show only here.
-  const sync = () => settle((done) => fs.fsync(handle.fd, done)).catch(told(path));
+  const sync = () => settle((done) => fs.fsync(handle.fd, done)).catch(rethrowFor(path));
   return {
     read: (offset, length) => readFully(handle.fd, offset, length),
     write: async (offset, bytes) => {
@@ -82,13 +82,13 @@ function flagsOf(access: Access): number {
 async function preallocate(path: string, bytes: number): Promise<void> {
   const { bavail, bsize } = await files.statfs(dirname(path));
   if (bavail * bsize < bytes) throw diskFull(path);
-  const handle = await files.open(path, 'wx', 0o600).catch(told(path));
+  const handle = await files.open(path, 'wx', 0o600).catch(rethrowFor(path));
   try {
     for (let at = 0; at < bytes; at += zeros.length) {
       const piece = zeros.subarray(0, Math.min(zeros.length, bytes - at));
       await writeFully(handle.fd, path, at, piece);
     }
-    await settle((done) => fs.fsync(handle.fd, done)).catch(told(path));
+    await settle((done) => fs.fsync(handle.fd, done)).catch(rethrowFor(path));
   } catch (error) {
     await files.unlink(path);
     throw error;
@@ -123,7 +123,7 @@ async function writeFully(
   while (written < bytes.length) {
     written += await new Promise<number>((done, reject) => {
       fs.write(fd, bytes, written, bytes.length - written, offset + written, (error, count) => {
-        if (error) reject(isOutOfRoom(error) ? diskFull(path, error) : error);
+        if (error) reject(isOutOfSpace(error) ? diskFull(path, error) : error);
         else if (count === 0) reject(new SkeinError('unavailable', `${path} took no bytes`));
         else done(count);
       });
@@ -132,13 +132,13 @@ async function writeFully(
 }
 
 /** Rethrows an error, and marks one from a full disk. */
-function told(path: string): (error: NodeJS.ErrnoException) => never {
+function rethrowFor(path: string): (error: NodeJS.ErrnoException) => never {
   return (error) => {
-    throw isOutOfRoom(error) ? diskFull(path, error) : error;
+    throw isOutOfSpace(error) ? diskFull(path, error) : error;
   };
 }
 
-function isOutOfRoom(error: NodeJS.ErrnoException): boolean {
+function isOutOfSpace(error: NodeJS.ErrnoException): boolean {
   return error.code === 'ENOSPC' || error.code === 'EDQUOT';
 }
 

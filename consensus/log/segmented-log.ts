@@ -6,7 +6,7 @@ import type { SegmentWriter } from './segment-writer.ts';
 import type { Snapshots } from './snapshots.ts';
 import { createWriteQueue } from './write-queue.ts';
 
-export interface SegmentedLogParts {
+export interface SegmentedLogDependencies {
   readonly writer: SegmentWriter;
   readonly snapshots: Snapshots;
   readonly lastIndex: number;
@@ -15,7 +15,7 @@ export interface SegmentedLogParts {
 }
 
 /** Continues a recovered log. */
-export function createSegmentedLog(parts: SegmentedLogParts): LogStorage {
+export function createSegmentedLog(parts: SegmentedLogDependencies): LogStorage {
   const { writer, snapshots } = parts;
   let syncs = 0;
   const queue = createWriteQueue(parts.lastIndex, async (batches) => {

@@ -53,7 +53,7 @@ export interface WriteQueue {
 }
 
 /** The queue, and how far the log is written and will be. */
-interface Line {
+interface QueueState {
   jobs: Job[];
   bytes: number;
   /** The last index once everything queued is written. */
@@ -69,7 +69,7 @@ export function createWriteQueue(
   lastIndex: number,
   write: (batches: readonly LogBatch[]) => Promise<void>,
 ): WriteQueue {
-  const line: Line = {
+  const line: QueueState = {
     jobs: [],
     bytes: 0,
     queuedIndex: lastIndex,
@@ -144,27 +144,27 @@ export function createWriteQueue(
 }
 
 /** Takes the next jobs that share one write, or the next task. */
-function takeGroup(line: Line): Job[] {
+function takeGroup(line: QueueState): Job[] {
   const group = line.jobs.splice(0, groupLength(line.jobs));
   for (const job of group) if (job.type === 'batch') line.bytes -= job.bytes;
   return group;
 }
 
 /** Takes the tasks that need not wait for space. */
-function takeAhead(line: Line): Job[] {
+function takeAhead(line: QueueState): Job[] {
   const at = line.jobs.findIndex((job) => job.type === 'task' && job.runsStalled);
   return at === -1 ? [] : line.jobs.splice(at, 1);
 }
 
 /** Nothing of the group was written, so it stays first in the queue until there is space. */
-function putBack(line: Line, group: readonly Job[]): void {
+function putBack(line: QueueState, group: readonly Job[]): void {
   line.isStalled = true;
   line.jobs.unshift(...group);
   for (const job of group) if (job.type === 'batch') line.bytes += job.bytes;
 }
 
 /** Batches queued behind a failed one would leave a gap, so they are rejected with it. */
-function refuseAll(line: Line, group: readonly Job[], thrown: unknown): void {
+function refuseAll(line: QueueState, group: readonly Job[], thrown: unknown): void {
   const error = asSkeinError(thrown);
   const why = `the log has stopped, a write or sync failed: ${error.message}`;
   if (!isDiskFull(error)) line.stopped ??= new SkeinError('stopped', why, {}, error);

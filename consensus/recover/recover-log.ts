@@ -19,8 +19,8 @@ import { onlyReplica, replicaRecord } from '../replica/replica-records.ts';
 import { REPLICA_ID_LIMIT } from '../replica/protocol.ts';
 import { encodeCommand } from '../store/command.ts';
 import type { Operation, StoreView } from '../store/store.ts';
-import { readZoneCopy, withLog } from './stored-replica.ts';
-import type { ZoneCopy } from './stored-replica.ts';
+import { readStoredReplica, withLog } from './stored-replica.ts';
+import type { StoredReplica } from './stored-replica.ts';
 
 /**
  * The term grows by this much. No zone gets that far by elections, not even with one per second for ten days, so no
@@ -49,7 +49,7 @@ export function recoverLog(
   also: (view: StoreView, peer: string) => readonly Operation[] = () => [],
 ): Promise<Recovered> {
   return withLog(disk, directory, async () => {
-    const copy = await readZoneCopy(disk, directory);
+    const copy = await readStoredReplica(disk, directory);
     const recovered = successorOf(copy, random);
     const { replica, epoch, term, index } = recovered;
     const { machine } = copy;
@@ -74,7 +74,7 @@ export function recoverLog(
 }
 
 function successorOf(
-  { recovered, lastIndex, lastTerm, machine }: ZoneCopy,
+  { recovered, lastIndex, lastTerm, machine }: StoredReplica,
   random: Random,
 ): Recovered {
   return {

@@ -49,7 +49,7 @@ export async function refoundLog(refounding: Refounding): Promise<number> {
   restoration.finish(1);
   const replicaId = 1 + random.integer(REPLICA_ID_LIMIT);
   const epoch = nextEpoch(epochOf(machine.view), random);
-  const index = beginAnew(machine, refounding, replicaId, epoch);
+  const index = applyRestoreChanges(machine, refounding, replicaId, epoch);
 
   const { log: blank } = await openLog(disk, { directory, replicaId, segmentBytes });
   await blank.close();
@@ -67,7 +67,7 @@ export async function refoundLog(refounding: Refounding): Promise<number> {
 }
 
 /** Returns the index of the last entry. */
-function beginAnew(
+function applyRestoreChanges(
   machine: StateMachine,
   { changes }: Refounding,
   replicaId: number,

@@ -11,7 +11,7 @@ import type { ConfState } from '../raft/types.ts';
 import { createStateMachine } from '../store/state-machine.ts';
 import type { Restoration, StateMachine } from '../store/state-machine.ts';
 
-export interface ZoneCopy {
+export interface StoredReplica {
   readonly recovered: RecoveredLog;
   readonly lastIndex: number;
   readonly lastTerm: number;
@@ -59,7 +59,7 @@ const noLog = (directory: string, cause?: unknown): SkeinError =>
  * Reads a stopped replica's log; the caller must hold the lock. Writes nothing, except to finish a recovery that took
  * effect before a crash stopped it. Errors: not-found, corrupt, unsupported.
  */
-export async function readZoneCopy(disk: Disk, directory: string): Promise<ZoneCopy> {
+export async function readStoredReplica(disk: Disk, directory: string): Promise<StoredReplica> {
   await finishSuccession(disk, directory);
   const machine = createStateMachine();
   let restoration: Restoration | undefined;

@@ -5,7 +5,7 @@ import type { ReplicaId } from '../raft/types.ts';
 import { epochOf } from '../replica/epoch.ts';
 import { replicaRecord } from '../replica/replica-records.ts';
 import type { StoreView } from '../store/store.ts';
-import { readZoneCopy, withLog } from './stored-replica.ts';
+import { readStoredReplica, withLog } from './stored-replica.ts';
 
 /** A replica, with the peer it lives on if the log names it. */
 export interface Member {
@@ -38,11 +38,14 @@ export interface Survey {
 
 /**
  * Errors: conflict (a peer is running on it), not-found, corrupt, unsupported. Changes nothing, except as
- * `readZoneCopy` says.
+ * `readStoredReplica` says.
  */
 export function surveyLog(disk: Disk, directory: string): Promise<Survey> {
   return withLog(disk, directory, async () => {
-    const { recovered, lastIndex, lastTerm, conf, machine } = await readZoneCopy(disk, directory);
+    const { recovered, lastIndex, lastTerm, conf, machine } = await readStoredReplica(
+      disk,
+      directory,
+    );
     const { replicaId, hardState } = recovered;
     const members = (ids: readonly ReplicaId[]): Member[] =>
       ids.map((replica) => ({

@@ -5,22 +5,22 @@ import { voteResult } from '../raft/quorum/joint.ts';
 import type { ConfState, ReplicaId } from '../raft/types.ts';
 
 /** A report counts for this long unless it is repeated. */
-const REPORT_LASTS_MS = 5_000;
+const REPORT_TIMEOUT_MS = 5_000;
 /** The most replicas in the table, more than a zone has. */
 const REPORTS_LIMIT = 1_024;
 
-export interface RoomTable {
+export interface DiskFullTable {
   readonly told: (replica: ReplicaId, hasRoom: boolean, nowMs: number) => void;
   /** The replicas with a full disk, as far as known. */
   readonly short: (nowMs: number) => ReadonlySet<ReplicaId>;
 }
 
-export function createRoomTable(): RoomTable {
+export function createDiskFullTable(): DiskFullTable {
   const toldAtMs = new Map<ReplicaId, number>();
 
   const forgetOld = (nowMs: number): void => {
     for (const [replica, atMs] of toldAtMs) {
-      if (nowMs - atMs > REPORT_LASTS_MS) toldAtMs.delete(replica);
+      if (nowMs - atMs > REPORT_TIMEOUT_MS) toldAtMs.delete(replica);
     }
   };
 
@@ -38,6 +38,6 @@ export function createRoomTable(): RoomTable {
 }
 
 /** Whether too few voters have disk space to commit anything, in any majority that has to agree. */
-export function lacksRoomForQuorum(conf: ConfState, short: ReadonlySet<ReplicaId>): boolean {
+export function lacksSpaceForQuorum(conf: ConfState, short: ReadonlySet<ReplicaId>): boolean {
   return voteResult(conf, (id) => !short.has(id)) !== 'won';
 }

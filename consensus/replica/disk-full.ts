@@ -3,16 +3,16 @@
 import { SkeinError } from '../../runtime/index.ts';
 import { diskFullReason } from '../log/disk.ts';
 import { postStatus } from './replica-status.ts';
-import { createRoomTable, lacksRoomForQuorum } from './disk-full-table.ts';
+import { createDiskFullTable, lacksSpaceForQuorum } from './disk-full-table.ts';
 import type { RemoteMessage } from './protocol.ts';
-import type { Replica, ReplicaContext, Room } from './replica.ts';
+import type { Replica, ReplicaContext, DiskSpace } from './replica.ts';
 import { leadingPeer, peersOf } from './routes.ts';
-import { raftTiming, REPEAT_SHORTAGE_MS, SEEK_ROOM_EVERY_MS, TICK_MS } from './timing.ts';
+import { raftTiming, DISK_REPORT_INTERVAL_MS, SPACE_CHECK_INTERVAL_MS, TICK_MS } from './timing.ts';
 import { successor } from './voters.ts';
 
-export function createRoom(): Room {
+export function createDiskSpace(): DiskSpace {
   return {
-    table: createRoomTable(),
+    table: createDiskFullTable(),
     isShort: false,
     short: new Set(),
     soughtAtMs: Number.NEGATIVE_INFINITY,
@@ -23,21 +23,21 @@ export function createRoom(): Room {
 }
 
 /** Called with each tick, and after a search for disk space. */
-export function considerRoom(replica: Replica, ctx: ReplicaContext): void {
+export function considerDiskSpace(replica: Replica, ctx: ReplicaContext): void {
   const { room, writes } = replica;
   const nowMs = ctx.clock.monotonicMs();
   const isShort = !writes.hasRoom();
-  if (isShort !== room.isShort) roomChanged(replica, ctx, isShort);
-  if (isShort && nowMs - room.soughtAtMs >= SEEK_ROOM_EVERY_MS) {
+  if (isShort !== room.isShort) diskSpaceChanged(replica, ctx, isShort);
+  if (isShort && nowMs - room.soughtAtMs >= SPACE_CHECK_INTERVAL_MS) {
     room.soughtAtMs = nowMs;
     ctx.run(writes.seekRoom, () => ({ type: 'room-sought' }));
   }
   tellLeader(replica, nowMs);
-  judgeRoom(replica, nowMs);
+  checkQuorumSpace(replica, nowMs);
   handOverIfShort(replica, nowMs);
 }
 
-function roomChanged(replica: Replica, ctx: ReplicaContext, isShort: boolean): void {
+function diskSpaceChanged(replica: Replica, ctx: ReplicaContext, isShort: boolean): void {
   const { raft, room } = replica;
   room.isShort = isShort;
   raft.setReluctant(isShort);
@@ -56,30 +56,30 @@ function tellLeader(replica: Replica, nowMs: number): void {
   if (peer === undefined || peer === self.peer) return;
   // A replica without a report counts as having space, so there is nothing to say.
   if (!isShort && told === undefined) return;
-  if (isShort && told?.peer === peer && nowMs - told.atMs < REPEAT_SHORTAGE_MS) return;
+  if (isShort && told?.peer === peer && nowMs - told.atMs < DISK_REPORT_INTERVAL_MS) return;
   room.told = isShort ? { peer, atMs: nowMs } : undefined;
   replica.replicaAt(peer).tell({ type: 'room', from: self, hasRoom: !isShort });
 }
 
 /** Another replica reports whether its disk has space. */
-export function roomTold(
+export function handleDiskReport(
   replica: Replica,
   { from, hasRoom }: Extract<RemoteMessage, { type: 'room' }>,
   nowMs: number,
 ): void {
   replica.room.table.told(from.replica, hasRoom, nowMs);
-  judgeRoom(replica, nowMs);
+  checkQuorumSpace(replica, nowMs);
 }
 
 /** A leader refuses writes when no majority can store them; otherwise they would wait in vain. */
-function judgeRoom(replica: Replica, nowMs: number): void {
+function checkQuorumSpace(replica: Replica, nowMs: number): void {
   const { raft, room, self } = replica;
   const { role, conf } = raft.status();
   room.table.told(self.replica, !room.isShort, nowMs);
   const short = room.table.short(nowMs);
   const isNews = [...short].join() !== [...room.short].join();
   room.short = short;
-  const isRefusing = role === 'leader' && lacksRoomForQuorum(conf, short);
+  const isRefusing = role === 'leader' && lacksSpaceForQuorum(conf, short);
   room.refusal = isRefusing ? majorityFull(peersOf(replica, short).map(replica.nameOf)) : undefined;
   if (isNews) postStatus(replica);
 }

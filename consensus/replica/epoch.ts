@@ -14,9 +14,9 @@ export const epochKey = '/skein/zone/epoch';
 /** The epoch of a replica that never received any data. */
 export const BLANK_EPOCH = 0;
 /** The lower part of an epoch is random and below this. */
-const CHANCE_LIMIT = 2 ** 32;
+const RANDOM_PART_LIMIT = 2 ** 32;
 /** The epoch of a zone that was never recovered, which has no such key. */
-export const foundingEpoch = CHANCE_LIMIT;
+export const foundingEpoch = RANDOM_PART_LIMIT;
 
 /** The epoch of a state that has received data. */
 export function epochOf(view: Pick<StoreView, 'get'>): number {
@@ -25,12 +25,15 @@ export function epochOf(view: Pick<StoreView, 'get'>): number {
 }
 
 export function nextEpoch(epoch: number, random: Random): number {
-  return (Math.floor(epoch / CHANCE_LIMIT) + 1) * CHANCE_LIMIT + random.integer(CHANCE_LIMIT);
+  return (
+    (Math.floor(epoch / RANDOM_PART_LIMIT) + 1) * RANDOM_PART_LIMIT +
+    random.integer(RANDOM_PART_LIMIT)
+  );
 }
 
 /** The epoch for people: `1` for a new zone, then for example `2-9f3a0c11`. */
 export function formatEpoch(epoch: number): string {
-  const chance = epoch % CHANCE_LIMIT;
-  const count = Math.floor(epoch / CHANCE_LIMIT);
+  const chance = epoch % RANDOM_PART_LIMIT;
+  const count = Math.floor(epoch / RANDOM_PART_LIMIT);
   return chance === 0 ? String(count) : `${count}-${chance.toString(16).padStart(8, '0')}`;
 }

@@ -5,7 +5,7 @@
 
 import { SkeinError } from '../../runtime/index.ts';
 import { formatEpoch } from './epoch.ts';
-import { isLifeCredible, judgeEpoch, provesLoss } from './fencing.ts';
+import { isIncarnationCredible, decideEpoch, provesLoss } from './fencing.ts';
 import type { Fenced, Sender, WireMessage } from './protocol.ts';
 import { replicaRecord, replicaRecords } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
@@ -72,7 +72,7 @@ export function admitSender(replica: Replica, from: Sender, ctx: ReplicaContext)
   if (from.epoch !== replica.self.epoch && !isOfEpoch(replica, from, ctx)) return false;
   if (replica.lives.get(from.replica) === from.life) return true;
   const recorded = replicaRecord(replica.machine.view, from.replica)?.life;
-  if (!isLifeCredible(recorded, from.life)) {
+  if (!isIncarnationCredible(recorded, from.life)) {
     tellFenced(replica, from, 'rolled-back');
     return false;
   }
@@ -92,7 +92,7 @@ function livesThere(replica: Replica, { replica: id, peer, life }: Sender): bool
 function isOfEpoch(replica: Replica, from: Sender, ctx: ReplicaContext): boolean {
   const { self } = replica;
   const holdsNothing = replica.raft.status().conf.voters.length === 0;
-  const verdict = judgeEpoch(self.epoch, from.epoch, holdsNothing);
+  const verdict = decideEpoch(self.epoch, from.epoch, holdsNothing);
   if (verdict === 'answer') tellFenced(replica, from, 'epoch');
   if (verdict === 'adopt') replica.self = { ...self, epoch: from.epoch };
   if (verdict === 'stop') {
@@ -152,7 +152,7 @@ export function recordsChanged(replica: Replica, ctx: ReplicaContext): void {
   replica.lives.clear();
   const { self, machine } = replica;
   const recorded = replicaRecord(machine.view, self.replica)?.life;
-  if (isLifeCredible(recorded, self.life)) return;
+  if (isIncarnationCredible(recorded, self.life)) return;
   rolledBack(replica, ctx, 'the log tells of a later start of it');
 }
 

@@ -38,14 +38,14 @@ export type EpochVerdict =
   | 'adopt';
 
 /** `holdsNothing` is true until a configuration has reached this replica. */
-export function judgeEpoch(own: number, theirs: number, holdsNothing: boolean): EpochVerdict {
+export function decideEpoch(own: number, theirs: number, holdsNothing: boolean): EpochVerdict {
   if (theirs === own || theirs === BLANK_EPOCH) return 'act';
   if (theirs < own) return 'answer';
   return holdsNothing ? 'adopt' : 'stop';
 }
 
 /** Whether a replica recorded with start number `recorded` can now have number `heard` without having lost data. */
-export function isLifeCredible(recorded: number | undefined, heard: number): boolean {
+export function isIncarnationCredible(recorded: number | undefined, heard: number): boolean {
   if (recorded === undefined || heard === recorded) return true;
   return startsOf(heard) > startsOf(recorded);
 }

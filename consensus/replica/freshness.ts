@@ -4,8 +4,8 @@
 import type { Replica, ReplicaContext, Freshness } from './replica.ts';
 
 /** How often a replica makes a quorum round when nobody asks for one, so that it knows how old its data is, in ticks. */
-export const REFRESH_EVERY_TICKS = 100;
-const REFRESH_DEADLINE_MS = 2_000;
+export const REFRESH_INTERVAL_TICKS = 100;
+const REFRESH_TIMEOUT_MS = 2_000;
 
 export function createFreshness(): Freshness {
   let freshAsOfMs = Number.NEGATIVE_INFINITY;
@@ -18,7 +18,7 @@ export function createFreshness(): Freshness {
 /** Starts a round only to measure the age; it writes nothing. */
 export function refresh({ rounds, freshness }: Replica, ctx: ReplicaContext): void {
   const beganMs = ctx.clock.monotonicMs();
-  rounds.add(beganMs + REFRESH_DEADLINE_MS, (confirmed) => {
+  rounds.add(beganMs + REFRESH_TIMEOUT_MS, (confirmed) => {
     if (confirmed.ok) freshness.confirmed(beganMs);
   });
 }

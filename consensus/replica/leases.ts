@@ -11,7 +11,7 @@ import { isRenewReply } from './replica-protocol.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 
 /** If the proposed end of a lease is not applied after this time, it is proposed again. */
-const PROPOSE_AGAIN_MS = 2_000;
+const PROPOSE_RETRY_MS = 2_000;
 
 /** The leader starts the clock of a lease that was just granted, and stops that of one that ended. */
 export function followLease(replica: Replica, answer: CommandAnswer, nowMs: number): void {
@@ -25,7 +25,7 @@ export function followLease(replica: Replica, answer: CommandAnswer, nowMs: numb
 export function endExpiredLeases(replica: Replica, nowMs: number): void {
   for (const id of replica.lessor.expired(nowMs)) {
     const proposedAtMs = replica.endingLeases.get(id) ?? Number.NEGATIVE_INFINITY;
-    if (nowMs - proposedAtMs < PROPOSE_AGAIN_MS) continue;
+    if (nowMs - proposedAtMs < PROPOSE_RETRY_MS) continue;
     const isProposed = proposeOwn(replica, [{ type: 'end-lease', id }]);
     if (isProposed) replica.endingLeases.set(id, nowMs);
   }

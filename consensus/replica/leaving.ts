@@ -11,7 +11,7 @@ import { membersOf } from '../raft/conf-change/draft.ts';
 import type { LocalRequest } from './protocol.ts';
 import type { Replica } from './replica.ts';
 import { leadingPeer } from './routes.ts';
-import { ASK_AGAIN_MS } from './timing.ts';
+import { MEMBERSHIP_RETRY_MS } from './timing.ts';
 import { leaveAsked, successor } from './voters.ts';
 
 /** Transfers leadership to a suitable voter, if this replica leads. */
@@ -45,12 +45,12 @@ export function startLeaving(
 }
 
 /** Called with each tick: transfers leadership, and asks to be removed. */
-export function goOnLeaving(replica: Replica, nowMs: number): void {
-  if (replica.leaving === undefined || nowMs - replica.askedAtMs < ASK_AGAIN_MS) return;
+export function continueLeaving(replica: Replica, nowMs: number): void {
+  if (replica.leaving === undefined || nowMs - replica.askedAtMs < MEMBERSHIP_RETRY_MS) return;
   replica.askedAtMs = nowMs;
   if (replica.raft.status().role === 'leader') {
     // All others have left meanwhile, so this replica stays and is recorded again.
-    if (isAlone(replica)) return letGo(replica, lastOfZone());
+    if (isAlone(replica)) return finishLeaving(replica, lastOfZone());
     // Its record is removed first: then nobody transfers leadership to it, and a learner can replace a lone voter.
     leaveAsked(replica, replica.self);
     return handOver(replica);
@@ -63,7 +63,7 @@ export function goOnLeaving(replica: Replica, nowMs: number): void {
 }
 
 /** The replica has been removed, or it stays after all. */
-export function letGo(replica: Replica, outcome: Result<void> = ok(undefined)): void {
+export function finishLeaving(replica: Replica, outcome: Result<void> = ok(undefined)): void {
   replica.hasLeft ||= outcome.ok;
   replica.leaving?.(outcome);
   replica.leaving = undefined;

@@ -11,7 +11,7 @@ import type { Transaction } from '../store/store.ts';
 import type { RemoteMessage } from './protocol.ts';
 import type { Holdings, MemoryShares, Replica } from './replica.ts';
 import { leadingPeer } from './routes.ts';
-import { REPEAT_SHORTAGE_MS } from './timing.ts';
+import { DISK_REPORT_INTERVAL_MS } from './timing.ts';
 
 /** The memory that a peer has for the zone's log and state. */
 export interface ZoneMemory {
@@ -33,12 +33,12 @@ const READING_BYTES = 48 * mebibyte;
 /** For example, a state of 512 MB takes about 600 MB. */
 const MEMORY_PER_BYTE = 1.1;
 /** Enough for a new zone. */
-const LEAST_STATE_BYTES = 16 * mebibyte;
+const MIN_STATE_BYTES = 16 * mebibyte;
 
 export function sharesOf(memory: ZoneMemory | undefined): MemoryShares {
   if (memory === undefined) return most;
   const { bytes } = memory;
-  const stateBytes = Math.max(LEAST_STATE_BYTES, Math.floor(bytes * 0.4));
+  const stateBytes = Math.max(MIN_STATE_BYTES, Math.floor(bytes * 0.4));
   // Every accepted state must be readable after a restart, including the reserve for changes.
   const readable = Math.max(stateBytes * 1.25, (bytes - READING_BYTES) / MEMORY_PER_BYTE);
   return {
@@ -52,7 +52,7 @@ export function sharesOf(memory: ZoneMemory | undefined): MemoryShares {
 /** From this part of its limit, a replica reports the limit to the leader. */
 const NEAR_PART = 7 / 8;
 /** A report that was not repeated for this long no longer counts. */
-const WORD_LASTS_MS = 5_000;
+const REPORT_TIMEOUT_MS = 5_000;
 
 export const createHoldings = (): Holdings => ({
   told: new Map(),
@@ -63,17 +63,17 @@ export const createHoldings = (): Holdings => ({
 export function considerMemory(replica: Replica, nowMs: number): void {
   const { holdings, machine, shares, self } = replica;
   for (const [id, { atMs }] of holdings.told) {
-    if (nowMs - atMs > WORD_LASTS_MS) holdings.told.delete(id);
+    if (nowMs - atMs > REPORT_TIMEOUT_MS) holdings.told.delete(id);
   }
   if (machine.liveBytes() < shares.stateBytes * NEAR_PART) return;
   const peer = leadingPeer(replica);
-  if (peer === undefined || nowMs - holdings.toldLeaderAtMs < REPEAT_SHORTAGE_MS) return;
+  if (peer === undefined || nowMs - holdings.toldLeaderAtMs < DISK_REPORT_INTERVAL_MS) return;
   holdings.toldLeaderAtMs = nowMs;
   if (peer === self.peer) return;
   replica.replicaAt(peer).tell({ type: 'holds', from: self, bytes: shares.stateBytes });
 }
 
-export function holdingTold(
+export function handleMemoryReport(
   { holdings }: Replica,
   { from, bytes }: Extract<RemoteMessage, { type: 'holds' }>,
   nowMs: number,

@@ -4,7 +4,7 @@ import type { ActorRef, ActorSystem, Clock, Random, Result } from '../../runtime
 import { formatAddress } from '../../runtime/index.ts';
 import type { Disk } from '../log/disk.ts';
 import type { LogStorage } from '../log/log-storage.ts';
-import { beginLife } from '../log/incarnation-file.ts';
+import { beginIncarnation } from '../log/incarnation-file.ts';
 import { markLog, setMarkedLogAside, wasSetAside } from '../log/set-aside.ts';
 import type { SnapshotReader } from '../log/snapshots.ts';
 import { defaultRaftConfig } from '../raft/config.ts';
@@ -23,13 +23,13 @@ import { REPLICA_ID_LIMIT } from './protocol.ts';
 import { replicaProtocol, snapshotsProtocol } from './replica-protocol.ts';
 import type { LocalRequest, SnapshotChunk } from './protocol.ts';
 import { replicaActor } from './replica-actor.ts';
-import { replicaParts } from './replica-dependencies.ts';
+import { replicaDependencies } from './replica-dependencies.ts';
 import { assertHeld, sharesOf } from './memory.ts';
 import type { ZoneMemory } from './memory.ts';
-import type { ProposalJudge, PeerHealth } from './replica.ts';
+import type { ProposalGuard, PeerHealth } from './replica.ts';
 import { defaultSnapshotFloorBytes } from './snapshot-schedule.ts';
 import { snapshotChunksActor } from './snapshot-transfers.ts';
-import { createStatusBoard } from './status-cell.ts';
+import { createStatusCell } from './status-cell.ts';
 import { ELECTION_TIMEOUT_MS, raftTiming } from './timing.ts';
 import { createZoneStore } from './zone-store.ts';
 
@@ -66,7 +66,7 @@ export interface ZoneLogOptions {
    * The write guard: checks at the leader which commands may become entries. Without it every member may write
    * anything.
    */
-  readonly judge?: ProposalJudge;
+  readonly judge?: ProposalGuard;
   /** The peers that a new replica asks to join. */
   readonly joinThrough: () => readonly string[];
   /**
@@ -97,7 +97,10 @@ export interface ZoneLog {
  * Only tests pass `parts`. Errors: those of openLog; overloaded when there is not enough memory for the state; corrupt
  * when the disk has lost data that this replica acknowledged.
  */
-export async function openZoneLog(options: ZoneLogOptions, parts = replicaParts): Promise<ZoneLog> {
+export async function openZoneLog(
+  options: ZoneLogOptions,
+  parts = replicaDependencies,
+): Promise<ZoneLog> {
   const { system, random, clock, disk, directory } = options;
   await disk.makeDirectory(directory);
   const aside = await setMarkedLogAside(disk, directory);
@@ -120,10 +123,10 @@ export async function openZoneLog(options: ZoneLogOptions, parts = replicaParts)
       ? await found(log, recovered.replicaId, machine, options.foundingLevel ?? NEWEST_LEVEL)
       : recovered;
 
-  const life = await beginLife(disk, directory, random);
+  const life = await beginIncarnation(disk, directory, random);
   const epoch = initial.snapshot === undefined ? BLANK_EPOCH : epochOf(machine.view);
   const session = 1 + random.integer(SESSION_LIMIT);
-  const status = createStatusBoard();
+  const status = createStatusCell();
   const freshness = createFreshness();
   const config = { ...defaultRaftConfig, ...raftTiming, id: recovered.replicaId };
   const replica: ActorRef<LocalRequest | SnapshotChunk> = system.spawn(

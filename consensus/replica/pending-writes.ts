@@ -8,7 +8,7 @@ const PENDING_LIMIT = 4_000;
 /** A write that was sent to the leader but not applied after this time is sent again. */
 const RETRY_AFTER_MS = 400;
 /** How often such writes are looked for. */
-const LOOK_EVERY_MS = 100;
+const CHECK_INTERVAL_MS = 100;
 
 export interface PendingWrite<R> {
   readonly sequence: number;
@@ -72,7 +72,7 @@ export function createPendingWrites<R>(): PendingWrites<R> {
   };
   /** Writes that were sent and not answered for long. */
   const overdue = (nowMs: number): readonly Tracked<R>[] => {
-    if (nowMs - lookedAtMs < LOOK_EVERY_MS) return [];
+    if (nowMs - lookedAtMs < CHECK_INTERVAL_MS) return [];
     lookedAtMs = nowMs;
     return [...writes.values()].filter(
       ({ handedAtMs }) => handedAtMs !== undefined && nowMs - handedAtMs >= RETRY_AFTER_MS,

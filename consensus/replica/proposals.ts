@@ -15,7 +15,7 @@ import type { Operation, Transaction } from '../store/store.ts';
 import { refusalForMemory } from './memory.ts';
 import type { HandedWrite, Sender } from './protocol.ts';
 import { REFUSAL_TEXT_LIMIT } from './replica-protocol.ts';
-import type { Replica, ReplicaContext, HandOver, Briefing, ProposalJudge } from './replica.ts';
+import type { Replica, ReplicaContext, HandOver, Briefing, ProposalGuard } from './replica.ts';
 
 /** The most bytes of writes that wait until this leader has applied all entries; further ones must be sent again. */
 const WAITING_LIMIT_BYTES = 16 * 1024 * 1024;
@@ -38,7 +38,7 @@ export function takeWaiting(replica: Replica, applied: number, ctx: ReplicaConte
   while (briefing.waiting.length > 0 && briefing.waiting[0]!.awaits <= applied) {
     const handOver = briefing.waiting.shift()!;
     briefing.waitingBytes -= bytesOf(handOver);
-    judgeAndPropose(replica, handOver, ctx);
+    guardAndPropose(replica, handOver, ctx);
   }
 }
 
@@ -48,7 +48,7 @@ export function proposeFor(replica: Replica, handOver: HandOver, ctx: ReplicaCon
   const { role, commit, applied } = raft.status();
   const awaits = Math.max(commit, briefing.termBegins);
   const mustWait = role === 'leader' && judge !== undefined && applied < awaits;
-  if (!mustWait) return judgeAndPropose(replica, handOver, ctx);
+  if (!mustWait) return guardAndPropose(replica, handOver, ctx);
   const bytes = bytesOf(handOver);
   if (briefing.waitingBytes + bytes > WAITING_LIMIT_BYTES) {
     return notTaken(replica, handOver.from, handOver.writes);
@@ -60,7 +60,7 @@ export function proposeFor(replica: Replica, handOver: HandOver, ctx: ReplicaCon
 /**
  * Other peers may run another version. Their unknown commands must not become entries, since that could stop the zone.
  */
-function judgeAndPropose(replica: Replica, { from, writes }: HandOver, ctx: ReplicaContext): void {
+function guardAndPropose(replica: Replica, { from, writes }: HandOver, ctx: ReplicaContext): void {
   const known: HandedWrite[] = [];
   for (const write of writes) {
     const error = refuseCommand(write.command);
@@ -68,11 +68,11 @@ function judgeAndPropose(replica: Replica, { from, writes }: HandOver, ctx: Repl
     else refuse(replica, from, [write], error);
   }
   const isLeader = replica.raft.status().role === 'leader';
-  propose(replica, from, isLeader ? judged(replica, from, known, ctx) : known);
+  propose(replica, from, isLeader ? allowedWrites(replica, from, known, ctx) : known);
 }
 
 /** Returns the writes that may be proposed, and tells the senders of the others why not. */
-function judged(
+function allowedWrites(
   replica: Replica,
   from: Sender,
   writes: readonly HandedWrite[],
@@ -81,15 +81,15 @@ function judged(
   const { judge } = replica;
   if (judge === undefined) return writes;
   return writes.filter((write) => {
-    const error = judgeWrite(replica, judge, from, write, ctx);
+    const error = guardWrite(replica, judge, from, write, ctx);
     if (error !== undefined) refuse(replica, from, [write], error);
     return error === undefined;
   });
 }
 
-function judgeWrite(
+function guardWrite(
   replica: Replica,
-  judge: ProposalJudge,
+  judge: ProposalGuard,
   { peer }: Sender,
   { command: bytes, onBehalfOf }: HandedWrite,
   ctx: ReplicaContext,

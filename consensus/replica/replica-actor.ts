@@ -1,15 +1,15 @@
 // The actor that runs one Raft replica: feeds it messages, ticks and results, and does what it decides.
 
 import type { Actor } from '../../runtime/index.ts';
-import { doorOf, failed, ok, SkeinError, unreachable } from '../../runtime/index.ts';
+import { receiverChecksOf, failed, ok, SkeinError, unreachable } from '../../runtime/index.ts';
 import { compactionsDue } from '../store/compaction.ts';
 import { createDiskWatch } from './disk-watch.ts';
 import { createEntryPacker } from './entry-packing.ts';
-import { refresh, REFRESH_EVERY_TICKS } from './freshness.ts';
+import { refresh, REFRESH_INTERVAL_TICKS } from './freshness.ts';
 import { createLagMeter, timeoutFactorOf } from './lag.ts';
 import { endExpiredLeases, keepLease, renewalAnswered, renewForPeer } from './leases.ts';
 import { admitSender, fencedByOther, isLossProven, seekAsked, seekLeader } from './fence.ts';
-import { goOnLeaving, handOver, letGo, startLeaving } from './leaving.ts';
+import { continueLeaving, handOver, finishLeaving, startLeaving } from './leaving.ts';
 import { createLogWrites } from './log-writes.ts';
 import { createPendingWrites } from './pending-writes.ts';
 import { cutBySize } from './protocol.ts';
@@ -28,15 +28,20 @@ import type {
   ReplicaOptions,
   SelfMessage,
 } from './replica.ts';
-import { considerMemory, createHoldings, holdingTold } from './memory.ts';
-import { considerRoom, createRoom, roomTold } from './disk-full.ts';
+import { considerMemory, createHoldings, handleMemoryReport } from './memory.ts';
+import { considerDiskSpace, createDiskSpace, handleDiskReport } from './disk-full.ts';
 import { considerDisk, considerLag, writeEnded } from './slowness.ts';
 import { createSnapshotReceiver } from './snapshot-receiver.ts';
 import { createSnapshotSender } from './snapshot-sender.ts';
 import { chunkRead, chunkReceived, chunkWanted, nudgeTransfers } from './snapshot-transfers.ts';
 import { createCoverage, saveSnapshotIfDue, snapshotDropped, snapshotSaved } from './snapshots.ts';
 import { stepChecked } from './step.ts';
-import { ASK_AGAIN_MS, PROGRESS_EVERY_TICKS, STATUS_EVERY_TICKS, TICK_MS } from './timing.ts';
+import {
+  MEMBERSHIP_RETRY_MS,
+  PROGRESS_INTERVAL_TICKS,
+  STATUS_INTERVAL_TICKS,
+  TICK_MS,
+} from './timing.ts';
 import { createVoterWatch } from './voter-watch.ts';
 import { considerVoters, joinAsked, leaveAsked } from './voters.ts';
 
@@ -45,7 +50,7 @@ const RENEWAL_WAIT_MS = 2_000;
 
 export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
   mailboxLimit: 50_000,
-  ...doorOf(replicaProtocol),
+  ...receiverChecksOf(replicaProtocol),
   start: (options, ctx) => {
     const replica: Replica = {
       ...options,
@@ -53,7 +58,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       packEntries: createEntryPacker(),
       rounds: createQuorumRounds(options.self.replica, options.session),
       writes: createLogWrites(options.log),
-      room: createRoom(),
+      room: createDiskSpace(),
       holdings: createHoldings(),
       sender: createSnapshotSender(),
       receiver: createSnapshotReceiver(options.machine.restore, options.shares.snapshotBytes),
@@ -157,16 +162,16 @@ function fromReplica(replica: Replica, message: RemoteMessage, ctx: ReplicaConte
       return replica.pending.refused(sequences, new SkeinError(code, why, { reason }));
     }
     case 'room':
-      return roomTold(replica, message, ctx.clock.monotonicMs());
+      return handleDiskReport(replica, message, ctx.clock.monotonicMs());
     case 'holds':
-      return holdingTold(replica, message, ctx.clock.monotonicMs());
+      return handleMemoryReport(replica, message, ctx.clock.monotonicMs());
     case 'join':
       return joinAsked(replica, message);
     case 'leave':
       return leaveAsked(replica, message.from);
     case 'left':
       // A deposed leader may not know yet that this replica has joined.
-      if (message.term >= replica.raft.status().term) letGo(replica);
+      if (message.term >= replica.raft.status().term) finishLeaving(replica);
       return;
     case 'seek':
       return seekAsked(replica, message.from);
@@ -229,9 +234,9 @@ function fromSelf(replica: Replica, message: SelfMessage, ctx: ReplicaContext): 
       writeEnded(replica, ctx);
       replica.raft.persisted(message.token);
       // After a write, a full disk is noticed at once and not only at the next tick.
-      return replica.writes.hasRoom() ? undefined : considerRoom(replica, ctx);
+      return replica.writes.hasRoom() ? undefined : considerDiskSpace(replica, ctx);
     case 'room-sought':
-      return considerRoom(replica, ctx);
+      return considerDiskSpace(replica, ctx);
     case 'snapshot-saved':
       return snapshotSaved(replica, ctx, message.meta, message.bytes);
     case 'snapshot-dropped':
@@ -261,7 +266,7 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
   flush(replica, ctx);
   writeCommit(replica, ctx);
   nudgeTransfers(replica, now);
-  considerRoom(replica, ctx);
+  considerDiskSpace(replica, ctx);
   considerDisk(replica, ctx, now);
   considerMemory(replica, now);
   saveSnapshotIfDue(replica, ctx);
@@ -271,11 +276,11 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
     compactRevisions(replica);
   }
   askToJoin(replica, now);
-  goOnLeaving(replica, now);
-  if (replica.ticks % REFRESH_EVERY_TICKS === 0) refresh(replica, ctx);
+  continueLeaving(replica, now);
+  if (replica.ticks % REFRESH_INTERVAL_TICKS === 0) refresh(replica, ctx);
   replica.ticks += 1;
-  if (replica.ticks % STATUS_EVERY_TICKS === 0) postStatus(replica);
-  if (replica.ticks % PROGRESS_EVERY_TICKS === 0) replica.machine.tellProgress();
+  if (replica.ticks % STATUS_INTERVAL_TICKS === 0) postStatus(replica);
+  if (replica.ticks % PROGRESS_INTERVAL_TICKS === 0) replica.machine.tellProgress();
 }
 
 /**
@@ -318,7 +323,7 @@ function flush(replica: Replica, ctx: ReplicaContext): void {
 
 /** A replica outside every configuration asks the members that it knows of, until one of them sends it data. */
 function askToJoin(replica: Replica, nowMs: number): void {
-  if (nowMs - replica.askedAtMs < ASK_AGAIN_MS) return;
+  if (nowMs - replica.askedAtMs < MEMBERSHIP_RETRY_MS) return;
   const { conf, leader } = replica.raft.status();
   if (conf.voters.length > 0) return seekLeader(replica, nowMs);
   if (leader !== 0) return;

@@ -1,6 +1,6 @@
 // The parts that a replica is built from, replaceable in tests.
 //
-// Production always takes `replicaParts`. They are values so that a test can watch one at work, or break one
+// Production always takes `replicaDependencies`. They are values so that a test can watch one at work, or break one
 // and prove that the checkers notice, as with `raftRules`.
 
 import { openLog } from '../log/open-log.ts';
@@ -9,7 +9,7 @@ import { createLessor } from '../store/lessor.ts';
 import { createRequestSession } from '../store/request-table.ts';
 import { createStateMachine } from '../store/state-machine.ts';
 
-export interface ReplicaParts {
+export interface ReplicaDependencies {
   readonly openLog: typeof openLog;
   readonly createRaft: typeof createRaft;
   readonly createStateMachine: typeof createStateMachine;
@@ -17,7 +17,7 @@ export interface ReplicaParts {
   readonly createRequestSession: typeof createRequestSession;
 }
 
-export const replicaParts: ReplicaParts = {
+export const replicaDependencies: ReplicaDependencies = {
   openLog,
   createRaft,
   createStateMachine,

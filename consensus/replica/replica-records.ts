@@ -53,7 +53,7 @@ export function recordReplica({ replica, peer, life }: Sender, traits: ReplicaTr
 }
 
 /** Stores a new start number in an existing record, unless that was changed or removed meanwhile. */
-export function recordLife(view: StoreView, replica: ReplicaId, life: number): Transaction {
+export function recordIncarnation(view: StoreView, replica: ReplicaId, life: number): Transaction {
   const key = replicaKey(replica);
   const kv = view.get(key)!;
   const record: ReplicaRecord = { ...parse(kv), life };

@@ -1,6 +1,6 @@
 // The state of the replica actor.
 
-import type { RoomTable } from './disk-full-table.ts';
+import type { DiskFullTable } from './disk-full-table.ts';
 import type { Transaction } from '../store/store.ts';
 import type { ActorRef, Context, Result, SkeinError } from '../../runtime/index.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -26,7 +26,7 @@ import type { QuorumRounds } from './reads.ts';
 import type { LogWrites } from './log-writes.ts';
 import type { SnapshotReceiver } from './snapshot-receiver.ts';
 import type { SnapshotSender } from './snapshot-sender.ts';
-import type { StatusBoard } from './status-cell.ts';
+import type { StatusCell } from './status-cell.ts';
 import type { VoterWatch } from './voter-watch.ts';
 
 export interface HandOver {
@@ -47,7 +47,7 @@ export interface Briefing {
  * The write guard: returns why a proposal must not become an entry; undefined when it may. It runs in the leader's
  * turn, so it must be fast.
  */
-export type ProposalJudge = (proposal: Proposal) => SkeinError | undefined;
+export type ProposalGuard = (proposal: Proposal) => SkeinError | undefined;
 
 /** A transaction that is to become an entry. The end of a lease counts as a transaction that deletes its keys. */
 export interface Proposal {
@@ -74,8 +74,8 @@ export interface Coverage {
 }
 
 /** Which disks are full, here and at other replicas. */
-export interface Room {
-  readonly table: RoomTable;
+export interface DiskSpace {
+  readonly table: DiskFullTable;
   /** Whether this replica's disk is full. */
   isShort: boolean;
   /** All replicas with a full disk, as far as this one knows; only the leader knows all. */
@@ -135,7 +135,7 @@ export interface ReplicaOptions {
   readonly log: LogStorage;
   readonly machine: StateMachine;
   readonly lessor: Lessor;
-  readonly status: StatusBoard;
+  readonly status: StatusCell;
   readonly freshness: Freshness;
   readonly retention: Retention;
   readonly health: PeerHealth;
@@ -144,7 +144,7 @@ export interface ReplicaOptions {
   /**
    * The write guard, which checks every command that is to become an entry. Without it every member may write anything.
    */
-  readonly judge: ProposalJudge | undefined;
+  readonly judge: ProposalGuard | undefined;
   /** The replica actor at another peer. */
   readonly replicaAt: (peer: string) => ActorRef<RemoteMessage>;
   /** The actor for chunks of snapshots at another peer. */
@@ -198,7 +198,7 @@ export interface Replica extends ReplicaOptions {
   readonly packEntries: (entries: readonly Entry[]) => Uint8Array;
   readonly rounds: QuorumRounds;
   readonly writes: LogWrites;
-  readonly room: Room;
+  readonly room: DiskSpace;
   readonly holdings: Holdings;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;

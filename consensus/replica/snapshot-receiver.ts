@@ -10,10 +10,10 @@ import type { Restoration } from '../store/state-machine.ts';
 import type { SnapshotChunk } from './protocol.ts';
 
 /** After this long without a chunk, the missing one is requested again. The wait then doubles, for slow links. */
-const ASK_AGAIN_MS = 1_000;
-const ASK_AGAIN_LIMIT_MS = 8_000;
+const CHUNK_RETRY_MS = 1_000;
+const CHUNK_RETRY_LIMIT_MS = 8_000;
 /** A transfer without any chunk for this long was given up, or the log made it unnecessary. */
-const FORGOTTEN_AFTER_MS = 60_000;
+const TRANSFER_TIMEOUT_MS = 60_000;
 /** The most chunks kept that arrived early, more than a sender has unconfirmed. */
 const AHEAD_LIMIT = 32;
 /** A malformed snapshot is refused for this long; other snapshots are accepted. */
@@ -34,7 +34,7 @@ interface Gathering {
 }
 
 /** Tells the sender that everything before this chunk has arrived. Naming the one after the last ends the transfer. */
-export interface Want {
+export interface ChunkRequest {
   readonly from: SnapshotChunk['from'];
   readonly index: number;
   readonly chunk: number;
@@ -43,8 +43,8 @@ export interface Want {
 }
 
 /** The result of a chunk. */
-export type Taken =
-  | { readonly type: 'wanted'; readonly want: Want; readonly isWhole: boolean }
+export type ChunkOutcome =
+  | { readonly type: 'wanted'; readonly want: ChunkRequest; readonly isWhole: boolean }
   | { readonly type: 'refused'; readonly error: SkeinError }
   | { readonly type: 'nothing' };
 
@@ -55,16 +55,16 @@ export interface Received {
 }
 
 export interface SnapshotReceiver {
-  readonly take: (chunk: SnapshotChunk, nowMs: number) => Taken;
+  readonly take: (chunk: SnapshotChunk, nowMs: number) => ChunkOutcome;
   /** Returns the snapshot at `index` if it is complete; only once. */
   readonly collect: (index: number) => Received | undefined;
   /** Raft did not want the complete snapshot; a new offer of it starts from the beginning. */
   readonly discardWhole: () => void;
   /** What to request again. */
-  readonly due: (nowMs: number) => Want | undefined;
+  readonly due: (nowMs: number) => ChunkRequest | undefined;
 }
 
-const nothing: Taken = { type: 'nothing' };
+const nothing: ChunkOutcome = { type: 'nothing' };
 
 /** `restore` starts a new state. One that is larger than `mostBytes` is refused. */
 export function createSnapshotReceiver(
@@ -86,7 +86,7 @@ export function createSnapshotReceiver(
     isWhole: false,
     heardAtMs: nowMs,
     askedAtMs: nowMs,
-    askAfterMs: ASK_AGAIN_MS,
+    askAfterMs: CHUNK_RETRY_MS,
   });
 
   const isRefused = ({ meta, from }: SnapshotChunk, nowMs: number): boolean =>
@@ -95,7 +95,7 @@ export function createSnapshotReceiver(
     refused.index === meta.index &&
     nowMs - refused.atMs < REFUSED_FOR_MS;
 
-  const refuse = ({ meta, from }: SnapshotChunk, nowMs: number, thrown: unknown): Taken => {
+  const refuse = ({ meta, from }: SnapshotChunk, nowMs: number, thrown: unknown): ChunkOutcome => {
     gathering = undefined;
     refused = { replica: from.replica, index: meta.index, atMs: nowMs };
     return { type: 'refused', error: asSkeinError(thrown) };
@@ -137,14 +137,14 @@ export function createSnapshotReceiver(
     },
     due: (nowMs) => {
       if (gathering === undefined || gathering.isWhole) return undefined;
-      if (nowMs - gathering.heardAtMs > FORGOTTEN_AFTER_MS) {
+      if (nowMs - gathering.heardAtMs > TRANSFER_TIMEOUT_MS) {
         gathering = undefined;
         return undefined;
       }
       const { heardAtMs, askedAtMs, askAfterMs } = gathering;
       if (nowMs - Math.max(heardAtMs, askedAtMs) < askAfterMs) return undefined;
       gathering.askedAtMs = nowMs;
-      gathering.askAfterMs = Math.min(2 * askAfterMs, ASK_AGAIN_LIMIT_MS);
+      gathering.askAfterMs = Math.min(2 * askAfterMs, CHUNK_RETRY_LIMIT_MS);
       return { ...wantOf(gathering), isLate: true };
     },
   };
@@ -160,14 +160,14 @@ const tooLarge = (limit: number): SkeinError =>
 const isOf = (gathering: Gathering | undefined, { meta, from }: SnapshotChunk): boolean =>
   gathering?.meta.index === meta.index && gathering.from.replica === from.replica;
 
-const wantOf = ({ from, meta, chunks, isWhole }: Gathering): Want => ({
+const wantOf = ({ from, meta, chunks, isWhole }: Gathering): ChunkRequest => ({
   from,
   index: meta.index,
   chunk: chunks.length + (isWhole ? 1 : 0),
   isLate: false,
 });
 
-const wanted = (gathering: Gathering, isWhole: boolean): Taken => ({
+const wanted = (gathering: Gathering, isWhole: boolean): ChunkOutcome => ({
   type: 'wanted',
   want: wantOf(gathering),
   isWhole,

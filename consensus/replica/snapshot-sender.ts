@@ -12,7 +12,7 @@ import type { ReplicaId } from '../raft/types.ts';
  */
 const WINDOW_CHUNKS = 8;
 /** A receiver that requests nothing for this long has failed, and Raft starts over. */
-const SILENCE_LIMIT_MS = 10_000;
+const RECEIVER_TIMEOUT_MS = 10_000;
 
 interface SentChunk {
   readonly chunk: number;
@@ -149,7 +149,7 @@ export function createSnapshotSender(): SnapshotSender {
     },
     expired: (nowMs) => {
       const silent = [...transfers].filter(
-        ([, transfer]) => nowMs - transfer.heardAtMs > SILENCE_LIMIT_MS,
+        ([, transfer]) => nowMs - transfer.heardAtMs > RECEIVER_TIMEOUT_MS,
       );
       for (const [to] of silent) forget(to);
       return silent.map(([to]) => to);

@@ -3,7 +3,7 @@
 // This uses an actor of its own at the receiver, so that the mesh carries the snapshot beside the log and never before
 // it.
 
-import { doorOf } from '../../runtime/index.ts';
+import { receiverChecksOf } from '../../runtime/index.ts';
 import type { Actor, ActorRef } from '../../runtime/index.ts';
 import type { InstallSnapshot } from '../raft/messages.ts';
 import type { ReplicaId } from '../raft/types.ts';
@@ -11,7 +11,7 @@ import type { RemoteMessage, SnapshotChunk } from './protocol.ts';
 import { snapshotsProtocol } from './replica-protocol.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { peerOf } from './routes.ts';
-import type { Want } from './snapshot-receiver.ts';
+import type { ChunkRequest } from './snapshot-receiver.ts';
 import type { SenderStep } from './snapshot-sender.ts';
 import { stepChecked } from './step.ts';
 
@@ -23,7 +23,7 @@ export const snapshotChunksActor: Actor<
 > = {
   // More than all senders can have unconfirmed, since only one of them leads.
   mailboxLimit: 100,
-  ...doorOf(snapshotsProtocol),
+  ...receiverChecksOf(snapshotsProtocol),
   start: (replica) => replica,
   receive: (replica, chunk) => {
     replica.tell(chunk);
@@ -96,7 +96,7 @@ export function nudgeTransfers(replica: Replica, nowMs: number): void {
   for (const to of replica.sender.expired(nowMs)) replica.raft.reportSnapshot(to, false);
 }
 
-function askForChunk(replica: Replica, { from, ...wanted }: Want): void {
+function askForChunk(replica: Replica, { from, ...wanted }: ChunkRequest): void {
   replica.replicaAt(from.peer).tell({ type: 'snapshot-wanted', from: replica.self, ...wanted });
 }
 

@@ -10,7 +10,7 @@ import { cutIndex, isSnapshotDue, TRAILING_ENTRIES } from './snapshot-schedule.t
 import { raftTiming } from './timing.ts';
 
 /** After a failure by a full disk, the next attempt waits this long. */
-const AGAIN_AFTER_MS = 10_000;
+const SNAPSHOT_RETRY_MS = 10_000;
 
 export function createCoverage(index: number, bytes: number): Coverage {
   return {
@@ -77,7 +77,7 @@ function countedChunks(source: Iterable<Uint8Array>): {
 export function snapshotDropped(replica: Replica, ctx: ReplicaContext): void {
   const { coverage } = replica;
   coverage.saving = undefined;
-  coverage.notBeforeMs = ctx.clock.monotonicMs() + AGAIN_AFTER_MS;
+  coverage.notBeforeMs = ctx.clock.monotonicMs() + SNAPSHOT_RETRY_MS;
   ctx.log.warn('the disk has no room for a snapshot of the zone: free some space');
 }
 

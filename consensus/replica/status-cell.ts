@@ -2,14 +2,14 @@
 
 import type { StoreStatus } from '../store/store.ts';
 
-export interface StatusBoard {
+export interface StatusCell {
   readonly current: () => StoreStatus;
   readonly onChange: (changed: (status: StoreStatus) => void) => () => void;
   /** Calls listeners only when leader, role, term, members or full disks changed. */
   readonly post: (status: StoreStatus) => void;
 }
 
-export function createStatusBoard(): StatusBoard {
+export function createStatusCell(): StatusCell {
   const listeners = new Set<(status: StoreStatus) => void>();
   let current: StoreStatus = {
     role: 'learner',

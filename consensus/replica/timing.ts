@@ -11,25 +11,25 @@ export const raftTiming = {
 } as const;
 
 /** How old the result of `status` may be, in ticks; changes of leader and members are reported at once. */
-export const STATUS_EVERY_TICKS = 2;
+export const STATUS_INTERVAL_TICKS = 2;
 
 /** How often idle watches are told the current revision, in ticks. */
-export const PROGRESS_EVERY_TICKS = 10;
+export const PROGRESS_INTERVAL_TICKS = 10;
 
 /** A new leader gives every lease its full term plus this time, since its predecessor cannot have granted more. */
 export const ELECTION_TIMEOUT_MS = raftTiming.electionTicks * 2 * TICK_MS;
 
 /** How often a leader checks whether it has the right voters. */
-export const VOTERS_EVERY_MS = 500;
+export const VOTER_CHECK_INTERVAL_MS = 500;
 
 /** How often a replica with a full disk looks for space. */
-export const SEEK_ROOM_EVERY_MS = 1_000;
+export const SPACE_CHECK_INTERVAL_MS = 1_000;
 
 /** How often it reports this to its leader while it lasts. */
-export const REPEAT_SHORTAGE_MS = 1_000;
+export const DISK_REPORT_INTERVAL_MS = 1_000;
 
 /** How often a new replica asks to join, and a leaving one to be removed. */
-export const ASK_AGAIN_MS = 500;
+export const MEMBERSHIP_RETRY_MS = 500;
 
 /** A member without a leader for this many ticks asks whether the zone continues without it. */
 export const SEEK_AFTER_TICKS = raftTiming.electionTicks * 4;

@@ -15,7 +15,7 @@ export interface VoterWatch {
  * If a voter did not take the offered leadership, it is asked again after this time, because writes wait during each
  * attempt.
  */
-const YIELD_AGAIN_MS = 5_000;
+const YIELD_RETRY_MS = 5_000;
 
 export function createVoterWatch(): VoterWatch {
   const since = new Map<ReplicaId, number>();
@@ -35,7 +35,7 @@ export function createVoterWatch(): VoterWatch {
     steadyForMs: (id, nowMs) => nowMs - (since.get(id) ?? nowMs),
     mayYield: (nowMs) => {
       if (nowMs < yieldDueMs) return false;
-      yieldDueMs = nowMs + YIELD_AGAIN_MS;
+      yieldDueMs = nowMs + YIELD_RETRY_MS;
       return true;
     },
   };

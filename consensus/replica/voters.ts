@@ -11,7 +11,7 @@ import type { LeaderCandidate } from './leader-choice.ts';
 import { proposeOwn } from './own-commands.ts';
 import {
   forgetReplica,
-  recordLife,
+  recordIncarnation,
   recordReplica,
   replicaKey,
   replicaRecord,
@@ -20,7 +20,7 @@ import {
 import type { ReplicaRecord } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { peerOf } from './routes.ts';
-import { VOTERS_EVERY_MS } from './timing.ts';
+import { VOTER_CHECK_INTERVAL_MS } from './timing.ts';
 import { selectVoters } from './voter-selection.ts';
 import type { VoterChange } from './voter-selection.ts';
 import type { Candidate } from './voter-spread.ts';
@@ -32,7 +32,7 @@ const CAUGHT_UP_ENTRIES = 1_000;
  * How many start numbers are recorded per check when a whole zone has restarted; the rest follows with the next
  * checks.
  */
-const LIVES_AT_ONCE = 32;
+const INCARNATIONS_PER_CHECK = 32;
 
 const propose = (replica: Replica, transaction: Transaction): void =>
   void proposeOwn(replica, [{ type: 'transaction', transaction }]);
@@ -74,7 +74,7 @@ function isRecorded(replica: Replica): boolean {
 }
 
 /** Writes one entry for each start of a replica, so that its record tells this start from all others. */
-function recordLives(replica: Replica): void {
+function recordIncarnations(replica: Replica): void {
   const { machine, self, lives } = replica;
   const heard = (id: ReplicaId): number | undefined =>
     id === self.replica ? self.life : lives.get(id);
@@ -82,8 +82,8 @@ function recordLives(replica: Replica): void {
     const now = heard(id);
     return now !== undefined && now !== life;
   });
-  for (const { replica: id } of news.slice(0, LIVES_AT_ONCE)) {
-    propose(replica, recordLife(machine.view, id, heard(id)!));
+  for (const { replica: id } of news.slice(0, INCARNATIONS_PER_CHECK)) {
+    propose(replica, recordIncarnation(machine.view, id, heard(id)!));
   }
 }
 
@@ -91,11 +91,11 @@ function recordLives(replica: Replica): void {
 export function considerVoters(replica: Replica, ctx: ReplicaContext): void {
   const nowMs = ctx.clock.monotonicMs();
   if (nowMs < replica.votersDueMs) return;
-  replica.votersDueMs = nowMs + VOTERS_EVERY_MS;
+  replica.votersDueMs = nowMs + VOTER_CHECK_INTERVAL_MS;
   const status = replica.raft.status();
   const { conf } = status;
   if (status.role !== 'leader' || conf.votersOutgoing.length > 0 || !isRecorded(replica)) return;
-  recordLives(replica);
+  recordIncarnations(replica);
   const candidates = candidatesFrom(replica, status, nowMs);
   if (yieldLeadership(replica, ctx, status)) return;
   const change = selectVoters(conf, replica.self.replica, candidates);
@@ -141,7 +141,7 @@ function candidatesFrom(replica: Replica, status: RaftStatus, nowMs: number): Ca
   const records = replicaRecords(machine.view);
   const newest = new Map(records.map((record) => [record.peer, record.replica]));
   const candidates = records.map((record) => ({
-    ...standing(replica, status, record),
+    ...candidateOf(replica, status, record),
     domain: record.domain,
     superseded: newest.get(record.peer) !== record.replica,
   }));
@@ -158,7 +158,11 @@ function candidatesFrom(replica: Replica, status: RaftStatus, nowMs: number): Ca
 }
 
 /** What this leader knows about a replica. */
-function standing(replica: Replica, status: RaftStatus, { replica: id, ...record }: ReplicaRecord) {
+function candidateOf(
+  replica: Replica,
+  status: RaftStatus,
+  { replica: id, ...record }: ReplicaRecord,
+) {
   const isSelf = id === replica.self.replica;
   const match = replica.raft.followers().get(id)?.match ?? 0;
   const hasRoom = !replica.room.short.has(id);
@@ -179,7 +183,7 @@ const leaderCandidate = (
   status: RaftStatus,
   record: ReplicaRecord,
 ): LeaderCandidate => ({
-  ...standing(replica, status, record),
+  ...candidateOf(replica, status, record),
   match: replica.raft.followers().get(record.replica)?.match ?? status.lastIndex,
 });
 

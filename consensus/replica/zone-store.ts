@@ -10,10 +10,10 @@ import type { CommandAnswer, StateMachine } from '../store/state-machine.ts';
 import type { Lease, Store, TransactionResult } from '../store/store.ts';
 import type { Freshness } from './replica.ts';
 import type { LocalRequest } from './protocol.ts';
-import type { StatusBoard } from './status-cell.ts';
+import type { StatusCell } from './status-cell.ts';
 
 /** Shorter than five seconds, so that a caller who was promised an answer by then still receives it. */
-const WRITE_DEADLINE_MS = 3_500;
+const WRITE_TIMEOUT_MS = 3_500;
 /** The replica keeps deadlines itself. If it has stopped or is overloaded, it is not waited for longer than this. */
 const SILENCE_GRACE_MS = 1_000;
 /** Lease ids are random, positive and below this. */
@@ -23,7 +23,7 @@ export interface ZoneStoreOptions {
   readonly replica: ActorRef<LocalRequest>;
   readonly machine: StateMachine;
   readonly session: RequestSession;
-  readonly status: StatusBoard;
+  readonly status: StatusCell;
   readonly freshness: Freshness;
   readonly clock: Clock;
   readonly random: Random;
@@ -83,7 +83,7 @@ export function createZoneStore(options: ZoneStoreOptions): Store {
 
   return {
     view: machine.view,
-    transact: async (transaction, { deadlineMs = WRITE_DEADLINE_MS, onBehalfOf } = {}) => {
+    transact: async (transaction, { deadlineMs = WRITE_TIMEOUT_MS, onBehalfOf } = {}) => {
       const answer = await write({ type: 'transaction', transaction }, deadlineMs, onBehalfOf);
       if (!answer.ok) return answer;
       assert(answer.value.type === 'transaction', 'a transaction is answered as one');
@@ -102,7 +102,7 @@ export function createZoneStore(options: ZoneStoreOptions): Store {
     watch: machine.watch,
     grantLease: async (ttlMs) => {
       const id = 1 + random.integer(LEASE_ID_LIMIT);
-      const granted = await write({ type: 'grant-lease', id, ttlMs }, WRITE_DEADLINE_MS);
+      const granted = await write({ type: 'grant-lease', id, ttlMs }, WRITE_TIMEOUT_MS);
       return granted.ok ? ok<Lease>({ id, ttlMs }) : granted;
     },
     keepLease: (lease, deadlineMs) =>
@@ -110,7 +110,7 @@ export function createZoneStore(options: ZoneStoreOptions): Store {
         replica.tell({ type: 'keep-lease', lease, deadlineAtMs, settle }),
       ),
     revokeLease: async (id) => {
-      const ended = await write({ type: 'end-lease', id }, WRITE_DEADLINE_MS);
+      const ended = await write({ type: 'end-lease', id }, WRITE_TIMEOUT_MS);
       return ended.ok ? ok(undefined) : ended;
     },
     status: status.current,

@@ -50,9 +50,9 @@ export const LEVELS = [
   },
 ] as const;
 
-type Brought<L> = L extends { readonly brings: infer B } ? keyof B : never;
+type FeaturesOf<L> = L extends { readonly brings: infer B } ? keyof B : never;
 /** A feature that only zones from some level on support. */
-export type Novelty = Brought<(typeof LEVELS)[number]>;
+export type LevelFeature = FeaturesOf<(typeof LEVELS)[number]>;
 
 /** The highest level that this program supports. */
 export const NEWEST_LEVEL: number = LEVELS.at(-1)!.level;
@@ -74,10 +74,10 @@ const levels = new Map<string, number>(
 );
 
 /** The level that introduces this feature. */
-export const levelWith = (novelty: Novelty): number => levels.get(novelty)!;
+export const levelWith = (novelty: LevelFeature): number => levels.get(novelty)!;
 
 /** Whether every peer of the zone supports this feature, now and from now on. */
-export const speaks = (view: Records, novelty: Novelty): boolean =>
+export const speaks = (view: Records, novelty: LevelFeature): boolean =>
   levelOf(view) >= levelWith(novelty);
 
 /** Raises the zone's level, unless it was changed meanwhile. The first release can apply this, too. */

@@ -238,7 +238,7 @@ function seenAt(history: History, at: Revision): KeyValue | undefined {
   return seen === undefined || seen.version === 0 ? undefined : seen;
 }
 
-interface RangeQuestion {
+interface RangeQuery {
   readonly from: string;
   readonly end: string;
   readonly options: RangeOptions;
@@ -246,7 +246,7 @@ interface RangeQuestion {
   readonly compacted: Revision;
 }
 
-function readRange(tree: Tree, question: RangeQuestion): RangeResult {
+function readRange(tree: Tree, question: RangeQuery): RangeResult {
   const limit = question.options.limit ?? 0;
   const kvs: KeyValue[] = [];
   let more = false;
@@ -261,7 +261,7 @@ function readRange(tree: Tree, question: RangeQuestion): RangeResult {
 /** Calls `visit` for each existing key until it returns true; returns the revision that was read. */
 function visitRange(
   tree: Tree,
-  { from, end, options, revision, compacted }: RangeQuestion,
+  { from, end, options, revision, compacted }: RangeQuery,
   visit: (kv: KeyValue) => boolean | void,
 ): Revision {
   const at = options.revision ?? revision;

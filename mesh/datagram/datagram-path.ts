@@ -12,13 +12,13 @@
 import type { Random } from '../../runtime/index.ts';
 
 /** A datagram that is not confirmed within this time is followed by a probe, and so is each probe. */
-const DOUBT_MS = 1_000;
+const CONFIRM_TIMEOUT_MS = 1_000;
 
 /** The path closes after this many probes in a row without an answer. */
-const DOUBTS = 2;
+const FAILED_PROBES_LIMIT = 2;
 
 /** An open path without traffic is probed this often, since NATs forget a mapping after 30 s. */
-const IDLE_MS = 20_000;
+const KEEPALIVE_INTERVAL_MS = 20_000;
 
 /**
  * A closed path is tried again after this time, which doubles up to the longest. It is also the least time between two
@@ -55,7 +55,8 @@ export function createDatagramPath(random: Random, startMs: number): DatagramPat
 
   const time = (nowMs: number): void => {
     if (isOpen) {
-      dueMs = nowMs + (unproven === undefined ? jittered(IDLE_MS) : DOUBT_MS);
+      dueMs =
+        nowMs + (unproven === undefined ? jittered(KEEPALIVE_INTERVAL_MS) : CONFIRM_TIMEOUT_MS);
     } else {
       const pauseMs = Math.min(RETRY_LONGEST_MS, RETRY_FIRST_MS * 2 ** Math.min(doubts, 16));
       dueMs = nowMs + jittered(pauseMs);
@@ -68,7 +69,7 @@ export function createDatagramPath(random: Random, startMs: number): DatagramPat
       lastCounter = counter;
       if (unproven !== undefined) return;
       unproven = counter;
-      if (isOpen) dueMs = Math.min(dueMs, nowMs + DOUBT_MS);
+      if (isOpen) dueMs = Math.min(dueMs, nowMs + CONFIRM_TIMEOUT_MS);
     },
     heard: (seen, nowMs) => {
       if (unproven !== undefined && seen >= unproven) {
@@ -87,7 +88,7 @@ export function createDatagramPath(random: Random, startMs: number): DatagramPat
     },
     wake: (nowMs) => {
       if (nowMs < dueMs) return false;
-      if (unproven !== undefined && doubts >= DOUBTS) isOpen = false;
+      if (unproven !== undefined && doubts >= FAILED_PROBES_LIMIT) isOpen = false;
       doubts += 1;
       probedMs = nowMs;
       time(nowMs);

@@ -7,18 +7,18 @@ const PURPOSE = 'skein-express/1';
 const KEY_BYTES = 32;
 
 /** Identifies the link at the start of a connection. It is sent unencrypted. */
-export const EXPRESS_ID_BYTES = 16;
+export const DEDICATED_ID_BYTES = 16;
 
-export interface ExpressKeys {
+export interface DedicatedKeys {
   readonly id: Uint8Array;
   /** Only the two ends of the link have this key, so it authenticates them. */
   readonly key: Uint8Array;
 }
 
 /** Both sides derive the same keys from the secrets exchanged in the link's handshake. */
-export function deriveExpressKeys(own: Contribution, other: Contribution): ExpressKeys {
-  const bytes = linkSecret(own, other, [PURPOSE], KEY_BYTES + EXPRESS_ID_BYTES);
+export function deriveDedicatedKeys(own: Contribution, other: Contribution): DedicatedKeys {
+  const bytes = linkSecret(own, other, [PURPOSE], KEY_BYTES + DEDICATED_ID_BYTES);
   return { key: bytes.subarray(0, KEY_BYTES), id: bytes.subarray(KEY_BYTES) };
 }
 
-export const expressIdText = (id: Uint8Array): string => Buffer.from(id).toString('hex');
+export const dedicatedIdText = (id: Uint8Array): string => Buffer.from(id).toString('hex');

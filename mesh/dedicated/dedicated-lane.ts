@@ -7,21 +7,25 @@
 // over the stream. So no frame is lost, duplicated or reordered.
 
 import { SkeinError } from '../../runtime/index.ts';
-import { decodeLinkWord, encodeLinkWord, isLinkWord } from '../libp2p/control-messages.ts';
-import { createKeptFrames } from './unacknowledged-frames.ts';
+import {
+  decodeControlMessage,
+  encodeControlMessage,
+  isControlMessage,
+} from '../libp2p/control-messages.ts';
+import { createUnacknowledgedFrames } from './unacknowledged-frames.ts';
 
 /** A side acknowledges after this many frames or bytes, so that the other can drop them from its buffer. */
-const TELL_FRAMES = 64;
-const TELL_BYTES = 256 * 1024;
+const ACK_FRAMES = 64;
+const ACK_BYTES = 256 * 1024;
 
 /** A connection counts as dead when nothing sent has been acknowledged for this many rounds of `care`. */
-const STILL_ROUNDS_LIMIT = 6;
+const STALLED_ROUNDS_LIMIT = 6;
 
 /** A lane that has carried fewer frames needs no dedicated connection. */
 const BUSY_FRAMES = 32;
 
 /** A dedicated connection, as the lane uses it. */
-export interface ExpressWire {
+export interface DedicatedConnection {
   /** Sends a frame behind all earlier ones. Those of one turn leave together. */
   readonly send: (frame: Uint8Array) => void;
   readonly pause: () => void;
@@ -31,13 +35,13 @@ export interface ExpressWire {
 }
 
 /** What a connection reports. */
-export interface WireEvents {
+export interface ConnectionEvents {
   readonly frame: (frame: Uint8Array) => void;
   readonly ended: () => void;
 }
 
 /** Moves the lane to an open connection. Undefined if the lane no longer wants it; the caller then closes it. */
-export type Ticket = (wire: ExpressWire) => WireEvents | undefined;
+export type Ticket = (wire: DedicatedConnection) => ConnectionEvents | undefined;
 
 /** The lane over the stream. */
 export interface StreamLane {
@@ -47,7 +51,7 @@ export interface StreamLane {
   readonly close: () => void;
 }
 
-export interface ExpressLaneOptions {
+export interface DedicatedLaneOptions {
   readonly stream: StreamLane;
   /** The most unacknowledged bytes; `send` refuses more. */
   readonly limitBytes: number;
@@ -58,7 +62,7 @@ export interface ExpressLaneOptions {
   readonly broken: (error: SkeinError) => void;
 }
 
-export interface ExpressLane extends StreamLane {
+export interface DedicatedLane extends StreamLane {
   /** Call this for each frame that came over the stream. */
   readonly fromStream: (frame: Uint8Array) => void;
   /** Whether the lane is busy enough for a dedicated connection, and has none. */
@@ -74,11 +78,11 @@ export interface ExpressLane extends StreamLane {
   readonly care: () => void;
 }
 
-export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
+export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLane {
   const { stream, received } = options;
-  const kept = createKeptFrames(options.limitBytes);
+  const kept = createUnacknowledgedFrames(options.limitBytes);
   let way: 'stream' | 'express' | 'halted' | 'closed' = 'stream';
-  let wire: ExpressWire | undefined;
+  let wire: DedicatedConnection | undefined;
   let isFinishing = false;
   /** The frames over the stream in each direction since the link began. */
   let streamSent = 0;
@@ -102,7 +106,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
     untoldFrames = 0;
     untoldBytes = 0;
     isTellingDue = false;
-    wire?.send(encodeLinkWord({ type: 'heard', value: heard >>> 0 }));
+    wire?.send(encodeControlMessage({ type: 'heard', value: heard >>> 0 }));
   };
 
   const isLevel = (): boolean => startsAfter === streamHeard >>> 0;
@@ -112,10 +116,10 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
     untoldFrames += 1;
     untoldBytes += frame.length;
     received(frame);
-    if (untoldFrames >= TELL_FRAMES || untoldBytes >= TELL_BYTES) tellHeard();
+    if (untoldFrames >= ACK_FRAMES || untoldBytes >= ACK_BYTES) tellHeard();
   };
 
-  const board = (opened: ExpressWire): void => {
+  const board = (opened: DedicatedConnection): void => {
     way = 'express';
     wire = opened;
     startsAfter = undefined;
@@ -125,7 +129,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
     untoldBytes = 0;
     isTellingDue = false;
     stillRounds = 0;
-    opened.send(encodeLinkWord({ type: 'after', value: streamSent >>> 0 }));
+    opened.send(encodeControlMessage({ type: 'after', value: streamSent >>> 0 }));
   };
 
   /** Stops receiving from the connection, so that the reported count stays correct. */
@@ -141,7 +145,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
 
   const fromWire = (frame: Uint8Array): void => {
     stillRounds = 0;
-    const word = isLinkWord(frame) ? decodeLinkWord(frame) : undefined;
+    const word = isControlMessage(frame) ? decodeControlMessage(frame) : undefined;
     if (word?.type === 'heard') {
       if (!kept.heard(word.value)) options.broken(wrongCount(word.value));
     } else if (word?.type === 'after') startsAfter = word.value;
@@ -224,7 +228,7 @@ export function createExpressLane(options: ExpressLaneOptions): ExpressLane {
         else isTellingDue = true;
       }
       stillRounds = kept.size() > 0 ? stillRounds + 1 : 0;
-      if (stillRounds <= STILL_ROUNDS_LIMIT) return;
+      if (stillRounds <= STALLED_ROUNDS_LIMIT) return;
       if (way === 'express') halt();
       else options.broken(new SkeinError('timeout', 'no word on what arrived'));
     },

@@ -3,74 +3,78 @@
 
 import type { Clock, Logger } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
-import { expressIdText } from './dedicated-keys.ts';
-import type { ExpressKeys } from './dedicated-keys.ts';
-import type { ExpressLane, Ticket } from './dedicated-lane.ts';
+import { dedicatedIdText } from './dedicated-keys.ts';
+import type { DedicatedKeys } from './dedicated-keys.ts';
+import type { DedicatedLane, Ticket } from './dedicated-lane.ts';
 
 /** The timeout for opening a connection. */
-const DIAL_LIMIT_MS = 5_000;
+const DIAL_TIMEOUT_MS = 5_000;
 
 /** The pause after the first attempt, doubled after each, whether it succeeded or not. */
 const PAUSE_FIRST_MS = 5_000;
 const PAUSE_LONGEST_MS = 15 * 60_000;
 
 /** Where the other side of a link listens. */
-export interface ExpressAddress {
+export interface DedicatedAddress {
   readonly host: string;
   readonly port: number;
 }
 
-export interface ExpressTerms {
+export interface DedicatedTerms {
   readonly peer: PeerId;
-  readonly keys: ExpressKeys;
+  readonly keys: DedicatedKeys;
   /** Undefined on the side that was dialled. */
-  readonly at: ExpressAddress | undefined;
+  readonly at: DedicatedAddress | undefined;
 }
 
 /** Opens sockets and puts lanes on them. */
-interface ExpressDialler<S> {
+interface DedicatedDialler<S> {
   /** Rejects if the connection fails, or the signal aborts. */
-  readonly dial: (at: ExpressAddress, keys: ExpressKeys, signal: AbortSignal) => Promise<S>;
+  readonly dial: (at: DedicatedAddress, keys: DedicatedKeys, signal: AbortSignal) => Promise<S>;
   readonly putOn: (socket: S, ticket: Ticket) => void;
 }
 
-export interface ExpressLinks<S> {
+export interface DedicatedLinks<S> {
   /** Manages the Raft log's lane of a new link, until the result's `close`. */
-  readonly attend: (terms: ExpressTerms, lane: ExpressLane) => Attended;
+  readonly attend: (terms: DedicatedTerms, lane: DedicatedLane) => ManagedLane;
   /** The link with this id, for a connection that the other side makes. */
-  readonly find: (id: Uint8Array) => Expected<S> | undefined;
+  readonly find: (id: Uint8Array) => ExpectedConnection<S> | undefined;
 }
 
-export interface Attended {
-  readonly lane: ExpressLane;
+export interface ManagedLane {
+  readonly lane: DedicatedLane;
   /** Call this once a second. */
   readonly care: () => void;
   readonly close: () => void;
 }
 
-interface Expected<S> {
+interface ExpectedConnection<S> {
   readonly key: Uint8Array;
   /** Call this when the other side has proved the key over this socket. */
   readonly connected: (socket: S) => void;
 }
 
-interface ExpressLinksOptions<S> extends ExpressDialler<S> {
+interface DedicatedLinksOptions<S> extends DedicatedDialler<S> {
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-export function createExpressLinks<S>(options: ExpressLinksOptions<S>): ExpressLinks<S> {
+export function createDedicatedLinks<S>(options: DedicatedLinksOptions<S>): DedicatedLinks<S> {
   const { clock, log, dial, putOn } = options;
-  const links = new Map<string, Expected<S>>();
+  const links = new Map<string, ExpectedConnection<S>>();
 
   /** Dials when that is due. */
-  const createDialling = ({ peer, keys }: ExpressTerms, at: ExpressAddress, lane: ExpressLane) => {
+  const createDialling = (
+    { peer, keys }: DedicatedTerms,
+    at: DedicatedAddress,
+    lane: DedicatedLane,
+  ) => {
     let dialling: AbortController | undefined;
     let pauseMs = PAUSE_FIRST_MS;
     let notBeforeMs = 0;
     const connect = async (): Promise<void> => {
       const own = new AbortController();
-      const timer = clock.setTimer(DIAL_LIMIT_MS, () => own.abort());
+      const timer = clock.setTimer(DIAL_TIMEOUT_MS, () => own.abort());
       dialling = own;
       const ticket = lane.ticket();
       try {
@@ -95,7 +99,7 @@ export function createExpressLinks<S>(options: ExpressLinksOptions<S>): ExpressL
 
   return {
     attend: (terms, lane) => {
-      const id = expressIdText(terms.keys.id);
+      const id = dedicatedIdText(terms.keys.id);
       const dialling = terms.at && createDialling(terms, terms.at, lane);
       links.set(id, {
         key: terms.keys.key,
@@ -113,6 +117,6 @@ export function createExpressLinks<S>(options: ExpressLinksOptions<S>): ExpressL
         },
       };
     },
-    find: (id) => links.get(expressIdText(id)),
+    find: (id) => links.get(dedicatedIdText(id)),
   };
 }

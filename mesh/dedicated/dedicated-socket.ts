@@ -2,10 +2,10 @@
 
 import type { Socket } from 'node:net';
 import { FRAME_LIMIT_BYTES, createFrameReader, joinedFrames } from '../messages/framing.ts';
-import type { ExpressWire, Ticket } from './dedicated-lane.ts';
+import type { DedicatedConnection, Ticket } from './dedicated-lane.ts';
 
 /** The bytes that are encrypted and written at once; the rest waits, so that other work can run in between. */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /** The most frames that are handled before other work gets its turn. */
 const FRAMES_PER_TURN = 256;
@@ -25,7 +25,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
   /** Takes frames up to the size of one write. */
   const takeFrames = (): Uint8Array[] => {
     let count = 0;
-    for (let bytes = 0; count < queue.length && bytes < PIECE_BYTES; count++) {
+    for (let bytes = 0; count < queue.length && bytes < CHUNK_BYTES; count++) {
       bytes += queue[count]!.length;
     }
     return queue.splice(0, count);
@@ -35,7 +35,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
   const nextPiece = (): Uint8Array[] => {
     if (parts.length === 0) parts = joinedFrames(takeFrames());
     const piece: Uint8Array[] = [];
-    for (let left = PIECE_BYTES; left > 0 && parts.length > 0;) {
+    for (let left = CHUNK_BYTES; left > 0 && parts.length > 0;) {
       const part = parts[0]!;
       piece.push(part.subarray(0, left));
       if (part.length > left) parts[0] = part.subarray(left);
@@ -57,7 +57,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
     socket.uncork();
   };
 
-  const wire: ExpressWire = {
+  const wire: DedicatedConnection = {
     send: (frame) => {
       queue.push(frame);
       if (isWriting) return;

@@ -9,10 +9,10 @@ import type { Socket } from 'node:net';
 import { connect as connectTls, createSecureContext, TLSSocket } from 'node:tls';
 import type { SecureContext, TLSSocketOptions, TlsOptions } from 'node:tls';
 import { SkeinError } from '../../runtime/index.ts';
-import type { ExpressKeys } from './dedicated-keys.ts';
+import type { DedicatedKeys } from './dedicated-keys.ts';
 
 /** The first byte of such a connection. libp2p's begin with 0x13, the length of the name of its first protocol. */
-export const EXPRESS_BYTE = 0x01;
+export const DEDICATED_BYTE = 0x01;
 
 /**
  * ChaCha20-Poly1305 stays safe for more records than TLS can number, so a connection needs no rekeying. The key
@@ -40,7 +40,7 @@ const secureContext = (): SecureContext =>
 /** Rejects when there is no connection, or when the signal aborts. */
 export async function dialChannel(
   at: { readonly host: string; readonly port: number },
-  { id, key }: ExpressKeys,
+  { id, key }: DedicatedKeys,
   signal: AbortSignal,
 ): Promise<Socket> {
   const socket = connect({ ...at, noDelay: true });
@@ -48,7 +48,7 @@ export async function dialChannel(
   signal.addEventListener('abort', abort);
   try {
     await settled(socket, 'connect');
-    socket.write(Buffer.concat([Buffer.of(EXPRESS_BYTE), id]));
+    socket.write(Buffer.concat([Buffer.of(DEDICATED_BYTE), id]));
     const secured = connectTls({
       socket,
       secureContext: secureContext(),

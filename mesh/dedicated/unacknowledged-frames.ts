@@ -3,7 +3,7 @@
 
 import { FRAME_HEADER_BYTES, FRAME_LIMIT_BYTES } from '../messages/framing.ts';
 
-export interface KeptFrames {
+export interface UnacknowledgedFrames {
   /** False when the frame, or all together, would be over the limit. */
   readonly keep: (frame: Uint8Array) => boolean;
   /** Drops the acknowledged frames; `count` is cumulative and below 2^32. False if that many were never sent. */
@@ -13,7 +13,7 @@ export interface KeptFrames {
   readonly takeAll: () => readonly Uint8Array[];
 }
 
-export function createKeptFrames(limitBytes: number): KeptFrames {
+export function createUnacknowledgedFrames(limitBytes: number): UnacknowledgedFrames {
   let frames: Uint8Array[] = [];
   let bytes = 0;
   let forgotten = 0;

@@ -19,7 +19,7 @@ const NEWS_FANOUT = 3;
 const IDLE_FANOUT = 1;
 
 /** What was requested from one peer is not requested from another for this long. */
-const PULL_PATIENCE_MS = 500;
+const PULL_TIMEOUT_MS = 500;
 
 /** The most pulls that are remembered; beyond that, some facts may be requested twice. */
 const PULLS_LIMIT = 2_048;
@@ -33,7 +33,7 @@ const BUSY_COMPARISON_MS = 2_000;
 /** Buckets are compared with one peer at a time; after this long, the next may start. */
 const COMPARISON_MS = 300;
 
-export interface FactsTalk {
+export interface ExchangeState {
   readonly rumors: Rumors;
   /** Call this when facts changed here or were received; `isHot` if the change is urgent. */
   readonly stir: (isHot: boolean) => void;
@@ -63,7 +63,7 @@ export function isUrgent(keys: readonly string[], facts: NodeFacts): boolean {
   return keys.some((key) => !CALM_KEYS.has(key));
 }
 
-export function createFactsTalk(): FactsTalk {
+export function createExchangeState(): ExchangeState {
   const rumors = createRumors();
   const asked = new Map<PeerId, { readonly from: PeerId; readonly untilMs: number }>();
   // Bounded by the number of members, since only their links carry facts.
@@ -95,7 +95,7 @@ export function createFactsTalk(): FactsTalk {
       });
       for (const { peer } of fresh) {
         asked.delete(peer);
-        asked.set(peer, { from, untilMs: nowMs + PULL_PATIENCE_MS });
+        asked.set(peer, { from, untilMs: nowMs + PULL_TIMEOUT_MS });
       }
       for (const peer of asked.keys()) {
         if (asked.size <= PULLS_LIMIT) break;

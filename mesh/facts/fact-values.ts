@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { NodeFacts } from '../mesh.ts';
-import { toldTie } from '../federation/status-values.ts';
+import { publishedReachabilitySchema } from '../federation/status-values.ts';
 
 /** The longest name, address or label value. */
 const TEXT_LIMIT = 512;
@@ -16,10 +16,10 @@ const DRIVERS_LIMIT = 8;
 export const UNREADY_LIMIT = 64;
 
 /** The most peers whose log replicas one peer holds. */
-const COPIED_LIMIT = 64;
+const LOG_REPLICAS_LIMIT = 64;
 
 /** The most other zones that one peer reports on. */
-const TIES_LIMIT = 64;
+const ZONES_LIMIT = 64;
 
 /** The longest downtime that a peer may announce. */
 const RETURN_LIMIT_MS = 60_000;
@@ -55,8 +55,12 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   returnsWithinMs: z.number().int().min(0).max(RETURN_LIMIT_MS),
   isStarting: z.boolean(),
   unready: z.array(text).max(UNREADY_LIMIT),
-  logCopies: z.record(text, text).refine((nodes) => Object.keys(nodes).length <= COPIED_LIMIT),
-  ties: z.record(text, toldTie).refine((ties) => Object.keys(ties).length <= TIES_LIMIT),
+  logCopies: z
+    .record(text, text)
+    .refine((nodes) => Object.keys(nodes).length <= LOG_REPLICAS_LIMIT),
+  ties: z
+    .record(text, publishedReachabilitySchema)
+    .refine((ties) => Object.keys(ties).length <= ZONES_LIMIT),
 } satisfies Record<keyof KnownFacts, z.ZodType>;
 
 /** Without the index signature, so that the compiler reports a fact that has no schema. */

@@ -24,7 +24,7 @@ const HINT_LIMIT_BYTES = 1024;
 const REST_LIMIT = 128;
 
 /** After a hint, which reaches nearly everybody, exchanges name the change only this often. */
-const HINTED_TELLINGS = 2;
+const HINTED_MENTIONS = 2;
 
 /** Starts exchanges with some peers and schedules the next round. */
 export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
@@ -154,7 +154,7 @@ export function onFactsHint(
     // The peer that passed it on had not checked it, so it is not blamed.
     const outcome = known.apply([delta], ctx.clock.wallMs());
     if ((outcome.forged ?? outcome.mismatched) !== undefined) state.counters.factsRefused += 1;
-    for (const { peer } of outcome.changed) talk.rumors.add(peer, HINTED_TELLINGS);
+    for (const { peer } of outcome.changed) talk.rumors.add(peer, HINTED_MENTIONS);
     onNews(state, outcome, ctx);
   }
   const behind = known.behind([newest]);
@@ -182,7 +182,7 @@ export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): 
 }
 
 /** Pushes all of this peer's facts unrequested, since there is no time left for an exchange. */
-export function tellFacts(state: MeshState, to: PeerId): void {
+export function pushFacts(state: MeshState, to: PeerId): void {
   const nothing = { peer: state.transport.self, incarnation: 0, version: 0 };
   sendDeltas(state, to, state.known.deltaOf([nothing]), true);
 }

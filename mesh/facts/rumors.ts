@@ -6,7 +6,7 @@ import type { PeerId } from '../transport.ts';
 const RUMORS_PER_MESSAGE = 64;
 
 /** After this many mentions, all but about one in 400 peers know of a change; comparing hashes finds the rest. */
-export const RUMOR_TELLINGS = 6;
+export const RUMOR_MENTIONS = 6;
 
 export interface Rumors {
   /** Names the peer in this many more exchanges. */
@@ -20,7 +20,7 @@ export function createRumors(): Rumors {
   // Bounded by the number of members: one entry per peer.
   const left = new Map<PeerId, number>();
   return {
-    add: (peer, tellings = RUMOR_TELLINGS) => {
+    add: (peer, tellings = RUMOR_MENTIONS) => {
       left.set(peer, Math.max(tellings, left.get(peer) ?? 0));
     },
     take: () => {

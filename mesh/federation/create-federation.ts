@@ -11,19 +11,30 @@ import type { Clock, Logger, Random, Result, Timer } from '../../runtime/index.t
 import { formatHostPort } from '../links/host-port.ts';
 import type { Member, Mesh } from '../mesh.ts';
 import { joinStreams } from './joined-streams.ts';
-import type { GuestHandlers, GuestTransport, KnownZone } from './remote-transport.ts';
-import { agesOf, heardFrom, isHeardIn, NOTHING_HEARD, SILENT_AFTER_MS } from './reachability.ts';
-import { ownNews } from './own-status.ts';
+import type { RemoteHandlers, RemoteTransport, KnownZone } from './remote-transport.ts';
+import {
+  agesOf,
+  recordHeartbeat,
+  isReachableIn,
+  NO_HEARTBEATS,
+  UNREACHABLE_AFTER_MS,
+} from './reachability.ts';
+import { ownZoneReport } from './own-status.ts';
 import type { OwnState } from './own-status.ts';
-import { talkOver } from './message-stream.ts';
-import { ANY_ZONE, createTieDialling } from './link-dialling.ts';
-import { createTie } from './federation-link.ts';
-import type { Tie } from './federation-link.ts';
-import { TIE_SERVICES } from './federation.ts';
-import type { Ties, TieService, ZoneNews, ZoneSight } from './federation.ts';
-import { toldTies } from './published-reachability.ts';
+import { openMessageStream } from './message-stream.ts';
+import { ANY_ZONE, createLinkDialling } from './link-dialling.ts';
+import { createFederationLink } from './federation-link.ts';
+import type { FederationLink } from './federation-link.ts';
+import { FEDERATION_SERVICES } from './federation.ts';
+import type {
+  FederationLinks,
+  FederationService,
+  ZoneStatusReport,
+  ZoneObservation,
+} from './federation.ts';
+import { createReachabilityPublisher } from './published-reachability.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 /** The protocol between peers of one zone. */
 const PASS_ON = 'tie';
 
@@ -34,8 +45,8 @@ export interface FederationAddressing {
   readonly port?: number | undefined;
 }
 
-export interface TiesOptions extends FederationAddressing {
-  readonly guests: GuestTransport;
+export interface FederationLinksOptions extends FederationAddressing {
+  readonly guests: RemoteTransport;
   readonly mesh: Pick<
     Mesh,
     'self' | 'members' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
@@ -53,25 +64,27 @@ export interface TiesOptions extends FederationAddressing {
 
 const passedOn = z.object({
   zone: z.string().max(253),
-  service: z.enum(TIE_SERVICES),
+  service: z.enum(FEDERATION_SERVICES),
   header: z.unknown(),
 });
 
-type Handler = Parameters<Ties['handle']>[1];
+type Handler = Parameters<FederationLinks['handle']>[1];
 
-export function createTies(options: TiesOptions): Ties & { readonly stop: () => void } {
+export function createFederationLinks(
+  options: FederationLinksOptions,
+): FederationLinks & { readonly stop: () => void } {
   const { guests, mesh, clock, random, log, seed } = options;
-  const ties = new Map<string, Tie>();
-  const news = new Map<string, ZoneNews>();
-  const handlers = new Map<TieService, Handler>();
+  const ties = new Map<string, FederationLink>();
+  const news = new Map<string, ZoneStatusReport>();
+  const handlers = new Map<FederationService, Handler>();
   const listeners = new Set<() => void>();
-  let hearing = NOTHING_HEARD;
-  let sights: readonly ZoneSight[] = [];
+  let hearing = NO_HEARTBEATS;
+  let sights: readonly ZoneObservation[] = [];
   let timer: Timer | undefined;
   let isStopped = false;
 
   const isVoter = (): boolean => options.own()?.voters.includes(mesh.self) === true;
-  const tiesTo = (zone: string): readonly Tie[] =>
+  const tiesTo = (zone: string): readonly FederationLink[] =>
     [...ties.values()]
       .filter(({ link }) => link.zone === zone)
       .sort((a, b) => (a.roundTripMs() ?? Infinity) - (b.roundTripMs() ?? Infinity));
@@ -96,7 +109,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     );
     return !isKnown && !isLinked && others.some(({ name }) => tiesTo(name).length === 0);
   };
-  const dialling = createTieDialling({
+  const dialling = createLinkDialling({
     guests,
     clock,
     random,
@@ -106,7 +119,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
     relays: (zone) => {
       const nowMs = clock.monotonicMs();
-      const isHeard = nowMs - (hearing.indirectly.get(zone) ?? -Infinity) < SILENT_AFTER_MS;
+      const isHeard = nowMs - (hearing.indirectly.get(zone) ?? -Infinity) < UNREACHABLE_AFTER_MS;
       const links = isHeard ? [...ties.values()].map(({ link }) => link) : [];
       return links.filter((link) => link.zone !== zone && !link.isRelayed);
     },
@@ -122,9 +135,9 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
       })
       .sort((a, b) => nearness(a, zone) - nearness(b, zone));
 
-  const sightOf = ({ name }: KnownZone, nowMs: number): ZoneSight => {
+  const sightOf = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
     const mates = matesWith(name);
-    const isHeard = isHeardIn(hearing, name, nowMs) || mates.length > 0;
+    const isHeard = isReachableIn(hearing, name, nowMs) || mates.length > 0;
     const before = sights.find((sight) => sight.name === name);
     const isSame = before?.isHeard === isHeard;
     const told = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
@@ -138,7 +151,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
   };
 
   /** Publishes this peer's reachability of other zones to the peers of its own zone. */
-  const publish = toldTies((told) => mesh.setFacts({ ties: told }));
+  const publish = createReachabilityPublisher((told) => mesh.setFacts({ ties: told }));
 
   const look = (): void => {
     if (isStopped) return;
@@ -154,7 +167,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     sights = next;
     publish(
       others
-        .filter(({ name }) => ties.size > 0 && isHeardIn(hearing, name, nowMs))
+        .filter(({ name }) => ties.size > 0 && isReachableIn(hearing, name, nowMs))
         .map(({ name }) => ({
           name,
           roundTripMs: tiesTo(name)[0]?.roundTripMs(),
@@ -165,24 +178,24 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     if (isChanged) for (const told of listeners) told();
     dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
     // Reachability learned over a link that is now gone still has to expire.
-    const isFading = others.some(({ name }) => isHeardIn(hearing, name, nowMs));
+    const isFading = others.some(({ name }) => isReachableIn(hearing, name, nowMs));
     const isBusy = others.length > 0 && (isVoter() || ties.size > 0 || isFading);
     if (isBusy && timer === undefined) {
-      timer = clock.setTimer(LOOK_EVERY_MS, () => {
+      timer = clock.setTimer(CHECK_INTERVAL_MS, () => {
         timer = undefined;
         look();
       });
     }
   };
 
-  const allNews = (): readonly ZoneNews[] => {
+  const allNews = (): readonly ZoneStatusReport[] => {
     const own = options.own();
     if (own === undefined) return [];
     const heard = [...news.values()].filter(({ zone }) => tiesTo(zone).length > 0);
-    return [ownNews(mesh.members(), own), ...heard];
+    return [ownZoneReport(mesh.members(), own), ...heard];
   };
 
-  const take = (from: string, said: readonly ZoneNews[]): void => {
+  const take = (from: string, said: readonly ZoneStatusReport[]): void => {
     // This peer's own link to a zone takes precedence over what other peers report about it.
     for (const one of said) {
       if (one.zone === from || tiesTo(one.zone).length === 0) news.set(one.zone, one);
@@ -191,10 +204,10 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
 
   const key = ({ zone, peer }: { readonly zone: string; readonly peer: string }): string =>
     `${zone} ${peer}`;
-  const guestHandlers: GuestHandlers = {
+  const guestHandlers: RemoteHandlers = {
     zones: options.others,
     up: (link) => {
-      const tie = createTie({
+      const tie = createFederationLink({
         link,
         clock,
         log,
@@ -202,8 +215,8 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
         news: allNews,
         heard: (said) => {
           take(link.zone, said.news);
-          const wasHeard = isHeardIn(hearing, link.zone, clock.monotonicMs());
-          hearing = heardFrom(hearing, link.zone, said.ages, clock.monotonicMs());
+          const wasHeard = isReachableIn(hearing, link.zone, clock.monotonicMs());
+          hearing = recordHeartbeat(hearing, link.zone, said.ages, clock.monotonicMs());
           if (!wasHeard) look();
         },
       });
@@ -219,20 +232,20 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
       look();
     },
     stream: (link, service, header, stream) => {
-      if (service === 'news') ties.get(key(link))?.listen(talkOver(stream));
+      if (service === 'news') ties.get(key(link))?.listen(openMessageStream(stream));
       else handle(link.zone, service, header, stream);
     },
   };
 
   const handle = (from: string, service: string, header: unknown, stream: Duplex): void => {
-    const handler = handlers.get(service as TieService);
+    const handler = handlers.get(service as FederationService);
     if (handler !== undefined) handler(from, header, stream);
     else stream.destroy(new SkeinError('unsupported', `no ${service} for other zones here`));
   };
 
   const openDirectly = async (
     zone: string,
-    service: TieService,
+    service: FederationService,
     header: unknown,
   ): Promise<Result<Duplex>> => {
     let outcome = silent(zone);
@@ -243,7 +256,7 @@ export function createTies(options: TiesOptions): Ties & { readonly stop: () => 
     return outcome;
   };
 
-  const open: Ties['open'] = async (zone, service, header) => {
+  const open: FederationLinks['open'] = async (zone, service, header) => {
     if (!options.others().some(({ name }) => name === zone)) {
       return failed(new SkeinError('not-found', `this zone is tied to none that is named ${zone}`));
     }

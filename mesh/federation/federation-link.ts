@@ -5,32 +5,32 @@
 
 import { z } from 'zod';
 import type { Clock, Logger, Timer } from '../../runtime/index.ts';
-import type { GuestLink, ObservedAddress } from './remote-transport.ts';
-import { talkOver } from './message-stream.ts';
-import type { Talk } from './message-stream.ts';
-import { NEWS_LIMIT, zoneNews } from './status-values.ts';
-import type { ZoneNews } from './federation.ts';
+import type { RemoteLink, ObservedAddress } from './remote-transport.ts';
+import { openMessageStream } from './message-stream.ts';
+import type { MessageStream } from './message-stream.ts';
+import { REPORTS_LIMIT, zoneReportSchema } from './status-values.ts';
+import type { ZoneStatusReport } from './federation.ts';
 
-const WORD_EVERY_MS = 1_000;
-const DEAD_AFTER_MS = 6_000;
+const HEARTBEAT_INTERVAL_MS = 1_000;
+const LINK_TIMEOUT_MS = 6_000;
 
-interface Word {
+interface Heartbeat {
   readonly sentMs: number;
   /** The last timestamp that the other side sent, and how long it was held here. */
   readonly echo?: { readonly sentMs: number; readonly heldMs: number } | undefined;
   /** How long ago the sender last heard directly from each other zone. */
   readonly ages: Readonly<Record<string, number>>;
   /** The sender's own status first, then that of zones it can reach; only what changed since the last heartbeat. */
-  readonly news: readonly ZoneNews[];
+  readonly news: readonly ZoneStatusReport[];
   /** In the first message: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads it. */
   readonly observed?: ObservedAddress | undefined;
 }
 
-const word = z.object({
+const heartbeatSchema = z.object({
   sentMs: z.number(),
   echo: z.object({ sentMs: z.number(), heldMs: z.number().nonnegative() }).optional(),
   ages: z.record(z.string().max(253), z.number().nonnegative()),
-  news: z.array(zoneNews).max(NEWS_LIMIT),
+  news: z.array(zoneReportSchema).max(REPORTS_LIMIT),
   observed: z
     .object({
       host: z.string().regex(/^[\w.:-]{1,253}$/),
@@ -38,30 +38,30 @@ const word = z.object({
     })
     .optional()
     .catch(undefined),
-}) satisfies z.ZodType<Word>;
+}) satisfies z.ZodType<Heartbeat>;
 
-export interface TieOptions {
-  readonly link: GuestLink;
+export interface FederationLinkOptions {
+  readonly link: RemoteLink;
   readonly clock: Clock;
   readonly log: Logger;
   readonly ages: () => Record<string, number>;
   /** All zone statuses that this peer may pass on, its own zone's first. */
-  readonly news: () => readonly ZoneNews[];
-  readonly heard: (said: Pick<Word, 'ages' | 'news'>) => void;
+  readonly news: () => readonly ZoneStatusReport[];
+  readonly heard: (said: Pick<Heartbeat, 'ages' | 'news'>) => void;
 }
 
-export interface Tie {
-  readonly link: GuestLink;
+export interface FederationLink {
+  readonly link: RemoteLink;
   /** Undefined until both sides have sent a heartbeat. */
   readonly roundTripMs: () => number | undefined;
   /** This peer's address as the other side sees it, which differs from its own behind NAT. */
   readonly observed: () => ObservedAddress | undefined;
   /** Receives heartbeats over a stream that the other side has opened. */
-  readonly listen: (talk: Talk) => void;
+  readonly listen: (talk: MessageStream) => void;
   readonly stop: () => void;
 }
 
-export function createTie(options: TieOptions): Tie {
+export function createFederationLink(options: FederationLinkOptions): FederationLink {
   const { link, clock, log } = options;
   /** The statuses already sent to the other side, as text. */
   const told = new Map<string, string>();
@@ -75,7 +75,7 @@ export function createTie(options: TieOptions): Tie {
   /** The last heartbeat has not been accepted yet, so no more are queued. */
   let isSaying = false;
 
-  const nextWord = (nowMs: number): Word => {
+  const nextWord = (nowMs: number): Heartbeat => {
     const news = options.news().filter((one) => told.get(one.zone) !== JSON.stringify(one));
     for (const one of news) told.set(one.zone, JSON.stringify(one));
     const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
@@ -84,10 +84,10 @@ export function createTie(options: TieOptions): Tie {
     return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news };
   };
 
-  const speak = (talk: Talk): void => {
+  const speak = (talk: MessageStream): void => {
     if (isStopped) return;
     const nowMs = clock.monotonicMs();
-    if (nowMs - aliveMs > DEAD_AFTER_MS) {
+    if (nowMs - aliveMs > LINK_TIMEOUT_MS) {
       log.info('a tie is silent, and closed', { zone: link.zone, peer: link.peer });
       link.close();
       return;
@@ -99,12 +99,12 @@ export function createTie(options: TieOptions): Tie {
         .catch(() => undefined)
         .finally(() => (isSaying = false));
     }
-    timer = clock.setTimer(WORD_EVERY_MS, () => speak(talk));
+    timer = clock.setTimer(HEARTBEAT_INTERVAL_MS, () => speak(talk));
   };
 
   const begin = async (): Promise<void> => {
     const opened = await link.open('news', {});
-    if (opened.ok) speak(talkOver(opened.value));
+    if (opened.ok) speak(openMessageStream(opened.value));
     else link.close();
   };
   void begin();
@@ -115,7 +115,7 @@ export function createTie(options: TieOptions): Tie {
     observed: () => observed,
     listen: (talk) => {
       const hear = async (): Promise<void> => {
-        for await (const said of talk.hear(word)) {
+        for await (const said of talk.hear(heartbeatSchema)) {
           if (isStopped) return;
           aliveMs = clock.monotonicMs();
           last = { sentMs: said.sentMs, atMs: aliveMs };

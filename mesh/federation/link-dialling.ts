@@ -2,7 +2,7 @@
 
 import { shuffled } from '../../runtime/index.ts';
 import type { Clock, Random, Timer } from '../../runtime/index.ts';
-import type { GuestLink, GuestTransport } from './remote-transport.ts';
+import type { RemoteLink, RemoteTransport } from './remote-transport.ts';
 
 const FIRST_PAUSE_MS = 300;
 /** The pause after the fourth failure in a row. */
@@ -12,8 +12,8 @@ const LONGEST_PAUSE_MS = 10_000;
 /** In place of a zone's name: whichever zone answers at the addresses. */
 export const ANY_ZONE = '';
 
-export interface TieDiallingOptions {
-  readonly guests: Pick<GuestTransport, 'dial' | 'dialThrough'>;
+export interface LinkDiallingOptions {
+  readonly guests: Pick<RemoteTransport, 'dial' | 'dialThrough'>;
   readonly clock: Clock;
   readonly random: Random;
   /** Whether this peer wants a link to that zone now. */
@@ -21,18 +21,18 @@ export interface TieDiallingOptions {
   /** Where peers of that zone may be. */
   readonly addresses: (zone: string) => readonly string[];
   /** Direct links to third zones, through which that zone may be reached. */
-  readonly relays: (zone: string) => readonly GuestLink[];
+  readonly relays: (zone: string) => readonly RemoteLink[];
   /** Called once when dialling a zone has kept failing. */
   readonly unreachable: (zone: string, why: string) => void;
 }
 
-export interface TieDialling {
+export interface LinkDialling {
   /** Call this when a link may have become wanted. */
   readonly look: (zones: readonly string[]) => void;
   readonly stop: () => void;
 }
 
-export function createTieDialling(options: TieDiallingOptions): TieDialling {
+export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
   const { guests, clock, random, isWanted, addresses, relays } = options;
   const pauses = new Map<string, number>();
   /** Zones that are being dialled, or wait for the next try. */

@@ -5,12 +5,12 @@ import type { z } from 'zod';
 import { asSkeinError, failed, ok, pack, SkeinError, unpack } from '../../runtime/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 import { createFrameReader, framed } from '../messages/framing.ts';
-import type { Ties, TieService } from './federation.ts';
+import type { FederationLinks, FederationService } from './federation.ts';
 
 /** The largest message. A list of objects is sent in parts. */
-const TALK_LIMIT_BYTES = 4 * 1024 * 1024;
+const MESSAGE_LIMIT_BYTES = 4 * 1024 * 1024;
 
-export interface Talk {
+export interface MessageStream {
   /** Resolves when the stream can take more. Rejects when the stream has ended. */
   readonly say: (message: unknown) => Promise<void>;
   /** The other side's messages, until it ends the stream. Throws `corrupt` for one that does not match the schema. */
@@ -20,7 +20,7 @@ export interface Talk {
 }
 
 /** Takes exclusive ownership of the stream. */
-export function talkOver(stream: Duplex): Talk {
+export function openMessageStream(stream: Duplex): MessageStream {
   // Senders and receivers get the error. If there are none, it must not crash the process.
   stream.on('error', () => undefined);
   /** A destroyed stream never calls back for a write that was in flight. */
@@ -29,7 +29,7 @@ export function talkOver(stream: Duplex): Talk {
   return {
     say: (message) => {
       const frame = framed(pack(message));
-      if (frame.length > TALK_LIMIT_BYTES) return Promise.reject(tooLarge(frame.length));
+      if (frame.length > MESSAGE_LIMIT_BYTES) return Promise.reject(tooLarge(frame.length));
       return new Promise((resolve, reject) => {
         const lost = (): void => reject(new SkeinError('unavailable', 'the stream has ended'));
         underWay.add(lost);
@@ -42,7 +42,7 @@ export function talkOver(stream: Duplex): Talk {
     },
     hear: async function* (schema) {
       const frames: Uint8Array[] = [];
-      const reader = createFrameReader(TALK_LIMIT_BYTES, (frame) => {
+      const reader = createFrameReader(MESSAGE_LIMIT_BYTES, (frame) => {
         frames.push(frame);
         return true;
       });
@@ -67,15 +67,15 @@ export function talkOver(stream: Duplex): Talk {
 }
 
 const tooLarge = (bytes: number): SkeinError =>
-  new SkeinError('too-large', `a message of ${bytes} bytes is over ${TALK_LIMIT_BYTES}`);
+  new SkeinError('too-large', `a message of ${bytes} bytes is over ${MESSAGE_LIMIT_BYTES}`);
 
 /** Sends one request to another zone. Errors: not-found, unavailable, timeout, corrupt. */
-export async function askZone<T>(
-  ties: Pick<Ties, 'open'>,
+export async function requestFromZone<T>(
+  ties: Pick<FederationLinks, 'open'>,
   clock: Clock,
   question: {
     readonly zone: string;
-    readonly service: TieService;
+    readonly service: FederationService;
     readonly ask: unknown;
     /** The body of the request, which may be as long as a message. */
     readonly message?: unknown;
@@ -97,7 +97,7 @@ export async function askZone<T>(
     if (!opened.ok) return opened;
     stream = opened.value;
     if (isLate) throw late();
-    const talk = talkOver(stream);
+    const talk = openMessageStream(stream);
     if (question.message !== undefined) await talk.say(question.message);
     talk.end();
     for await (const said of talk.hear(answer)) return ok(said);
@@ -111,8 +111,8 @@ export async function askZone<T>(
 }
 
 /** Sends the response to a stream's single request. */
-export function answerZone(stream: Duplex, answer: unknown): void {
-  const talk = talkOver(stream);
+export function respondToZone(stream: Duplex, answer: unknown): void {
+  const talk = openMessageStream(stream);
   stream.resume();
   talk.say(answer).then(talk.end, () => stream.destroy());
 }

@@ -1,7 +1,7 @@
 // Builds the status that this zone publishes to other zones, from what its mesh knows. Pure.
 
 import type { Member } from '../mesh.ts';
-import type { ZoneNews } from './federation.ts';
+import type { ZoneStatusReport } from './federation.ts';
 
 /** Numbers are rounded to this many digits, so that an idle zone sends no updates. */
 const DIGITS = 2;
@@ -14,7 +14,7 @@ export interface OwnState {
   readonly voters: readonly string[];
 }
 
-export function ownNews(members: readonly Member[], state: OwnState): ZoneNews {
+export function ownZoneReport(members: readonly Member[], state: OwnState): ZoneStatusReport {
   const { voters, ...told } = state;
   const living = members.filter(({ status }) => status === 'alive');
   const rooms = living.filter(({ facts }) => facts.isCordoned !== true && facts.isWitness !== true);

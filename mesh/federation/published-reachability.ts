@@ -1,11 +1,11 @@
 // Publishes a peer's reachability of other zones as one of its facts, but only on significant changes.
 
-import type { ToldTie, ZoneNews } from './federation.ts';
+import type { PublishedReachability, ZoneStatusReport } from './federation.ts';
 
 interface Heard {
   readonly name: string;
   readonly roundTripMs: number | undefined;
-  readonly news: ZoneNews | undefined;
+  readonly news: ZoneStatusReport | undefined;
   readonly observedAddress?: string | undefined;
 }
 
@@ -13,10 +13,10 @@ interface Heard {
 const NOTABLE = 2;
 
 /** Returns a function that takes the current reachability, and calls `tell` with the fact when that has changed. */
-export function toldTies(
-  tell: (told: Readonly<Record<string, ToldTie>> | undefined) => void,
+export function createReachabilityPublisher(
+  tell: (told: Readonly<Record<string, PublishedReachability>> | undefined) => void,
 ): (heard: readonly Heard[]) => void {
-  let last: Readonly<Record<string, ToldTie>> = {};
+  let last: Readonly<Record<string, PublishedReachability>> = {};
   return (heard) => {
     const next = Object.fromEntries(
       heard.map(({ name, roundTripMs, news, observedAddress }) => {

@@ -8,24 +8,24 @@
 // times, because no two clocks agree.
 
 /** A zone is unreachable after this long: three missed heartbeats. */
-export const SILENT_AFTER_MS = 3_500;
+export const UNREACHABLE_AFTER_MS = 3_500;
 
-export interface Hearing {
+export interface ZoneReachability {
   /** When this peer last received a heartbeat from each zone, on the local monotonic clock. */
   readonly directly: ReadonlyMap<string, number>;
   /** The same, as reported by third zones. */
   readonly indirectly: ReadonlyMap<string, number>;
 }
 
-export const NOTHING_HEARD: Hearing = { directly: new Map(), indirectly: new Map() };
+export const NO_HEARTBEATS: ZoneReachability = { directly: new Map(), indirectly: new Map() };
 
 /** Records a zone's heartbeat, with the ages of the heartbeats that it received itself. */
-export function heardFrom(
-  hearing: Hearing,
+export function recordHeartbeat(
+  hearing: ZoneReachability,
   zone: string,
   ages: Readonly<Record<string, number>>,
   nowMs: number,
-): Hearing {
+): ZoneReachability {
   const indirectly = new Map(hearing.indirectly);
   for (const [other, ageMs] of Object.entries(ages)) {
     indirectly.set(other, Math.max(indirectly.get(other) ?? -Infinity, nowMs - ageMs));
@@ -34,14 +34,14 @@ export function heardFrom(
 }
 
 /** For this peer's heartbeats: the milliseconds since it last heard directly from each zone. */
-export function agesOf({ directly }: Hearing, nowMs: number): Record<string, number> {
-  const fresh = [...directly].filter(([, atMs]) => nowMs - atMs < SILENT_AFTER_MS);
+export function agesOf({ directly }: ZoneReachability, nowMs: number): Record<string, number> {
+  const fresh = [...directly].filter(([, atMs]) => nowMs - atMs < UNREACHABLE_AFTER_MS);
   return Object.fromEntries(fresh.map(([zone, atMs]) => [zone, Math.round(nowMs - atMs)]));
 }
 
-export const isHeardIn = (
-  { directly, indirectly }: Hearing,
+export const isReachableIn = (
+  { directly, indirectly }: ZoneReachability,
   zone: string,
   nowMs: number,
 ): boolean =>
-  [directly, indirectly].some((map) => nowMs - (map.get(zone) ?? -Infinity) < SILENT_AFTER_MS);
+  [directly, indirectly].some((map) => nowMs - (map.get(zone) ?? -Infinity) < UNREACHABLE_AFTER_MS);

@@ -26,7 +26,7 @@ export interface ObservedAddress {
   readonly port?: number | undefined;
 }
 
-export interface GuestLink {
+export interface RemoteLink {
   readonly peer: PeerId;
   /** The name of its zone. */
   readonly zone: string;
@@ -38,24 +38,24 @@ export interface GuestLink {
   readonly close: () => void;
 }
 
-export interface GuestHandlers {
+export interface RemoteHandlers {
   /** A link is usable, whoever dialled. */
-  readonly up: (link: GuestLink) => void;
-  readonly down: (link: GuestLink) => void;
-  readonly stream: (link: GuestLink, service: string, header: unknown, stream: Duplex) => void;
+  readonly up: (link: RemoteLink) => void;
+  readonly down: (link: RemoteLink) => void;
+  readonly stream: (link: RemoteLink, service: string, header: unknown, stream: Duplex) => void;
   /** The zones that may connect, read again for each link. */
   readonly zones: () => readonly KnownZone[];
 }
 
-export interface GuestTransport {
+export interface RemoteTransport {
   /** Links are refused until then. */
-  readonly start: (handlers: GuestHandlers) => void;
+  readonly start: (handlers: RemoteHandlers) => void;
   /** Tries the addresses until a peer of this zone answers, or of any zone if it is undefined. Also calls `up`. */
   readonly dial: (
     zone: string | undefined,
     addresses: readonly string[],
-  ) => Promise<Result<GuestLink>>;
+  ) => Promise<Result<RemoteLink>>;
   /** The same through a peer of a third zone that has a direct link there. */
-  readonly dialThrough: (relay: GuestLink, zone: string) => Promise<Result<GuestLink>>;
+  readonly dialThrough: (relay: RemoteLink, zone: string) => Promise<Result<RemoteLink>>;
   readonly stop: () => void;
 }

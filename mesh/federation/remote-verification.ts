@@ -10,7 +10,7 @@ import type { KnownZone } from './remote-transport.ts';
 /** How long a pass is valid. The clocks of two zones may differ by as much. */
 export const PASS_LIFE_MS = 86_400_000;
 
-export interface GuestTerms {
+export interface RemotePeerTerms {
   /** The peer id that the connection has proved. */
   readonly peer: PeerId;
   readonly zones: readonly KnownZone[];
@@ -18,9 +18,9 @@ export interface GuestTerms {
 }
 
 /** Errors: unauthorized (of no zone of the charter, or not signed by its key), corrupt, unsupported. */
-export function judgeGuest(
+export function verifyRemotePeer(
   certificate: Uint8Array,
-  { peer, zones, wallMs }: GuestTerms,
+  { peer, zones, wallMs }: RemotePeerTerms,
   verify: Verify,
 ): Result<KnownZone> {
   const shown = readUnproven(certificate);

@@ -1,9 +1,9 @@
 // The federation interface of a peer that can reach no other zone.
 
 import { failed, SkeinError } from '../../runtime/index.ts';
-import type { Ties } from './federation.ts';
+import type { FederationLinks } from './federation.ts';
 
-export const untied: Ties & { readonly stop: () => void } = {
+export const standaloneLinks: FederationLinks & { readonly stop: () => void } = {
   zones: () => [],
   onZones: () => () => undefined,
   open: (zone) =>

@@ -1,15 +1,15 @@
 // Validates the statuses of other zones, and this zone's peers' reports about them.
 
 import { z } from 'zod';
-import type { ToldTie, ZoneNews } from './federation.ts';
+import type { PublishedReachability, ZoneStatusReport } from './federation.ts';
 
 /** The most zone statuses in one message, and the most addresses of one zone. */
-export const NEWS_LIMIT = 64;
+export const REPORTS_LIMIT = 64;
 
 const text = z.string().max(512);
 const count = z.number().nonnegative();
 
-export const zoneNews = z.object({
+export const zoneReportSchema = z.object({
   zone: text,
   charter: count,
   level: count,
@@ -18,11 +18,11 @@ export const zoneNews = z.object({
   peers: count,
   freeCpuMillis: count,
   price: text.optional(),
-  addresses: z.array(text).max(NEWS_LIMIT),
-}) satisfies z.ZodType<ZoneNews>;
+  addresses: z.array(text).max(REPORTS_LIMIT),
+}) satisfies z.ZodType<ZoneStatusReport>;
 
-export const toldTie = z.object({
+export const publishedReachabilitySchema = z.object({
   roundTripMs: count.optional(),
-  news: zoneNews.optional(),
+  news: zoneReportSchema.optional(),
   observedAddress: text.optional(),
-}) satisfies z.ZodType<ToldTie>;
+}) satisfies z.ZodType<PublishedReachability>;

@@ -16,25 +16,25 @@ import type { PeerSigner } from './peer-signer.ts';
 
 const DOMAIN = 'skein life 1';
 
-export const lifeWord = z.object({
+export const incarnationClaim = z.object({
   /** When the process began, with a random fraction. */
   startedMs: z.number(),
   /** The start time of another run with the same identity that this process has learned of. */
   heardMs: z.number().optional(),
   signature: z.instanceof(Uint8Array).refine(({ length }) => length === 64, '64 bytes'),
 });
-export type LifeWord = z.infer<typeof lifeWord>;
+export type IncarnationClaim = z.infer<typeof incarnationClaim>;
 
-export interface OwnLife {
-  readonly word: () => LifeWord;
+export interface CloneDetector {
+  readonly word: () => IncarnationClaim;
   /**
    * Takes a statement that another process may have signed with this one's key. Returns whether this process's own
    * statement has changed.
    */
-  readonly hear: (word: LifeWord) => boolean;
+  readonly hear: (word: IncarnationClaim) => boolean;
 }
 
-export interface OwnLifeOptions {
+export interface CloneDetectorOptions {
   readonly self: PeerId;
   readonly signer: PeerSigner;
   readonly startedMs: number;
@@ -42,11 +42,16 @@ export interface OwnLifeOptions {
   readonly twin: (startedMs: number) => void;
 }
 
-export function createOwnLife({ self, signer, startedMs, twin }: OwnLifeOptions): OwnLife {
+export function createCloneDetector({
+  self,
+  signer,
+  startedMs,
+  twin,
+}: CloneDetectorOptions): CloneDetector {
   let heardMs: number | undefined;
   /** Signed when first needed. */
-  let own: LifeWord | undefined;
-  const signed = (): LifeWord => ({
+  let own: IncarnationClaim | undefined;
+  const signed = (): IncarnationClaim => ({
     startedMs,
     ...(heardMs !== undefined && { heardMs }),
     signature: Buffer.from(signer.sign(signedBytes(self, startedMs, heardMs))),

@@ -18,12 +18,12 @@ export interface TieRequest {
 }
 
 /** The response to a zone that is accepted. */
-export interface TieGrant {
+export interface FederationGrant {
   /** The charter that names it, as JSON. */
   readonly charter: string;
 }
 
-export const tieRequest = z.object({
+export const federationRequest = z.object({
   tokenId: z.string().max(64),
   proof: bytes(64),
   transcript: bytes(1024),

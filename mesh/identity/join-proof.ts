@@ -2,8 +2,8 @@
 
 import { sha256, signEd25519, signingKeyFrom, verifyEd25519 } from './ed25519-signer.ts';
 import type { SigningKey } from './ed25519-signer.ts';
-import { joinProofBytes, tieProofBytes } from './join-transcript.ts';
-import type { JoinWish, TieWish } from './join-transcript.ts';
+import { joinProofBytes, federationProofBytes } from './join-transcript.ts';
+import type { SignedJoinFields, SignedFederationFields } from './join-transcript.ts';
 import type { JoinRequest } from './membership-authority.ts';
 import type { TieRequest } from './federation-request.ts';
 
@@ -15,15 +15,21 @@ export const tokenKey = (secret: Uint8Array): SigningKey =>
   signingKeyFrom(sha256(Buffer.concat([DOMAIN, secret])));
 
 /** Signs `joinProofBytes` with the token's key (Ed25519). */
-export const proveJoin = (secret: Uint8Array, transcript: Uint8Array, wish: JoinWish): Uint8Array =>
-  signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, wish));
+export const proveJoin = (
+  secret: Uint8Array,
+  transcript: Uint8Array,
+  wish: SignedJoinFields,
+): Uint8Array => signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, wish));
 
 /** The same for a zone that wants to federate. */
-export const proveTie = (secret: Uint8Array, transcript: Uint8Array, wish: TieWish): Uint8Array =>
-  signEd25519(tokenKey(secret).seed, tieProofBytes(transcript, wish));
+export const proveFederation = (
+  secret: Uint8Array,
+  transcript: Uint8Array,
+  wish: SignedFederationFields,
+): Uint8Array => signEd25519(tokenKey(secret).seed, federationProofBytes(transcript, wish));
 
-export const isTieProven = (publicKey: Uint8Array, request: TieRequest): boolean =>
-  verifyEd25519(publicKey, tieProofBytes(request.transcript, request), request.proof);
+export const isFederationProven = (publicKey: Uint8Array, request: TieRequest): boolean =>
+  verifyEd25519(publicKey, federationProofBytes(request.transcript, request), request.proof);
 
 /** Checks that the joiner holds the token of this public key, and signed exactly this request in this handshake. */
 export const isJoinProven = (publicKey: Uint8Array, request: JoinRequest): boolean =>

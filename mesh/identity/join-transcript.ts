@@ -29,7 +29,7 @@ export function joinTranscript(parts: {
 }
 
 /** The fields of a join request that the proof protects from changes on the way. */
-export type JoinWish = Pick<
+export type SignedJoinFields = Pick<
   JoinRequest,
   'name' | 'zone' | 'addresses' | 'servingRequest' | 'sealingKey'
 >;
@@ -38,13 +38,16 @@ export type JoinWish = Pick<
  * The bytes that the proof signs: the transcript and the request. By them the authority knows that the peer that
  * forwarded the request changed neither keys nor names.
  */
-export function joinProofBytes(transcript: Uint8Array, wish: JoinWish): Uint8Array {
+export function joinProofBytes(transcript: Uint8Array, wish: SignedJoinFields): Uint8Array {
   const texts = [wish.name, wish.zone, wish.servingRequest, ...wish.addresses];
   return lengthPrefixed([transcript, wish.sealingKey, ...texts.map((text) => Buffer.from(text))]);
 }
 
-export type TieWish = Pick<TieRequest, 'name' | 'entry'>;
+export type SignedFederationFields = Pick<TieRequest, 'name' | 'entry'>;
 
 /** The same for a zone. A fixed tag distinguishes it from the request of a peer. */
-export const tieProofBytes = (transcript: Uint8Array, { name, entry }: TieWish): Uint8Array =>
+export const federationProofBytes = (
+  transcript: Uint8Array,
+  { name, entry }: SignedFederationFields,
+): Uint8Array =>
   lengthPrefixed([transcript, ...['tie', name, entry].map((text) => Buffer.from(text))]);

@@ -20,7 +20,7 @@ import { checkBearer, checkDates, readUnproven } from './membership-certificate.
 import type { Verify } from './membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 
-export interface JudgementTerms {
+export interface VerificationTerms {
   /** The peer id that the connection has proved. */
   readonly peer: PeerId;
   readonly cluster: string;
@@ -34,9 +34,9 @@ export interface JudgementTerms {
  * Errors: unauthorized (another cluster or peer, or expired), forbidden (membership ended), unavailable (not on the
  * list).
  */
-export function judgeMember(
+export function verifyMember(
   certificate: Uint8Array,
-  terms: JudgementTerms,
+  terms: VerificationTerms,
   verify: Verify,
 ): Result<void> {
   const { peer, cluster } = terms;

@@ -2,7 +2,7 @@
 
 import type { Result } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
-import type { TieGrant, TieRequest } from './federation-request.ts';
+import type { FederationGrant, TieRequest } from './federation-request.ts';
 
 /** A joiner's request, after noise has proved that it holds the key of `peer`. */
 export interface JoinRequest {
@@ -45,7 +45,7 @@ export interface JoinGrant {
  * A peer's membership as this peer's replica of the log knows it. The log decides who is a member; a certificate only
  * proves a key.
  */
-export type Standing =
+export type MembershipState =
   | 'member'
   /** The membership was ended. */
   | 'ended'
@@ -55,7 +55,7 @@ export type Standing =
   | 'unknown';
 
 /** A member's request for new certificates. */
-export interface RenewalWish {
+export interface RenewalRequest {
   readonly peer: PeerId;
   /**
    * Asks for a new serving certificate too: a PKCS#10 request (PEM), and the addresses of its API. Absent: only the
@@ -80,12 +80,12 @@ export interface MembershipAuthority {
    * Checks the proof, counts a use of the token, and adds the zone to the charter. Errors: those of `redeem`, and
    * unsupported in a zone that cannot federate yet.
    */
-  readonly redeemTie: (request: TieRequest) => Promise<Result<TieGrant>>;
+  readonly redeemTie: (request: TieRequest) => Promise<Result<FederationGrant>>;
   /** Issues new certificates for a member. Errors: forbidden once its membership has ended, unavailable. */
-  readonly renew: (wish: RenewalWish) => Promise<Result<Renewal>>;
+  readonly renew: (wish: RenewalRequest) => Promise<Result<Renewal>>;
   /**
    * Looks up a peer whose certificate was issued at `certifiedAtMs`. A removed peer that joined again has a
    * certificate that is later than its removal.
    */
-  readonly standing: (peer: PeerId, certifiedAtMs: number) => Standing;
+  readonly standing: (peer: PeerId, certifiedAtMs: number) => MembershipState;
 }

@@ -17,9 +17,9 @@ import { joinChallenge } from './join-messages.ts';
 import { createDialOnlyNode } from './node.ts';
 import { libp2pKey } from './peer-ids.ts';
 
-const ASK_DEADLINE_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 
-export interface WhoIsThere {
+export interface IdentityRequest {
   /** Host, host:port or a multiaddr. */
   readonly address: string;
   readonly identity: Identity;
@@ -31,9 +31,9 @@ export interface WhoIsThere {
  * Runs the first half of a join, in which the accepting peer shows its certificate. Rejects: invalid (address),
  * unavailable (nothing there), unauthorized (of another cluster).
  */
-export async function askWhoIsThere(question: WhoIsThere): Promise<FoundMember> {
+export async function askIdentity(question: IdentityRequest): Promise<FoundMember> {
   const { identity, authorityKey } = question;
-  const signal = AbortSignal.timeout(ASK_DEADLINE_MS);
+  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   const where = parseHostPort(question.address);
   const shown = formatHostPort(where);
   const node = await createDialOnlyNode(libp2pKey(identity.signing));

@@ -16,9 +16,9 @@ import { createDialOnlyNode } from './node.ts';
 import { libp2pKey } from './peer-ids.ts';
 
 /** A starting peer waits this long for the answer, then starts without it. */
-const ASK_DEADLINE_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 
-export interface MembershipQuestion {
+export interface MembershipRequest {
   /** Host, host:port or a multiaddr of any member. */
   readonly address: string;
   readonly identity: Identity;
@@ -28,9 +28,9 @@ export interface MembershipQuestion {
 }
 
 /** Returns `admitted`, or the reason for a refusal. Errors: unavailable (nothing answered), invalid (address). */
-export async function askMembership(question: MembershipQuestion): Promise<Result<MemberVerdict>> {
+export async function askMembership(question: MembershipRequest): Promise<Result<MemberVerdict>> {
   const { identity, credentials, wallMs } = question;
-  const signal = AbortSignal.timeout(ASK_DEADLINE_MS);
+  const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   let verdict: MemberVerdict | undefined;
   let node;
   try {

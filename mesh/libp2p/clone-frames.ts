@@ -3,22 +3,22 @@
 
 import { z } from 'zod';
 import { pack, unpack } from '../../runtime/index.ts';
-import { lifeWord } from '../identity/clone-detection.ts';
-import { LINK_WORD_V1 } from './control-messages.ts';
+import { incarnationClaim } from '../identity/clone-detection.ts';
+import { CONTROL_MESSAGE_V1 } from './control-messages.ts';
 
 const frameContent = z.object({
   /** `own`: of the sender itself. `twin`: of another process with the receiver's identity. */
   type: z.enum(['own', 'twin']),
-  word: lifeWord,
+  word: incarnationClaim,
 });
-export type LifeFrame = z.infer<typeof frameContent>;
+export type CloneFrame = z.infer<typeof frameContent>;
 
 /** Begins like a link control message, but is longer, so peers of earlier versions ignore it. */
-export const encodeLifeFrame = (frame: LifeFrame): Uint8Array =>
-  Buffer.concat([Buffer.of(LINK_WORD_V1), pack(frame)]);
+export const encodeCloneFrame = (frame: CloneFrame): Uint8Array =>
+  Buffer.concat([Buffer.of(CONTROL_MESSAGE_V1), pack(frame)]);
 
 /** Undefined for what is malformed, or from a later version. */
-export function decodeLifeFrame(frame: Uint8Array): LifeFrame | undefined {
+export function decodeCloneFrame(frame: Uint8Array): CloneFrame | undefined {
   try {
     return frameContent.safeParse(unpack(frame.subarray(1))).data;
   } catch {

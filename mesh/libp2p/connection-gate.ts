@@ -25,20 +25,20 @@ const UNADMITTED_PER_HOST_LIMIT = 64;
 const UNADMITTED_LIMIT_BYTES = 64 * 1024;
 
 /** The time from accepting a connection to its admission. */
-const ADMISSION_DEADLINE_MS = 5_000;
+const ADMISSION_TIMEOUT_MS = 5_000;
 
 /** The limit for joins, which have to wait until a majority has stored the use of the token. */
-const JOIN_DEADLINE_MS = 20_000;
+const JOIN_TIMEOUT_MS = 20_000;
 
 /** The other side must receive a refusal within this time; then its slot is free again. */
-const REFUSAL_DEADLINE_MS = 1_000;
+const REFUSAL_TIMEOUT_MS = 1_000;
 
 /** One of the slots for connections that wait for admission. */
-export interface Place {
+export interface Slot {
   readonly leave: () => void;
 }
 
-export interface AdmissionGate {
+export interface ConnectionGate {
   readonly gater: ConnectionGater;
   /**
    * Gives a slot to a connection that libp2p does not know, within the same limits. Undefined if none is free. `abort`
@@ -47,7 +47,7 @@ export interface AdmissionGate {
   readonly enter: (
     from: { readonly host: string; readonly port: number },
     abort: (error: Error) => void,
-  ) => Place | undefined;
+  ) => Slot | undefined;
   /** Removes the limits from this connection. */
   readonly admit: (connection: Connection) => void;
   /** The same for a peer of another zone, which is not a member. */
@@ -74,7 +74,7 @@ interface Waiting {
   readonly abort: (error: Error) => void;
 }
 
-export function createAdmissionGate(clock: Clock): AdmissionGate {
+export function createConnectionGate(clock: Clock): ConnectionGate {
   // Inbound connections by remote address; host and port are unique among open connections.
   const waiting = new Map<string, Waiting>();
   const admitted = new Set<string>();
@@ -133,7 +133,7 @@ export function createAdmissionGate(clock: Clock): AdmissionGate {
       bytes: 0,
       isJoining: false,
       isAdmitted: false,
-      deadline: expire(key, ADMISSION_DEADLINE_MS),
+      deadline: expire(key, ADMISSION_TIMEOUT_MS),
       abort,
     };
     waiting.set(key, entry);
@@ -186,10 +186,10 @@ export function createAdmissionGate(clock: Clock): AdmissionGate {
     receive: lift,
     isAdmitted: (connection) => admitted.has(connection.id),
     extend: (connection) => {
-      within(connection, JOIN_DEADLINE_MS, true);
+      within(connection, JOIN_TIMEOUT_MS, true);
     },
     dismiss: (connection) => {
-      within(connection, REFUSAL_DEADLINE_MS, false);
+      within(connection, REFUSAL_TIMEOUT_MS, false);
     },
     forget: (connection) => {
       admitted.delete(connection.id);

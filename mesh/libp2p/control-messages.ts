@@ -9,13 +9,13 @@
 //   after(n), heard(n) over that connection; over(n) over the control lane
 
 /** The first byte of such a frame, far from those of gossip and envelopes. */
-export const LINK_WORD_V1 = 0xf0;
+export const CONTROL_MESSAGE_V1 = 0xf0;
 
 const FRAME_BYTES = 6;
 
 const TYPES = ['echo', 'reply', 'may-end', 'ended', 'after', 'heard', 'over'] as const;
 
-export interface LinkWord {
+export interface ControlMessage {
   readonly type: (typeof TYPES)[number];
   /**
    * The number of the echo, for how many milliseconds the link was unused, or a number of frames; 0 with `ended`. Below
@@ -24,20 +24,20 @@ export interface LinkWord {
   readonly value: number;
 }
 
-export function encodeLinkWord({ type, value }: LinkWord): Uint8Array {
+export function encodeControlMessage({ type, value }: ControlMessage): Uint8Array {
   const frame = new Uint8Array(FRAME_BYTES);
-  frame[0] = LINK_WORD_V1;
+  frame[0] = CONTROL_MESSAGE_V1;
   frame[1] = TYPES.indexOf(type);
   new DataView(frame.buffer).setUint32(2, value);
   return frame;
 }
 
 /** Undefined for all other frames of the control lane, and for messages of a later version. */
-export function decodeLinkWord(frame: Uint8Array): LinkWord | undefined {
-  if (!isLinkWord(frame) || frame.length !== FRAME_BYTES) return undefined;
+export function decodeControlMessage(frame: Uint8Array): ControlMessage | undefined {
+  if (!isControlMessage(frame) || frame.length !== FRAME_BYTES) return undefined;
   const type = TYPES[frame[1]!];
   if (type === undefined) return undefined;
   return { type, value: new DataView(frame.buffer, frame.byteOffset).getUint32(2) };
 }
 
-export const isLinkWord = (frame: Uint8Array): boolean => frame[0] === LINK_WORD_V1;
+export const isControlMessage = (frame: Uint8Array): boolean => frame[0] === CONTROL_MESSAGE_V1;

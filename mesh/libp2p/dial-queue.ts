@@ -25,7 +25,7 @@ const LATE_MS = 50;
 /** A starved process pauses its dials for this multiple of the delay, up to a limit. */
 const REST = { times: 20, mostMs: 2_000 };
 
-export interface DialLine<K> {
+export interface DialQueue<K> {
   /**
    * Calls `dial` when it is its turn, first come, first served, and resolves or rejects like it. A key waits only once
    * at a time. `dial` calls `answered` as soon as the peer responds.
@@ -36,7 +36,7 @@ export interface DialLine<K> {
 }
 
 /** `mayRest` says whether this peer has any link yet; without one it does not pause. */
-export function createDialLine<K>(clock: Clock, mayRest: () => boolean): DialLine<K> {
+export function createDialQueue<K>(clock: Clock, mayRest: () => boolean): DialQueue<K> {
   // Bounded by the number of wanted peers, since each is dialled once at a time.
   const waiting = new Map<K, () => void>();
   let underWay = 0;

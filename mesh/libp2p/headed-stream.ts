@@ -13,7 +13,7 @@ import { STREAMS_LIMIT } from './node.ts';
 const HEADER_LIMIT_BYTES = 64 * 1024;
 
 /** The header of a new stream must arrive within this time. */
-const HEADER_DEADLINE_MS = 10_000;
+const HEADER_TIMEOUT_MS = 10_000;
 
 /** `moved` is called whenever bytes pass. Errors: too-large, unavailable. */
 export async function openHeaded(
@@ -44,7 +44,7 @@ export async function readHeaded<T>(
   clock: Clock,
   moved: () => void,
 ): Promise<{ readonly header: T; readonly stream: Duplex }> {
-  const late = clock.setTimer(HEADER_DEADLINE_MS, () => {
+  const late = clock.setTimer(HEADER_TIMEOUT_MS, () => {
     stream.abort(new SkeinError('timeout', 'no header came'));
   });
   try {

@@ -8,14 +8,14 @@ import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { sha256 } from '../identity/ed25519-signer.ts';
 import { JOIN_NONCE_BYTES, joinTranscript } from '../identity/join-transcript.ts';
 import type { JoinGrant, MembershipAuthority } from '../identity/membership-authority.ts';
-import type { TieGrant } from '../identity/federation-request.ts';
+import type { FederationGrant } from '../identity/federation-request.ts';
 import { authorityHash } from '../identity/token.ts';
 import type { AuthorityKeys } from '../identity/token.ts';
 import { limitLines } from '../log-rate-limit.ts';
 import type { PeerId } from '../transport.ts';
-import type { AdmissionGate } from './connection-gate.ts';
+import type { ConnectionGate } from './connection-gate.ts';
 import { createFramedStream } from './framed-stream.ts';
-import { joinHello, joinProof, tieProof } from './join-messages.ts';
+import { joinHello, joinProof, federationProof } from './join-messages.ts';
 
 /** The most joins at once, since each costs an entry in the log. */
 const JOINS_LIMIT = 16;
@@ -24,7 +24,7 @@ export interface JoinAcceptorOptions {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly gate: AdmissionGate;
+  readonly gate: ConnectionGate;
   readonly authority: () => AuthorityKeys;
   readonly certificate: () => Uint8Array;
   readonly startedMs?: number | undefined;
@@ -56,7 +56,7 @@ export function createJoinAcceptor(
     const certificate = options.certificate();
     const began = startedMs === undefined ? {} : { startedMs };
     framed.write({ v: 1, nonce, authority, certificate, ...began });
-    const said = await framed.read(z.union([tieProof, joinProof]));
+    const said = await framed.read(z.union([federationProof, joinProof]));
     // Checked only now, so that a client that sends a hello and then nothing does not take a slot from others.
     if (underWay >= JOINS_LIMIT) {
       refuse(new SkeinError('overloaded', `${JOINS_LIMIT} peers are joining here: try again`));
@@ -83,10 +83,10 @@ export function createJoinAcceptor(
   };
 
   const answer = async (
-    said: z.infer<typeof tieProof> | z.infer<typeof joinProof>,
+    said: z.infer<typeof federationProof> | z.infer<typeof joinProof>,
     peer: PeerId,
     transcript: Uint8Array,
-  ): Promise<Result<{ readonly tied: TieGrant } | { readonly granted: JoinGrant }>> => {
+  ): Promise<Result<{ readonly tied: FederationGrant } | { readonly granted: JoinGrant }>> => {
     if ('tie' in said) {
       const { tokenId, proof, tie } = said;
       const tied = await options.redeemTie({ tokenId, proof, transcript, ...tie });

@@ -9,10 +9,10 @@ import type { JoinGrant } from '../identity/membership-authority.ts';
 import { checkCertificate } from '../identity/membership-certificate.ts';
 import type { AuthorityKeys } from '../identity/token.ts';
 import { joinVerdict } from './join-messages.ts';
-import { meetByToken, refusal } from './token-handshake.ts';
-import type { Meeting, MeetingOptions } from './token-handshake.ts';
+import { runTokenHandshake, refusal } from './token-handshake.ts';
+import type { TokenHandshake, TokenHandshakeOptions } from './token-handshake.ts';
 
-export interface JoinOptions extends Omit<MeetingOptions, 'limitBytes'> {
+export interface JoinOptions extends Omit<TokenHandshakeOptions, 'limitBytes'> {
   /** The requested name and zone; see JoinRequest. */
   readonly name: string;
   readonly zone: string;
@@ -30,7 +30,7 @@ export interface Joined {
   /** The keys whose hash the token contains. Store them: every link is checked against them. */
   readonly authority: AuthorityKeys;
   /** The peer that admitted this one. */
-  readonly acceptor: Meeting['acceptor'];
+  readonly acceptor: TokenHandshake['acceptor'];
 }
 
 /**
@@ -38,13 +38,13 @@ export interface Joined {
  * cluster, or the token is wrong, used up or expired), and the authority's own refusals.
  */
 export const joinCluster = (options: JoinOptions): Promise<Result<Joined>> =>
-  meetByToken(options, async (meeting) => {
+  runTokenHandshake(options, async (meeting) => {
     const { authority, acceptor } = meeting;
     return { grant: await ask(meeting, options), authority, acceptor };
   });
 
 async function ask(
-  { stream, transcript, cluster, authority }: Meeting,
+  { stream, transcript, cluster, authority }: TokenHandshake,
   options: JoinOptions,
 ): Promise<JoinGrant> {
   const { token, identity } = options;

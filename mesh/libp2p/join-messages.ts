@@ -8,7 +8,7 @@
 
 import { z } from 'zod';
 import { joinRequest } from '../identity/join-request.ts';
-import { tieRequest } from '../identity/federation-request.ts';
+import { federationRequest } from '../identity/federation-request.ts';
 import { JOIN_NONCE_BYTES } from '../identity/join-transcript.ts';
 
 const bytes = (maxLength: number) =>
@@ -38,11 +38,11 @@ export const joinChallenge = z.union([
 export const joinProof = joinRequest.omit({ peer: true, transcript: true });
 
 /** Sent instead of the join proof by a zone that wants to federate. */
-export const tieProof = tieRequest
+export const federationProof = federationRequest
   .pick({ tokenId: true, proof: true })
-  .extend({ tie: tieRequest.pick({ name: true, entry: true }) });
+  .extend({ tie: federationRequest.pick({ name: true, entry: true }) });
 
-export const tieVerdict = z.union([
+export const federationVerdict = z.union([
   z.object({ tied: z.object({ charter: z.string() }) }),
   z.object({ refused }),
 ]);

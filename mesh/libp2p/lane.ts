@@ -19,7 +19,7 @@ export const LANE_LIMIT_BYTES: Readonly<Record<LaneName, number>> = {
 };
 
 /** Frames are joined up to this size, so that one encryption and one write carry many. */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 export interface Lane {
   /** False when the queue is full, or for a frame over the limit, which is a bug of the caller. */
@@ -67,7 +67,7 @@ export function openLane(
   const nextPiece = (): Uint8ArrayList => {
     let taken = 0;
     let bytes = 0;
-    while (taken < queue.length && bytes < PIECE_BYTES) {
+    while (taken < queue.length && bytes < CHUNK_BYTES) {
       bytes += FRAME_HEADER_BYTES + queue[taken++]!.length;
     }
     const frames = taken === queue.length ? queue : queue.slice(0, taken);

@@ -9,7 +9,7 @@ import { asSkeinError, assert, failed, SkeinError } from '../../runtime/index.ts
 import type { Clock, Logger, Random, Result } from '../../runtime/index.ts';
 import { createDatagrams } from '../datagram/datagrams.ts';
 import type { Datagrams } from '../datagram/datagrams.ts';
-import { createExpressLinks } from '../dedicated/dedicated-links.ts';
+import { createDedicatedLinks } from '../dedicated/dedicated-links.ts';
 import { putLaneOn } from '../dedicated/dedicated-socket.ts';
 import { dialChannel } from '../dedicated/tls-channel.ts';
 import { openUdpSocket } from '../datagram/udp-datagram-socket.ts';
@@ -17,17 +17,17 @@ import { createPeerSigner } from '../identity/ed25519-peer-signer.ts';
 import type { Identity } from '../identity/identity.ts';
 import { JOIN_PROTOCOL } from '../identity/join-transcript.ts';
 import type { MembershipAuthority } from '../identity/membership-authority.ts';
-import { createOwnLife } from '../identity/clone-detection.ts';
+import { createCloneDetector } from '../identity/clone-detection.ts';
 import { HINT_TOPIC } from '../mesh-state.ts';
 import { formatRelayHint } from '../links/relay-hint.ts';
 import type { AuthorityKeys } from '../identity/token.ts';
-import type { GuestTransport } from '../federation/remote-transport.ts';
+import type { RemoteTransport } from '../federation/remote-transport.ts';
 import type { PeerId, Transport, TransportHandlers } from '../transport.ts';
-import { createAdmissionGate } from './connection-gate.ts';
-import type { AdmissionGate } from './connection-gate.ts';
+import { createConnectionGate } from './connection-gate.ts';
+import type { ConnectionGate } from './connection-gate.ts';
 import { createGatedRegistrar } from './gated-registrar.ts';
-import { createGuests } from './remote-zone-links.ts';
-import type { Guests } from './remote-zone-links.ts';
+import { createRemoteZoneLinks } from './remote-zone-links.ts';
+import type { RemoteZoneLinks } from './remote-zone-links.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
 import { formatHostPort } from '../links/host-port.ts';
 import { fromMultiaddr, parseHostPort, toMultiaddr } from './multiaddrs.ts';
@@ -83,14 +83,14 @@ export interface Libp2pTransportOptions {
 
 export interface Libp2pTransport extends Transport {
   /** Peers of other zones, over the same port. */
-  readonly guests: GuestTransport;
+  readonly guests: RemoteTransport;
   /** The node and the gate behind the transport, for measurements; undefined until started. */
   readonly inside: () => Pick<Running, 'node' | 'gate'> | undefined;
 }
 
 interface Running {
   readonly node: MemberNode;
-  readonly gate: AdmissionGate;
+  readonly gate: ConnectionGate;
   readonly links: Links;
   readonly datagrams: Datagrams;
   readonly port: SharedPort;
@@ -102,7 +102,7 @@ export function createLibp2pTransport(options: Libp2pTransportOptions): Libp2pTr
   const self = options.identity.peer;
   let running: Running | undefined;
   let known: readonly string[] = options.announce ?? [];
-  const guests = createGuests(options);
+  const guests = createRemoteZoneLinks(options);
 
   return {
     self,
@@ -150,13 +150,13 @@ export function createLibp2pTransport(options: Libp2pTransportOptions): Libp2pTr
 async function startTransport(
   options: Libp2pTransportOptions,
   handlers: TransportHandlers,
-  guests: Guests,
+  guests: RemoteZoneLinks,
 ): Promise<Running> {
   const { clock, random, log, identity } = options;
-  const gate = createAdmissionGate(clock);
+  const gate = createConnectionGate(clock);
   const registrar = createGatedRegistrar(gate.isAdmitted, clock);
   const listen = await toMultiaddr(parseHostPort(options.listen));
-  const express = createExpressLinks({ clock, log, dial: dialChannel, putOn: putLaneOn });
+  const express = createDedicatedLinks({ clock, log, dial: dialChannel, putOn: putLaneOn });
   const port = createSharedPort(gate, express.find);
   const node = await createMemberNode({
     key: libp2pKey(identity.signing),
@@ -168,7 +168,7 @@ async function startTransport(
     port,
   });
   const datagrams = createDatagrams({ self: identity.peer, clock, random, log });
-  const life = createOwnLife({
+  const life = createCloneDetector({
     self: identity.peer,
     signer: createPeerSigner(identity),
     startedMs: options.startedMs ?? clock.wallMs() + random.float(),
@@ -275,7 +275,7 @@ async function openStream(
 function acceptStream(
   { connection, stream }: IncomingStreamData,
   links: Links,
-  gate: AdmissionGate,
+  gate: ConnectionGate,
   handlers: TransportHandlers,
   clock: Clock,
   log: Logger,

@@ -2,18 +2,18 @@
 
 import type { Socket } from 'node:net';
 import type { SkeinError } from '../../runtime/index.ts';
-import { deriveExpressKeys } from '../dedicated/dedicated-keys.ts';
-import { createExpressLane } from '../dedicated/dedicated-lane.ts';
-import type { Attended, ExpressLinks } from '../dedicated/dedicated-links.ts';
+import { deriveDedicatedKeys } from '../dedicated/dedicated-keys.ts';
+import { createDedicatedLane } from '../dedicated/dedicated-lane.ts';
+import type { ManagedLane, DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import type { PeerId } from '../transport.ts';
 import { fromMultiaddr } from './multiaddrs.ts';
 import { LANE_LIMIT_BYTES } from './lane.ts';
 import type { Lane } from './lane.ts';
 import type { Link } from './link.ts';
 
-export interface LinkExpressOptions {
+export interface LinkDedicatedOptions {
   readonly self: PeerId;
-  readonly express: ExpressLinks<Socket>;
+  readonly express: DedicatedLinks<Socket>;
   readonly link: Link;
   readonly stream: Lane;
   readonly received: (frame: Uint8Array) => void;
@@ -22,15 +22,15 @@ export interface LinkExpressOptions {
 }
 
 /** Undefined where the lane has only its stream. */
-export function openLinkExpress(options: LinkExpressOptions): Attended | undefined {
+export function openLinkDedicated(options: LinkDedicatedOptions): ManagedLane | undefined {
   const { self, express, link } = options;
   const { peer, terms, connection, via } = link;
   if (!terms.hasExpress || via !== undefined) return undefined;
   const own = { peer: self, secret: terms.own.secret };
-  const keys = deriveExpressKeys(own, { peer, secret: terms.other.secret });
+  const keys = deriveDedicatedKeys(own, { peer, secret: terms.other.secret });
   // The side that dialled the link knows an address that works.
   const isDialler = connection.direction === 'outbound';
   const at = isDialler ? fromMultiaddr(connection.remoteAddr) : undefined;
-  const lane = createExpressLane({ ...options, limitBytes: LANE_LIMIT_BYTES.log });
+  const lane = createDedicatedLane({ ...options, limitBytes: LANE_LIMIT_BYTES.log });
   return express.attend({ peer, keys, at }, lane);
 }

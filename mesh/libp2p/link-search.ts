@@ -16,14 +16,14 @@ import { createFramedStream } from './framed-stream.ts';
 import { parseHostPort, toMultiaddr } from './multiaddrs.ts';
 import type { LinkTerms } from './link-terms.ts';
 import { LANES } from './link.ts';
-import type { Link, Way, Wish } from './link.ts';
+import type { Link, LinkPath, WantedLink } from './link.ts';
 import { introduce, MEMBER_PROTOCOL } from './member-handshake.ts';
 import type { HandshakeTerms } from './member-handshake.ts';
 import type { MemberNode } from './node.ts';
 import type { Relay } from './relay.ts';
 
 /** The limit for a dial, and again for the handshake with its lanes. */
-const DIAL_DEADLINE_MS = 5_000;
+const DIAL_TIMEOUT_MS = 5_000;
 
 /** When no address has answered by then, relays are tried. */
 const RELAY_AFTER_MS = 1_500;
@@ -44,12 +44,12 @@ export interface SearchOptions {
   readonly log: Logger;
   readonly terms: (remote: PeerId) => HandshakeTerms;
   /** Whether a link by this path is still wanted, and better than the present one. */
-  readonly isBetter: (peer: PeerId, wish: Wish, way: Pick<Way, 'via'>) => boolean;
+  readonly isBetter: (peer: PeerId, wish: WantedLink, way: Pick<LinkPath, 'via'>) => boolean;
   /** The peers with a direct link to this one. */
   readonly neighbours: () => readonly PeerId[];
   /** The connection of a direct link, which is opened now if possible. */
   readonly direct: (peer: PeerId) => Promise<Connection | undefined>;
-  readonly begin: (peer: PeerId, way: Way, terms: LinkTerms) => Link;
+  readonly begin: (peer: PeerId, way: LinkPath, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /** Closes the link that was started over this connection, or only the connection. */
   readonly giveUp: (peer: PeerId, connection: Connection, error: SkeinError) => void;
@@ -60,7 +60,7 @@ export interface Search {
    * Resolves when there is nothing more to try now, with or without success; `wish` records the reasons. Never rejects.
    * Calls `answered` when something responds at one of the addresses.
    */
-  readonly find: (peer: PeerId, wish: Wish, answered: () => void) => Promise<void>;
+  readonly find: (peer: PeerId, wish: WantedLink, answered: () => void) => Promise<void>;
   readonly stop: () => void;
 }
 
@@ -71,16 +71,16 @@ export function createSearch(options: SearchOptions): Search {
   // As many dials as there are peers listen to this signal at once.
   setMaxListeners(0, stopping.signal);
 
-  const note = (peer: PeerId, wish: Wish, address: string, error: unknown): void => {
+  const note = (peer: PeerId, wish: WantedLink, address: string, error: unknown): void => {
     // Another link was faster, which says nothing about the address.
     if (error instanceof SkeinError && error.code === 'conflict') return;
     wish.tries = withTry(wish.tries, { address, reason: reasonOf(error) });
     log.debug('dial failed', { peer, address, why: String(error) });
   };
 
-  const sayHello = async (peer: PeerId, wish: Wish, way: Way): Promise<void> => {
+  const sayHello = async (peer: PeerId, wish: WantedLink, way: LinkPath): Promise<void> => {
     const { connection } = way;
-    const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
+    const signal = abortWithin(stopping.signal, DIAL_TIMEOUT_MS);
     try {
       if (!isBetter(peer, wish, way)) throw superseded();
       const stream = createFramedStream(await connection.newStream(MEMBER_PROTOCOL, { signal }));
@@ -109,7 +109,7 @@ export function createSearch(options: SearchOptions): Search {
   };
 
   /** Only one handshake at a time with each peer, so that two crossing ones can be told apart. */
-  const greet = async (peer: PeerId, wish: Wish, way: Way): Promise<void> => {
+  const greet = async (peer: PeerId, wish: WantedLink, way: LinkPath): Promise<void> => {
     while (wish.greeting !== undefined) await wish.greeting.catch(() => undefined);
     const greeting = sayHello(peer, wish, way);
     wish.greeting = greeting;
@@ -120,14 +120,14 @@ export function createSearch(options: SearchOptions): Search {
     }
   };
 
-  const tryDirect = async (peer: PeerId, wish: Wish, answered: () => void): Promise<void> => {
+  const tryDirect = async (peer: PeerId, wish: WantedLink, answered: () => void): Promise<void> => {
     const won = await firstOpen<string, Connection>({
       ways: wish.addresses.filter((address) => parseRelayHint(address) === undefined),
       clock,
       signal: stopping.signal,
       attempt: async (address, signal) => {
         const where = await toMultiaddr(parseHostPort(address), peer);
-        return await within(clock, signal, DIAL_DEADLINE_MS, (own) =>
+        return await within(clock, signal, DIAL_TIMEOUT_MS, (own) =>
           wire.dial(where, own, answered),
         );
       },
@@ -140,19 +140,19 @@ export function createSearch(options: SearchOptions): Search {
   };
 
   /** The relays that the peer announces, then some random neighbours of this peer. */
-  const relaysTo = (peer: PeerId, wish: Wish): readonly PeerId[] => {
+  const relaysTo = (peer: PeerId, wish: WantedLink): readonly PeerId[] => {
     const named = wish.addresses.flatMap((address) => parseRelayHint(address) ?? []);
     const others = options.neighbours().filter((one) => one !== peer && !named.includes(one));
     return [...named, ...shuffled(random, others).slice(0, RELAYS_ASKED)];
   };
 
-  const tryRelays = async (peer: PeerId, wish: Wish): Promise<void> => {
+  const tryRelays = async (peer: PeerId, wish: WantedLink): Promise<void> => {
     const won = await firstOpen<PeerId, Connection>({
       ways: relaysTo(peer, wish),
       clock,
       signal: stopping.signal,
       attempt: (via, signal) =>
-        within(clock, signal, DIAL_DEADLINE_MS, async (own) => {
+        within(clock, signal, DIAL_TIMEOUT_MS, async (own) => {
           const connection = await options.direct(via);
           if (connection === undefined) throw notLinked(via);
           return await relay.dial(connection, peer, own);
@@ -186,7 +186,7 @@ export function createSearch(options: SearchOptions): Search {
 }
 
 /** Stands for any relay: worse than a direct link, better than none. */
-const RELAYED: Pick<Way, 'via'> = { via: '' };
+const RELAYED: Pick<LinkPath, 'via'> = { via: '' };
 
 function superseded(): SkeinError {
   return new SkeinError('conflict', 'another link came first');

@@ -4,26 +4,30 @@ import type { Socket } from 'node:net';
 import type { Connection, Stream } from '@libp2p/interface';
 import { SkeinError, wait } from '../../runtime/index.ts';
 import type { Clock, Logger, Timer } from '../../runtime/index.ts';
-import type { LifeWord, OwnLife } from '../identity/clone-detection.ts';
+import type { IncarnationClaim, CloneDetector } from '../identity/clone-detection.ts';
 import type { Datagrams } from '../datagram/datagrams.ts';
-import type { ExpressLinks } from '../dedicated/dedicated-links.ts';
+import type { DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import type { Lane as LaneName, PeerId } from '../transport.ts';
-import type { AdmissionGate } from './connection-gate.ts';
+import type { ConnectionGate } from './connection-gate.ts';
 import type { GatedRegistrar } from './gated-registrar.ts';
 import { openLane } from './lane.ts';
 import type { Lane } from './lane.ts';
-import { CARE_INTERVAL_MS, careFor, excused, mayEnd } from './keep-alive.ts';
-import type { CaredLink } from './keep-alive.ts';
+import { CHECK_INTERVAL_MS, planLinkActions, excused, mayEnd } from './keep-alive.ts';
+import type { CheckedLink } from './keep-alive.ts';
 import { openLinkDatagrams } from './link-datagrams.ts';
-import { openLinkExpress } from './link-dedicated.ts';
+import { openLinkDedicated } from './link-dedicated.ts';
 import type { LinkTerms } from './link-terms.ts';
-import { decodeLifeFrame, encodeLifeFrame } from './clone-frames.ts';
-import type { LifeFrame } from './clone-frames.ts';
-import { decodeLinkWord, encodeLinkWord, isLinkWord } from './control-messages.ts';
-import type { LinkWord } from './control-messages.ts';
+import { decodeCloneFrame, encodeCloneFrame } from './clone-frames.ts';
+import type { CloneFrame } from './clone-frames.ts';
+import {
+  decodeControlMessage,
+  encodeControlMessage,
+  isControlMessage,
+} from './control-messages.ts';
+import type { ControlMessage } from './control-messages.ts';
 import { admitMuxerOf } from './muxer-guard.ts';
 import { createLink, givesWay, LANES } from './link.ts';
-import type { Link, Way } from './link.ts';
+import type { Link, LinkPath } from './link.ts';
 
 /** How long a new link waits for the last frames of the one that it replaces, which is then closed. */
 const HAND_OVER_MS = 2_000;
@@ -38,15 +42,15 @@ export interface LinkSetOptions {
   readonly self: PeerId;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly gate: AdmissionGate;
+  readonly gate: ConnectionGate;
   readonly registrar: GatedRegistrar;
   /** Whether this peer wants to keep a link to that one. */
   readonly isKept: (peer: PeerId) => boolean;
   /** Whether a stream of this protocol counts as use of the link. */
   readonly isUse: (protocol: string) => boolean;
   readonly datagrams: Datagrams;
-  readonly express: ExpressLinks<Socket>;
-  readonly life: OwnLife;
+  readonly express: DedicatedLinks<Socket>;
+  readonly life: CloneDetector;
   readonly datagram: (from: PeerId, bytes: Uint8Array) => void;
   readonly frame: (from: PeerId, lane: LaneName, frame: Uint8Array) => void;
   /** Called when a link is usable; it may have replaced a worse one. */
@@ -68,18 +72,18 @@ export interface LinkSet {
   /** The link over this connection, unless it is retired. */
   readonly over: (peer: PeerId, connection: Connection) => Link | undefined;
   /** Whether a link by this path would be the first to this peer, or better than the present one. */
-  readonly isBetter: (peer: PeerId, way: Pick<Way, 'via'>) => boolean;
+  readonly isBetter: (peer: PeerId, way: Pick<LinkPath, 'via'>) => boolean;
   /**
    * Starts a link over an admitted connection. If another link to this peer is relayed and this one is direct, the old
    * one stays until this one is open; otherwise it is closed at once.
    */
-  readonly begin: (peer: PeerId, way: Way, terms: LinkTerms) => Link;
+  readonly begin: (peer: PeerId, way: LinkPath, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /**
    * The signed statement of another process with this peer's identity, if there is a link to one. That process is told
    * about this one too.
    */
-  readonly twinOf: (peer: PeerId, life: LifeWord) => LifeWord | undefined;
+  readonly twinOf: (peer: PeerId, life: IncarnationClaim) => IncarnationClaim | undefined;
   readonly drop: (link: Link, reason: Error) => void;
   /** Closes all links to this peer, including retired ones. */
   readonly dropAll: (peer: PeerId | undefined, reason: Error) => void;
@@ -96,7 +100,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const retired = new Set<Link>();
   let careTimer: Timer | undefined;
 
-  const cared = (link: Link): CaredLink => ({
+  const cared = (link: Link): CheckedLink => ({
     ...link,
     isKept: options.isKept(link.peer),
     isBusy: link.connection.streams.some(
@@ -139,7 +143,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     for (const lane of link.lanes.values()) lane.finish();
   };
 
-  const begin = (peer: PeerId, way: Way, terms: LinkTerms): Link => {
+  const begin = (peer: PeerId, way: LinkPath, terms: LinkTerms): Link => {
     const replaced = new Error('replaced by a newer link');
     const [before, old] = [rising.get(peer), present.get(peer)];
     const received = (bytes: Uint8Array): void => {
@@ -193,7 +197,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
 
   /** Moves the Raft log's lane to a dedicated connection while there is one. */
   const withExpress = (link: Link, stream: Lane): Lane => {
-    link.express = openLinkExpress({
+    link.express = openLinkDedicated({
       ...options,
       link,
       stream,
@@ -220,10 +224,10 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   const onFrame = (link: Link, name: LaneName, frame: Uint8Array): void => {
     const nowMs = clock.monotonicMs();
     link.heardMs = nowMs;
-    if (name === 'control' && isLinkWord(frame)) {
-      const word = decodeLinkWord(frame);
+    if (name === 'control' && isControlMessage(frame)) {
+      const word = decodeControlMessage(frame);
       if (word !== undefined) onWord(link, word, nowMs);
-      else onLife(link, decodeLifeFrame(frame), nowMs);
+      else onLife(link, decodeCloneFrame(frame), nowMs);
       return;
     }
     if (name === 'log' && link.express !== undefined) link.express.lane.fromStream(frame);
@@ -234,8 +238,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     options.frame(link.peer, name, frame);
   };
 
-  const say = (link: Link, word: LinkWord): void => {
-    link.lanes.get('control')?.send(encodeLinkWord(word));
+  const say = (link: Link, word: ControlMessage): void => {
+    link.lanes.get('control')?.send(encodeControlMessage(word));
   };
   const echo = (link: Link, nowMs: number): void => {
     link.echo += 1;
@@ -243,24 +247,24 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     say(link, { type: 'echo', value: link.echo });
   };
 
-  const sayLife = (link: Link, frame: LifeFrame): void => {
-    link.lanes.get('control')?.send(encodeLifeFrame(frame));
+  const sayLife = (link: Link, frame: CloneFrame): void => {
+    link.lanes.get('control')?.send(encodeCloneFrame(frame));
   };
-  const onLife = (link: Link, frame: LifeFrame | undefined, nowMs: number): void => {
+  const onLife = (link: Link, frame: CloneFrame | undefined, nowMs: number): void => {
     if (frame?.type === 'own') link.life = frame.word;
     if (frame?.type !== 'twin' || nowMs - link.twinToldMs < TWIN_PAUSE_MS) return;
     link.twinToldMs = nowMs;
     options.life.hear(frame.word);
     sayLife(link, { type: 'own', word: options.life.word() });
   };
-  const twinOf = (peer: PeerId, life: LifeWord): LifeWord | undefined => {
+  const twinOf = (peer: PeerId, life: IncarnationClaim): IncarnationClaim | undefined => {
     const link = present.get(peer) ?? rising.get(peer);
     if (link?.life === undefined || link.life.startedMs === life.startedMs) return undefined;
     sayLife(link, { type: 'twin', word: life });
     return link.life;
   };
 
-  const onWord = (link: Link, { type, value }: LinkWord, nowMs: number): void => {
+  const onWord = (link: Link, { type, value }: ControlMessage, nowMs: number): void => {
     if (type === 'echo') say(link, { type: 'reply', value });
     else if (type === 'reply') {
       if (value === link.echo) link.roundTripMs = nowMs - link.echoedMs;
@@ -285,7 +289,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     if (lateMs >= STALL_MS) {
       for (const link of present.values()) Object.assign(link, excused(link, lateMs, nowMs));
     }
-    for (const step of careFor([...present.values()].map(cared), nowMs)) {
+    for (const step of planLinkActions([...present.values()].map(cared), nowMs)) {
       const link = present.get(step.peer);
       if (link === undefined) continue;
       if (step.type === 'echo') echo(link, nowMs);
@@ -305,8 +309,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     timeCare();
   };
   const timeCare = (): void => {
-    const dueMs = clock.monotonicMs() + CARE_INTERVAL_MS;
-    careTimer = clock.setTimer(CARE_INTERVAL_MS, () => care(dueMs));
+    const dueMs = clock.monotonicMs() + CHECK_INTERVAL_MS;
+    careTimer = clock.setTimer(CHECK_INTERVAL_MS, () => care(dueMs));
   };
 
   const over = (peer: PeerId, connection: Connection): Link | undefined =>

@@ -26,7 +26,7 @@ export interface LinkView {
 }
 
 /** Decides whether to accept an incoming hello. */
-export function judgeHello(view: LinkView): 'accept' | 'crossed' {
+export function decideHello(view: LinkView): 'accept' | 'crossed' {
   if (!view.isBetter && view.upSinceMs !== undefined && view.nowMs - view.upSinceMs < CROSSING_MS)
     return 'crossed';
   if (view.isGreeting && view.self < view.remote) return 'crossed';

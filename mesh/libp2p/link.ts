@@ -7,9 +7,9 @@
 import type { Connection } from '@libp2p/interface';
 import type { Timer } from '../../runtime/index.ts';
 import type { DatagramSession } from '../datagram/datagram-session.ts';
-import type { LifeWord } from '../identity/clone-detection.ts';
+import type { IncarnationClaim } from '../identity/clone-detection.ts';
 import type { Lane as LaneName, PeerId } from '../transport.ts';
-import type { Attended } from '../dedicated/dedicated-links.ts';
+import type { ManagedLane } from '../dedicated/dedicated-links.ts';
 import type { DialTry } from './dial-reasons.ts';
 import type { Lane } from './lane.ts';
 import type { LinkTerms } from './link-terms.ts';
@@ -17,7 +17,7 @@ import type { LinkTerms } from './link-terms.ts';
 export const LANES: readonly LaneName[] = ['control', 'log', 'bulk'];
 
 /** How a connection was made. */
-export interface Way {
+export interface LinkPath {
   readonly connection: Connection;
   /** The relay it uses; undefined for a direct connection. */
   readonly via: PeerId | undefined;
@@ -25,14 +25,14 @@ export interface Way {
   readonly address: string | undefined;
 }
 
-export interface Link extends Way {
+export interface Link extends LinkPath {
   readonly peer: PeerId;
   readonly terms: LinkTerms;
   readonly lanes: Map<LaneName, Lane>;
   /** Undefined on a relayed link. */
   readonly datagrams: DatagramSession | undefined;
   /** The Raft log's lane, if it may have a dedicated connection; undefined until it is open. */
-  express: Attended | undefined;
+  express: ManagedLane | undefined;
   /** Undefined until all lanes are open. */
   upSinceMs: number | undefined;
   /** A lane has ended while a better link is being opened; this one is kept until then. */
@@ -46,13 +46,13 @@ export interface Link extends Way {
   roundTripMs: number | undefined;
   retiredMs: number;
   /** The last signed statement of the process at the other end, for clone detection. */
-  life: LifeWord | undefined;
+  life: IncarnationClaim | undefined;
   /** When that end last reported another process with this peer's identity. */
   twinToldMs: number;
 }
 
 /** A peer to which a link is wanted, until `disconnect`. */
-export interface Wish {
+export interface WantedLink {
   addresses: readonly string[];
   /** True when the link is wanted permanently; false when only while there is something to send. */
   isKept: boolean;
@@ -76,7 +76,7 @@ export interface Wish {
   downSinceMs: number;
 }
 
-export function createWish(nowMs: number): Wish {
+export function createWantedLink(nowMs: number): WantedLink {
   return {
     addresses: [],
     isKept: false,
@@ -95,7 +95,7 @@ export function createWish(nowMs: number): Wish {
 
 export function createLink(
   peer: PeerId,
-  way: Way,
+  way: LinkPath,
   terms: LinkTerms,
   datagrams: DatagramSession | undefined,
   nowMs: number,
@@ -122,5 +122,5 @@ export function createLink(
 }
 
 /** Whether a relayed link is replaced by a direct one. */
-export const givesWay = (link: Link, to: Pick<Way, 'via'>): boolean =>
+export const givesWay = (link: Link, to: Pick<LinkPath, 'via'>): boolean =>
   link.via !== undefined && to.via === undefined;

@@ -5,22 +5,22 @@ import type { Socket } from 'node:net';
 import type { Connection, IncomingStreamData } from '@libp2p/interface';
 import { asSkeinError, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Logger, Random } from '../../runtime/index.ts';
-import type { OwnLife } from '../identity/clone-detection.ts';
+import type { CloneDetector } from '../identity/clone-detection.ts';
 import type { Datagrams } from '../datagram/datagrams.ts';
-import type { ExpressLinks } from '../dedicated/dedicated-links.ts';
+import type { DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import { DIAL_REASON } from '../links/dial-reason.ts';
 import { createRelayHints, parseRelayHint } from '../links/relay-hint.ts';
 import type { Lane as LaneName, LinkChange, LinkReport, PeerId } from '../transport.ts';
-import type { AdmissionGate } from './connection-gate.ts';
-import { createDialLine } from './dial-queue.ts';
+import type { ConnectionGate } from './connection-gate.ts';
+import { createDialQueue } from './dial-queue.ts';
 import { triesText } from './dial-reasons.ts';
 import { createFramedStream } from './framed-stream.ts';
 import type { GatedRegistrar } from './gated-registrar.ts';
 import { createSearch, laneProtocol } from './link-search.ts';
 import { createLinkSet } from './link-set.ts';
-import { judgeHello } from './link-table.ts';
-import { createWish, givesWay, LANES } from './link.ts';
-import type { Link, Way, Wish } from './link.ts';
+import { decideHello } from './link-table.ts';
+import { createWantedLink, givesWay, LANES } from './link.ts';
+import type { Link, LinkPath, WantedLink } from './link.ts';
 import { MEMBER_PROTOCOL, welcome } from './member-handshake.ts';
 import type { Greeting, HandshakeTerms } from './member-handshake.ts';
 import { rememberOnlyMembers } from './member-peer-store.ts';
@@ -41,16 +41,16 @@ export interface LinksOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  readonly gate: AdmissionGate;
+  readonly gate: ConnectionGate;
   readonly registrar: GatedRegistrar;
   readonly terms: (remote: PeerId) => HandshakeTerms;
-  readonly life: OwnLife;
+  readonly life: CloneDetector;
   /** Whether this peer announces no address, so that only it can dial. */
   readonly dialsOut: boolean;
   /** The protocol of byte streams; a link that carries one is in use. */
   readonly streamProtocol: string;
   readonly datagrams: Datagrams;
-  readonly express: ExpressLinks<Socket>;
+  readonly express: DedicatedLinks<Socket>;
   readonly datagram: (from: PeerId, bytes: Uint8Array) => void;
   readonly frame: (from: PeerId, lane: LaneName, frame: Uint8Array) => void;
   readonly link: (peer: PeerId, change: LinkChange, address?: string) => void;
@@ -76,9 +76,9 @@ export interface Links {
 
 export function createLinks(options: LinksOptions): Links {
   const { node, self, clock, random, log } = options;
-  const wishes = new Map<PeerId, Wish>();
+  const wishes = new Map<PeerId, WantedLink>();
   const waiting = createWaitingFrames();
-  const line = createDialLine<PeerId>(clock, () => set.all().length > 0);
+  const line = createDialQueue<PeerId>(clock, () => set.all().length > 0);
   const hints = createRelayHints();
   /** What has been seen of inbound links so far. */
   let wasDialled = false;
@@ -86,7 +86,7 @@ export function createLinks(options: LinksOptions): Links {
   const isHidden = (): boolean => options.dialsOut || (wasRelayed && !wasDialled);
   let isStopped = false;
 
-  const isBetter = (peer: PeerId, wish: Wish, way: Pick<Way, 'via'>): boolean =>
+  const isBetter = (peer: PeerId, wish: WantedLink, way: Pick<LinkPath, 'via'>): boolean =>
     wishes.get(peer) === wish && !isStopped && set.isBetter(peer, way);
 
   const onUp = (link: Link): void => {
@@ -190,7 +190,7 @@ export function createLinks(options: LinksOptions): Links {
     });
   };
 
-  const onSearched = (peer: PeerId, wish: Wish): void => {
+  const onSearched = (peer: PeerId, wish: WantedLink): void => {
     wish.isDialling = false;
     if (!isBetter(peer, wish, DIRECT)) return;
     if (wish.isChanged) {
@@ -227,7 +227,7 @@ export function createLinks(options: LinksOptions): Links {
   const want = (peer: PeerId, addresses: readonly string[], isKept: boolean): void => {
     if (peer === self) return;
     const known = wishes.get(peer);
-    const wish = known ?? createWish(clock.monotonicMs());
+    const wish = known ?? createWantedLink(clock.monotonicMs());
     const isNew = known === undefined || known.addresses.join() !== addresses.join();
     const isChanged = isNew || known.isKept !== isKept;
     wish.addresses = addresses;
@@ -252,7 +252,7 @@ export function createLinks(options: LinksOptions): Links {
     const terms = options.terms(peer);
     const accept = ({ datagram: other, life, express }: Greeting): void => {
       const link = set.present(peer);
-      const verdict = judgeHello({
+      const verdict = decideHello({
         self,
         remote: peer,
         upSinceMs: link?.upSinceMs,
@@ -286,7 +286,7 @@ export function createLinks(options: LinksOptions): Links {
     else stream.abort(new SkeinError('unauthorized', 'not admitted'));
   };
 
-  const reportOf = (peer: PeerId, wish: Wish): LinkReport => {
+  const reportOf = (peer: PeerId, wish: WantedLink): LinkReport => {
     const link = set.present(peer);
     const isDialled = wish.addresses.some((address) => parseRelayHint(address) === undefined);
     const isUntried = isDialled || (link === undefined && wish.failures === 0);
@@ -378,8 +378,8 @@ export function createLinks(options: LinksOptions): Links {
 /** The most streams that may wait for one link. */
 const WAITERS_LIMIT = 256;
 
-const DIRECT: Pick<Way, 'via'> = { via: undefined };
+const DIRECT: Pick<LinkPath, 'via'> = { via: undefined };
 
 /** A peer that could not be reached a moment ago is not dialled again for each message. */
-const mayDial = (wish: Wish, nowMs: number): boolean =>
+const mayDial = (wish: WantedLink, nowMs: number): boolean =>
   wish.isDialling || nowMs >= wish.notBeforeMs;

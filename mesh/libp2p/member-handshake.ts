@@ -17,10 +17,10 @@ import type { ErrorCode } from '../../runtime/index.ts';
 import { SECRET_BYTES } from '../datagram/datagram-cipher.ts';
 import type { DatagramOffer } from '../datagram/datagrams.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';
-import { judgeMember } from '../identity/member-verification.ts';
+import { verifyMember } from '../identity/member-verification.ts';
 import type { MembershipAuthority } from '../identity/membership-authority.ts';
-import { lifeWord } from '../identity/clone-detection.ts';
-import type { LifeWord, OwnLife } from '../identity/clone-detection.ts';
+import { incarnationClaim } from '../identity/clone-detection.ts';
+import type { IncarnationClaim, CloneDetector } from '../identity/clone-detection.ts';
 import type { PeerId } from '../transport.ts';
 import type { FramedStream } from './framed-stream.ts';
 
@@ -44,7 +44,7 @@ export interface HandshakeTerms {
   readonly onVerdict?: (verdict: MemberVerdict) => void;
   /** This side's offer of datagrams, for this link only. */
   readonly datagram: DatagramOffer;
-  readonly life?: OwnLife;
+  readonly life?: CloneDetector;
   /** Whether this side accepts a dedicated connection for the Raft log's lane. */
   readonly express?: boolean;
 }
@@ -53,7 +53,7 @@ export interface HandshakeTerms {
 export interface Greeting {
   readonly datagram: DatagramOffer;
   /** Peers of earlier versions do not say it. */
-  readonly life?: LifeWord | undefined;
+  readonly life?: IncarnationClaim | undefined;
   readonly express?: boolean | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface Reception {
   /** May throw to refuse a peer even if its membership is valid. */
   readonly accept: (other: Greeting) => void;
   /** The signed statement of another process with the dialler's identity, if there is a link to one. */
-  readonly twinOf?: (life: LifeWord) => LifeWord | undefined;
+  readonly twinOf?: (life: IncarnationClaim) => IncarnationClaim | undefined;
 }
 
 /** The other side's verdict on this peer's membership. */
@@ -71,7 +71,7 @@ export type MemberVerdict = 'admitted' | SkeinError;
 const bytes = z.instanceof(Uint8Array);
 const refusal = z.object({
   refused: z.object({ code: z.string(), message: z.string().max(1024) }),
-  twin: lifeWord.optional(),
+  twin: incarnationClaim.optional(),
 });
 const datagram = z.object({
   port: z.number().int().min(0).max(65_535),
@@ -80,11 +80,11 @@ const datagram = z.object({
 const hello = z.object({
   certificate: bytes,
   datagram,
-  life: lifeWord.optional(),
+  life: incarnationClaim.optional(),
   express: z.boolean().optional(),
 });
 const answer = z.union([
-  hello.extend({ admitted: z.literal(true), twin: lifeWord.optional() }),
+  hello.extend({ admitted: z.literal(true), twin: incarnationClaim.optional() }),
   refusal,
 ]);
 const last = z.union([z.object({ admitted: z.literal(true) }), refusal]);
@@ -114,7 +114,7 @@ export async function welcome(
   terms: HandshakeTerms,
   { accept, twinOf }: Reception,
 ): Promise<void> {
-  let told: { readonly twin?: LifeWord } = {};
+  let told: { readonly twin?: IncarnationClaim } = {};
   try {
     const { certificate, ...other } = await stream.read(hello);
     check(certificate, terms);
@@ -142,7 +142,7 @@ const greetingOf = ({ credentials, datagram, life, express }: HandshakeTerms): o
 
 function check(certificate: Uint8Array, { credentials, remote, ...rest }: HandshakeTerms): void {
   const { cluster, authorityKey } = credentials;
-  const judged = judgeMember(
+  const judged = verifyMember(
     certificate,
     { peer: remote, cluster, authorityKey, ...rest },
     verifyEd25519,

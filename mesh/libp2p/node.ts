@@ -38,7 +38,7 @@ export type MemberNode = Libp2p<{
 const SOCKET_IDLE_MS = 60_000;
 
 /** Longer than any connection may have to wait for admission. */
-const UPGRADE_LIMIT_MS = 60_000;
+const UPGRADE_TIMEOUT_MS = 60_000;
 
 /** The most streams of one connection; each proxied connection is one. */
 export const STREAMS_LIMIT = 4_096;
@@ -105,7 +105,7 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
       maxIncomingPendingConnections: 1_024,
       maxParallelDials: 50,
       // The admission gate has a time limit of its own, which uses this peer's clock.
-      inboundUpgradeTimeout: UPGRADE_LIMIT_MS,
+      inboundUpgradeTimeout: UPGRADE_TIMEOUT_MS,
       // The transport redials itself, because libp2p gives up after five tries.
       reconnectRetries: 0,
     },

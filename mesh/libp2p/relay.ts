@@ -36,7 +36,7 @@ const RELAYED_LIMIT = 8_192;
 const REFUSAL_LIMIT = 512;
 
 /** The time limit for each step of a relayed dial, and for encryption. */
-const RELAY_DEADLINE_MS = 5_000;
+const RELAY_TIMEOUT_MS = 5_000;
 
 const OUTBOUND = { maxOutboundStreams: RELAYED_PER_PEER_LIMIT };
 const LOG_PART = 'skein:relay';
@@ -106,7 +106,7 @@ export function createRelay(options: RelayOptions): Relay {
   const carry = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
     const from = connection.remotePeer.toString();
     if (!isDirect(connection)) throw notDirect();
-    const signal = abortWithin(neverAborted, RELAY_DEADLINE_MS);
+    const signal = abortWithin(neverAborted, RELAY_TIMEOUT_MS);
     const asked = createGreetedStream(stream, signal);
     const { for: target } = await asked.read(request);
     const onward = await openOnward(from, target, signal).catch(asSkeinError);
@@ -148,7 +148,7 @@ export function createRelay(options: RelayOptions): Relay {
   const takeIn = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
     const relay = connection.remotePeer.toString();
     if (!isDirect(connection)) throw notDirect();
-    const signal = abortWithin(neverAborted, RELAY_DEADLINE_MS);
+    const signal = abortWithin(neverAborted, RELAY_TIMEOUT_MS);
     const greeting = createGreetedStream(stream, signal);
     // The name in the message is not trusted: encryption proves who it is.
     await greeting.read(announcement);

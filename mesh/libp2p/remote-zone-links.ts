@@ -9,14 +9,14 @@ import { z } from 'zod';
 import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';
-import { judgeGuest } from '../federation/remote-verification.ts';
+import { verifyRemotePeer } from '../federation/remote-verification.ts';
 import type {
-  GuestHandlers,
-  GuestLink,
-  GuestTransport,
+  RemoteHandlers,
+  RemoteLink,
+  RemoteTransport,
   ObservedAddress,
 } from '../federation/remote-transport.ts';
-import type { AdmissionGate } from './connection-gate.ts';
+import type { ConnectionGate } from './connection-gate.ts';
 import { firstOpen, within } from './dial-race.ts';
 import { createFramedStream } from './framed-stream.ts';
 import { openHeaded, readHeaded } from './headed-stream.ts';
@@ -32,7 +32,7 @@ const HELLO_PROTOCOL = '/skein/guest/1';
 const SERVICE_PROTOCOL = '/skein/tie/1';
 
 /** The limit for a dial, and again for the handshake. */
-const DIAL_DEADLINE_MS = 5_000;
+const DIAL_TIMEOUT_MS = 5_000;
 
 /** Between zones; the target is named by its zone. */
 const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
@@ -44,16 +44,16 @@ const hello = z.union([
 ]);
 const request = z.object({ service: z.string().max(64), header: z.unknown() });
 
-export interface GuestsOptions {
+export interface RemoteZoneLinksOptions {
   /** Makes a pass for this peer; undefined while it does not hold its zone's signing keys. */
   readonly pass?: () => Uint8Array | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-export interface Guests extends GuestTransport {
+export interface RemoteZoneLinks extends RemoteTransport {
   /** Lets the node accept peers of other zones. Call it before the node starts. */
-  readonly attend: (node: MemberNode, gate: AdmissionGate) => Promise<void>;
+  readonly attend: (node: MemberNode, gate: ConnectionGate) => Promise<void>;
 }
 
 function sourceOf({ remoteAddr }: Connection): ObservedAddress | undefined {
@@ -62,13 +62,17 @@ function sourceOf({ remoteAddr }: Connection): ObservedAddress | undefined {
   return source && { host: source.host.replace(/^::ffff:(?=\d+\.)/, '') };
 }
 
-export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
-  const links = new Map<string, { readonly link: GuestLink; readonly connection: Connection }>();
+export function createRemoteZoneLinks({
+  pass,
+  clock,
+  log,
+}: RemoteZoneLinksOptions): RemoteZoneLinks {
+  const links = new Map<string, { readonly link: RemoteLink; readonly connection: Connection }>();
   const stopping = new AbortController();
   let dialled = 0;
-  let handlers: GuestHandlers | undefined;
+  let handlers: RemoteHandlers | undefined;
   let house:
-    | { readonly node: MemberNode; readonly gate: AdmissionGate; readonly relay: Relay }
+    | { readonly node: MemberNode; readonly gate: ConnectionGate; readonly relay: Relay }
     | undefined;
 
   const directTo = (zone: string): Connection | undefined =>
@@ -85,7 +89,7 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
   const judge = (shown: Uint8Array, connection: Connection): string => {
     const zones = handlers?.zones() ?? [];
     const peer = connection.remotePeer.toString();
-    const judged = judgeGuest(shown, { peer, zones, wallMs: clock.wallMs() }, verifyEd25519);
+    const judged = verifyRemotePeer(shown, { peer, zones, wallMs: clock.wallMs() }, verifyEd25519);
     if (!judged.ok) throw judged.error;
     return judged.value.name;
   };
@@ -95,10 +99,10 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     zone: string,
     stream: Stream,
     remote: ObservedAddress | undefined,
-  ): GuestLink => {
+  ): RemoteLink => {
     house?.gate.receive(connection);
     admitMuxerOf(stream);
-    const link: GuestLink = {
+    const link: RemoteLink = {
       peer: connection.remotePeer.toString(),
       zone,
       isRelayed: relayOf(connection.remoteAddr) !== undefined,
@@ -116,8 +120,8 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     connection: Connection,
     zone: string | undefined,
     remote?: ObservedAddress,
-  ): Promise<GuestLink> => {
-    const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
+  ): Promise<RemoteLink> => {
+    const signal = abortWithin(stopping.signal, DIAL_TIMEOUT_MS);
     try {
       const stream = await connection.newStream(HELLO_PROTOCOL, { signal });
       const framed = createFramedStream(stream);
@@ -208,18 +212,18 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
     start: (given) => {
       handlers = given;
     },
-    dial: async (zone, addresses): Promise<Result<GuestLink>> => {
+    dial: async (zone, addresses): Promise<Result<RemoteLink>> => {
       const node = house?.node;
       if (node === undefined) return failed(new SkeinError('unavailable', 'this peer is starting'));
       const why: string[] = [];
-      const won = await firstOpen<string, GuestLink>({
+      const won = await firstOpen<string, RemoteLink>({
         ways: addresses,
         clock,
         signal: stopping.signal,
         attempt: async (address, signal) => {
           const remote = parseHostPort(address);
           const where = await toMultiaddr(remote);
-          const connection = await within(clock, signal, DIAL_DEADLINE_MS, (own) =>
+          const connection = await within(clock, signal, DIAL_TIMEOUT_MS, (own) =>
             node.services.wire.dial(where, own, () => undefined),
           );
           return await greet(connection, zone, remote);
@@ -238,7 +242,7 @@ export function createGuests({ pass, clock, log }: GuestsOptions): Guests {
       }
       const { relay } = house;
       try {
-        const signal = abortWithin(stopping.signal, DIAL_DEADLINE_MS);
+        const signal = abortWithin(stopping.signal, DIAL_TIMEOUT_MS);
         return ok(await greet(await relay.dial(direct, zone, signal), zone));
       } catch (error) {
         return failed(asSkeinError(error));

@@ -2,10 +2,10 @@
 
 import type { Server, Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
-import { EXPRESS_ID_BYTES } from '../dedicated/dedicated-keys.ts';
-import type { ExpressLinks } from '../dedicated/dedicated-links.ts';
-import { acceptChannel, EXPRESS_BYTE } from '../dedicated/tls-channel.ts';
-import type { AdmissionGate } from './connection-gate.ts';
+import { DEDICATED_ID_BYTES } from '../dedicated/dedicated-keys.ts';
+import type { DedicatedLinks } from '../dedicated/dedicated-links.ts';
+import { acceptChannel, DEDICATED_BYTE } from '../dedicated/tls-channel.ts';
+import type { ConnectionGate } from './connection-gate.ts';
 
 export interface SharedPort {
   /** Makes a libp2p transport whose listeners get only libp2p connections. */
@@ -17,8 +17,8 @@ export interface SharedPort {
  * `find` returns the link with an id. Until a connection is identified and admitted, it counts at the connection gate.
  */
 export function createSharedPort(
-  gate: AdmissionGate,
-  find: ExpressLinks<Socket>['find'],
+  gate: ConnectionGate,
+  find: DedicatedLinks<Socket>['find'],
 ): SharedPort {
   const waiting = new Set<Socket>();
   let isStopped = false;
@@ -36,12 +36,12 @@ export function createSharedPort(
       place.leave();
     };
     const admit = (): void => {
-      const link = find(head.subarray(1, 1 + EXPRESS_ID_BYTES));
+      const link = find(head.subarray(1, 1 + DEDICATED_ID_BYTES));
       if (link === undefined) {
         socket.destroy();
         return;
       }
-      socket.unshift(head.subarray(1 + EXPRESS_ID_BYTES));
+      socket.unshift(head.subarray(1 + DEDICATED_ID_BYTES));
       acceptChannel(socket, link.key).then(
         (secured) => {
           leave();
@@ -54,8 +54,8 @@ export function createSharedPort(
       const bytes = socket.read() as Buffer | null;
       if (bytes === null) return;
       head = Buffer.concat([head, bytes]);
-      const isExpress = head[0] === EXPRESS_BYTE;
-      if (isExpress && head.length <= EXPRESS_ID_BYTES) return;
+      const isExpress = head[0] === DEDICATED_BYTE;
+      if (isExpress && head.length <= DEDICATED_ID_BYTES) return;
       socket.off('readable', look);
       if (isExpress) {
         admit();

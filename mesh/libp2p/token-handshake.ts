@@ -20,9 +20,9 @@ import { createDialOnlyNode } from './node.ts';
 import { libp2pKey } from './peer-ids.ts';
 
 /** The time limit for the whole conversation. */
-const JOIN_DEADLINE_MS = 20_000;
+const JOIN_TIMEOUT_MS = 20_000;
 
-export interface MeetingOptions {
+export interface TokenHandshakeOptions {
   /** Host, host:port or a multiaddr of any member. */
   readonly address: string;
   readonly token: Token;
@@ -33,7 +33,7 @@ export interface MeetingOptions {
   readonly limitBytes?: number;
 }
 
-export interface Meeting {
+export interface TokenHandshake {
   readonly stream: FramedStream;
   /** What a proof that the token is known has to sign. */
   readonly transcript: Uint8Array;
@@ -47,13 +47,13 @@ export interface Meeting {
  * Errors: invalid (address), unavailable (nothing answers), unauthorized (another cluster), and those that `act`
  * throws. The details have `isBusy` if the other side is there, but broke off or cannot decide now.
  */
-export async function meetByToken<T>(
-  options: MeetingOptions,
-  act: (meeting: Meeting) => Promise<T>,
+export async function runTokenHandshake<T>(
+  options: TokenHandshakeOptions,
+  act: (meeting: TokenHandshake) => Promise<T>,
 ): Promise<Result<T>> {
   let node: Libp2p | undefined;
   let connection: Connection | undefined;
-  const signal = AbortSignal.timeout(JOIN_DEADLINE_MS);
+  const signal = AbortSignal.timeout(JOIN_TIMEOUT_MS);
   try {
     const where = parseHostPort(options.address);
     const address = formatHostPort(where);
@@ -98,8 +98,8 @@ export async function dialMember(
 async function greet(
   stream: FramedStream,
   acceptor: string,
-  { token, identity, address, wallMs }: MeetingOptions,
-): Promise<Pick<Meeting, 'transcript' | 'authority' | 'cluster'>> {
+  { token, identity, address, wallMs }: TokenHandshakeOptions,
+): Promise<Pick<TokenHandshake, 'transcript' | 'authority' | 'cluster'>> {
   const nonce = randomBytes(JOIN_NONCE_BYTES);
   stream.write({ v: 1, nonce });
   const challenge = await stream.read(joinChallenge);

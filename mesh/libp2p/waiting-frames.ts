@@ -12,7 +12,7 @@ const WAITING_LIMIT_BYTES = 1024 * 1024;
 const WAITING_TOTAL_LIMIT_BYTES = 16 * 1024 * 1024;
 
 /** Frames that have waited longer are dropped, since their senders have given up. */
-export const WAITING_LIMIT_MS = 5_000;
+export const WAITING_TIMEOUT_MS = 5_000;
 
 export interface WaitingFrame {
   readonly lane: Lane;
@@ -51,7 +51,7 @@ export function createWaitingFrames(): WaitingFrames {
       if (waiting === undefined) return [];
       byPeer.delete(peer);
       totalBytes -= waiting.bytes;
-      return waiting.frames.filter(({ sinceMs }) => nowMs - sinceMs <= WAITING_LIMIT_MS);
+      return waiting.frames.filter(({ sinceMs }) => nowMs - sinceMs <= WAITING_TIMEOUT_MS);
     },
     has: (peer) => byPeer.has(peer),
   };

@@ -7,14 +7,18 @@ import type { AddressBook, AddressBookEntry } from './address-book.ts';
 
 const PAUSE_MS = 1_000;
 
-export interface BookWriter {
+export interface AddressBookWriter {
   /** The entries are read when they are written. */
   readonly changed: (entries: ReadonlyMap<PeerId, AddressBookEntry>) => void;
   /** Resolves once every change is on the disk, or has failed. */
   readonly close: () => Promise<void>;
 }
 
-export function createBookWriter(book: AddressBook, clock: Clock, log: Logger): BookWriter {
+export function createAddressBookWriter(
+  book: AddressBook,
+  clock: Clock,
+  log: Logger,
+): AddressBookWriter {
   let saved: Promise<void> = Promise.resolve();
   let next: { readonly timer: Timer; readonly save: () => void } | undefined;
   return {

@@ -20,7 +20,7 @@ export interface AddressBookEntry {
 }
 
 /** Returns the entry with newly announced addresses. */
-export function learned(
+export function withAnnouncedAddresses(
   entry: AddressBookEntry | undefined,
   peer: PeerId,
   announced: readonly string[],
@@ -33,7 +33,7 @@ export function learned(
 }
 
 /** Returns the entry after a link to the peer opened: by dialling `address`, or undefined when the peer dialled. */
-export function met(
+export function withOpenedLink(
   entry: AddressBookEntry,
   address: string | undefined,
   nowMs: number,
@@ -46,7 +46,7 @@ export function met(
  * The addresses to dial, the most promising first: announced ones, then the last that worked, then the rest. A relay
  * is useful only while it is announced.
  */
-export function waysTo({ addresses, workedMs }: AddressBookEntry): readonly string[] {
+export function addressesToDial({ addresses, workedMs }: AddressBookEntry): readonly string[] {
   const announced = new Set(addresses);
   const former = Object.keys(workedMs)
     .filter((address) => !announced.has(address) && parseRelayHint(address) === undefined)
@@ -58,7 +58,7 @@ export function waysTo({ addresses, workedMs }: AddressBookEntry): readonly stri
  * Guesses a peer's addresses if it runs on this peer's machine and moved with it: its known ports at this peer's own
  * addresses.
  */
-export function waysOnMachine(
+export function addressesOnMachine(
   { addresses, workedMs }: AddressBookEntry,
   own: readonly string[],
 ): readonly string[] {
@@ -79,7 +79,7 @@ const MACHINE = /^(\d+\.\d+\.\d+)\.(\d+)$/;
  * Guesses a peer's addresses if all machines moved to this peer's network and kept their last octet, as behind a new
  * router: 10.0.5.7 for 192.168.1.7.
  */
-export function waysInNetwork(
+export function addressesInNetwork(
   { addresses, workedMs }: AddressBookEntry,
   own: readonly string[],
 ): readonly string[] {
@@ -105,7 +105,7 @@ const splitPort = (address: string): readonly [host: string, port: string] => {
 
 /** Drops addresses that are no longer announced, and of these the ones that have not worked for longest. */
 function bounded(entry: AddressBookEntry): AddressBookEntry {
-  const kept = waysTo(entry).slice(0, KNOWN_LIMIT);
+  const kept = addressesToDial(entry).slice(0, KNOWN_LIMIT);
   if (kept.length === Object.keys(entry.workedMs).length) return entry;
   const workedMs = Object.fromEntries(
     kept.map((address) => [address, entry.workedMs[address] ?? 0]),

@@ -3,8 +3,8 @@
 // So partitions of any shape heal, even where both sides believe each other dead.
 
 import { openExchange } from '../facts/facts-exchange.ts';
-import { met } from './known-addresses.ts';
-import { endLink, sameTexts, timeLinks, waysOf } from './link-policy.ts';
+import { withOpenedLink } from './known-addresses.ts';
+import { endLink, sameTexts, timeLinks, dialAddressesOf } from './link-policy.ts';
 import { applyOutcome, perform } from '../membership/member-changes.ts';
 import type { MemberUpdate } from '../membership/member-claim.ts';
 import { openSync } from '../membership/member-sync.ts';
@@ -13,28 +13,28 @@ import type { MeshContext, MeshMessage, MeshState } from '../mesh-state.ts';
 import type { PeerId } from '../transport.ts';
 
 /** How many missing peers are dialled at once, normally and when this peer has few links. */
-const KNOCKS = 3;
-const KNOCKS_IN_HURRY = 8;
+const REDIALS = 3;
+const URGENT_REDIALS = 8;
 
 /** The most suspicions of its own that a peer reports on a new link. */
 const GREETING_DOUBTS = 16;
 
 /** With fewer links than this, a peer dials missing peers more often. */
-const LINKS_LEAST = 3;
+const MIN_LINKS = 3;
 
 /** After so long without any link, the others may all have moved with this peer. */
 const LOST_MS = 5_000;
 
 /** Dials some random missing peers. At the start, all peers in the address book are missing. */
-export function knock(state: MeshState, ctx: MeshContext): void {
+export function dialMissing(state: MeshState, ctx: MeshContext): void {
   const { links, transport, timing } = state;
   noticeMove(state, ctx);
   noticeLoss(state, ctx);
-  const isHurried = links.partners.size() < LINKS_LEAST && links.missing.size() > 0;
-  const count = isHurried ? KNOCKS_IN_HURRY : KNOCKS;
+  const isHurried = links.partners.size() < MIN_LINKS && links.missing.size() > 0;
+  const count = isHurried ? URGENT_REDIALS : REDIALS;
   for (const peer of links.missing.sample(ctx.random, count)) {
     if (!state.addresses.has(peer) || state.isRevoked(peer) || links.up.has(peer)) continue;
-    if (!links.kept.has(peer)) transport.reach(peer, waysOf(state, peer));
+    if (!links.kept.has(peer)) transport.reach(peer, dialAddressesOf(state, peer));
     openSync(state, peer);
   }
   const paceMs = isHurried ? timing.knockHurryMs : timing.knockIntervalMs;
@@ -98,7 +98,7 @@ function greet(
   const { membership, transport } = state;
   const entry = state.addresses.get(peer);
   if (entry !== undefined) {
-    state.addresses.set(peer, met(entry, address, ctx.clock.wallMs()));
+    state.addresses.set(peer, withOpenedLink(entry, address, ctx.clock.wallMs()));
     state.book.changed(state.addresses);
   }
   const news: MemberUpdate[] = [membership.claim(transport.self)!];
@@ -115,7 +115,7 @@ function greet(
 export function cutLink(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   state.transport.disconnect(peer);
   if (!state.addresses.has(peer)) return;
-  if (!state.links.kept.delete(peer)) state.transport.reach(peer, waysOf(state, peer));
+  if (!state.links.kept.delete(peer)) state.transport.reach(peer, dialAddressesOf(state, peer));
   timeLinks(state, ctx);
 }
 

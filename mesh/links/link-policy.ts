@@ -1,6 +1,11 @@
 // Decides which links exist: permanent ones to the overlay's neighbours, others on demand.
 
-import { learned, waysInNetwork, waysOnMachine, waysTo } from './known-addresses.ts';
+import {
+  withAnnouncedAddresses,
+  addressesInNetwork,
+  addressesOnMachine,
+  addressesToDial,
+} from './known-addresses.ts';
 import type { AddressBookEntry } from './known-addresses.ts';
 import type { MemberRecord } from '../membership/membership.ts';
 import { schedule } from '../mesh-state.ts';
@@ -30,7 +35,7 @@ export function followMember(state: MeshState, record: MemberRecord, ctx: MeshCo
     if (status === 'dead') links.missing.add(peer);
     else links.missing.remove(peer);
     noteAddresses(state, record, ctx);
-    if (!links.kept.has(peer)) transport.reach(peer, waysOf(state, peer));
+    if (!links.kept.has(peer)) transport.reach(peer, dialAddressesOf(state, peer));
   }
   timeLinks(state, ctx);
 }
@@ -39,7 +44,7 @@ function noteAddresses(state: MeshState, record: MemberRecord, ctx: MeshContext)
   const { peer, addresses } = record;
   const entry = state.addresses.get(peer);
   if (entry !== undefined && sameTexts(entry.addresses, addresses)) return;
-  state.addresses.set(peer, learned(entry, peer, addresses, ctx.clock.wallMs()));
+  state.addresses.set(peer, withAnnouncedAddresses(entry, peer, addresses, ctx.clock.wallMs()));
   state.book.changed(state.addresses);
 }
 
@@ -70,12 +75,12 @@ export function keepLinks(state: MeshState): void {
   for (const peer of links.kept.keys()) {
     if (wanted.has(peer)) continue;
     links.kept.delete(peer);
-    if (addresses.has(peer)) transport.reach(peer, waysOf(state, peer));
+    if (addresses.has(peer)) transport.reach(peer, dialAddressesOf(state, peer));
   }
   for (const peer of wanted) {
     if (!addresses.has(peer) || state.isRevoked(peer)) continue;
     const kept = links.kept.get(peer);
-    const ways = waysOf(state, peer);
+    const ways = dialAddressesOf(state, peer);
     if (kept !== undefined && sameTexts(kept, ways)) continue;
     links.kept.set(peer, ways);
     transport.connect(peer, ways);
@@ -86,15 +91,19 @@ export function keepLinks(state: MeshState): void {
  * Where to dial a peer of the address book. A missing peer may have moved: with this machine if it runs on it, or with
  * all others if this peer has lost every link.
  */
-export function waysOf(
+export function dialAddressesOf(
   { addresses, links, transport, isLost }: MeshState,
   peer: PeerId,
 ): readonly string[] {
   const entry = addresses.get(peer)!;
-  const ways = waysTo(entry);
+  const ways = addressesToDial(entry);
   if (!links.missing.has(peer)) return ways;
   const own = transport.addresses();
-  return [...ways, ...waysOnMachine(entry, own), ...(isLost ? waysInNetwork(entry, own) : [])];
+  return [
+    ...ways,
+    ...addressesOnMachine(entry, own),
+    ...(isLost ? addressesInNetwork(entry, own) : []),
+  ];
 }
 
 export function sameTexts(one: readonly string[], other: readonly string[]): boolean {

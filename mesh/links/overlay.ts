@@ -33,13 +33,13 @@ export interface Overlay {
   readonly areNear: (peer: PeerId, by: PeerId) => boolean;
 }
 
-interface Place {
+interface RingEntry {
   readonly peer: PeerId;
   readonly position: number;
 }
 
 export function createOverlay(self: PeerId): Overlay {
-  const rings: Place[][] = Array.from({ length: RINGS }, () => []);
+  const rings: RingEntry[][] = Array.from({ length: RINGS }, () => []);
   const members = new Set<PeerId>();
   let neighbours: ReadonlySet<PeerId> | undefined;
   let subjects: readonly PeerId[] | undefined;
@@ -53,7 +53,7 @@ export function createOverlay(self: PeerId): Overlay {
     const hash = hash53(peer);
     rings.forEach((ring, number) => {
       const place = { peer, position: positionOn(number, hash) };
-      const at = placeOf(ring, place);
+      const at = ringIndexOf(ring, place);
       if (isHere) ring.splice(at, 0, place);
       else ring.splice(at, 1);
     });
@@ -65,7 +65,7 @@ export function createOverlay(self: PeerId): Overlay {
   const around = (peer: PeerId, steps: 1 | -1): PeerId[] => {
     const hash = hash53(peer);
     return rings.flatMap((ring, number) => {
-      const at = placeOf(ring, { peer, position: positionOn(number, hash) });
+      const at = ringIndexOf(ring, { peer, position: positionOn(number, hash) });
       const isThere = ring[at]?.peer === peer;
       const next = steps === 1 && !isThere ? at : at + steps;
       const found = ring.at(next % ring.length)?.peer;
@@ -81,7 +81,7 @@ export function createOverlay(self: PeerId): Overlay {
     const hash = hash53(peer);
     const found = new Set<PeerId>();
     rings.forEach((ring, number) => {
-      const at = placeOf(ring, { peer, position: positionOn(number, hash) });
+      const at = ringIndexOf(ring, { peer, position: positionOn(number, hash) });
       for (let back = 1; back <= ring.length; back++) {
         const before = ring[(at + ring.length - back) % ring.length]!.peer;
         if (before === peer || found.has(before)) continue;
@@ -124,7 +124,7 @@ function positionOn(ring: number, hash: number): number {
 }
 
 /** The index of a place in its ring, or where it would be inserted. */
-function placeOf(ring: readonly Place[], { peer, position }: Place): number {
+function ringIndexOf(ring: readonly RingEntry[], { peer, position }: RingEntry): number {
   let low = 0;
   let high = ring.length;
   while (low < high) {

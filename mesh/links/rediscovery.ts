@@ -6,8 +6,8 @@
 import { SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
 import type { FoundMember } from './found-member.ts';
-import { met } from './known-addresses.ts';
-import { timeLinks, waysOf } from './link-policy.ts';
+import { withOpenedLink } from './known-addresses.ts';
+import { timeLinks, dialAddressesOf } from './link-policy.ts';
 import { openSync } from '../membership/member-sync.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
@@ -36,10 +36,10 @@ export function onFound(state: MeshState, outcome: Result<FoundMember>, ctx: Mes
   if (state.isRevoked(peer) || links.up.has(peer)) return;
   ctx.log.info('a member is found at the address to join', { peer, address });
   const known = addresses.get(peer) ?? { peer, addresses: [], workedMs: {}, seenMs: 0 };
-  addresses.set(peer, met(known, address, ctx.clock.wallMs()));
+  addresses.set(peer, withOpenedLink(known, address, ctx.clock.wallMs()));
   state.book.changed(addresses);
   if (!state.membership.living.has(peer)) links.missing.add(peer);
-  if (!links.kept.has(peer)) transport.reach(peer, waysOf(state, peer));
+  if (!links.kept.has(peer)) transport.reach(peer, dialAddressesOf(state, peer));
   openSync(state, peer);
   timeLinks(state, ctx);
 }

@@ -8,7 +8,7 @@ import type { PeerId } from '../transport.ts';
 const REPEATS = 4;
 
 /** How much news fits into a message. */
-export interface NewsRoom {
+export interface UpdateBudget {
   readonly count: number;
   readonly bytes: number;
 }
@@ -17,7 +17,7 @@ export interface Dissemination {
   /** News about a peer replaces older news about it, unless both come from observers of the same suspicion. */
   readonly add: (update: MemberUpdate) => void;
   /** The least sent news first; each piece is counted as sent once more. */
-  readonly take: (clusterSize: number, room: NewsRoom) => readonly MemberUpdate[];
+  readonly take: (clusterSize: number, room: UpdateBudget) => readonly MemberUpdate[];
   readonly isEmpty: () => boolean;
 }
 
@@ -52,7 +52,7 @@ export function createDissemination(): Dissemination {
     one.incarnation === other.incarnation &&
     one.by !== other.by;
 
-  const choose = (room: NewsRoom): readonly Piece[] => {
+  const choose = (room: UpdateBudget): readonly Piece[] => {
     const chosen: Piece[] = [];
     let left = room.bytes;
     for (const level of byTold) {

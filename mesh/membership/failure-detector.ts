@@ -27,7 +27,7 @@ const RELAY_SHARE = 0.7;
  * Multiplies the probe timeout for a peer that is starting. It loads its program and opens all its links at once, so it
  * stalls repeatedly, and each false suspicion is gossiped to all. A lost link to it counts as usual.
  */
-const STARTING_PATIENCE = 10;
+const STARTING_TIMEOUT_FACTOR = 10;
 
 export type DetectorEffect =
   | {
@@ -106,7 +106,7 @@ interface Relay {
 }
 
 /** What the detector needs to know about this peer and the others. */
-export interface Surroundings {
+export interface DetectorContext {
   /** Linked peers other than `target` that may reach it, the most likely first. */
   readonly helpersFor: (target: PeerId) => readonly PeerId[];
   /** This peer's health is never better than this. */
@@ -117,7 +117,7 @@ export interface Surroundings {
 export function createFailureDetector(
   timing: MeshTiming,
   random: Random,
-  { helpersFor, lag, isStarting }: Surroundings,
+  { helpersFor, lag, isStarting }: DetectorContext,
 ): FailureDetector {
   const probes = new Map<number, Probe>();
   const targets = new Set<PeerId>();
@@ -135,7 +135,7 @@ export function createFailureDetector(
 
   const start = (target: PeerId, nowMs: number, least = 1): readonly DetectorEffect[] => {
     if (probes.size >= PENDING_LIMIT || targets.has(target)) return [];
-    const patience = Math.max(least, isStarting(target) ? STARTING_PATIENCE : 1);
+    const patience = Math.max(least, isStarting(target) ? STARTING_TIMEOUT_FACTOR : 1);
     const seq = nextSeq++;
     const timeoutMs = nowMs + scaled(timing.probeTimeoutMs) * patience;
     targets.add(target);

@@ -4,7 +4,7 @@ import { unreachable } from '../../runtime/index.ts';
 import type { DetectorEffect } from './failure-detector.ts';
 import { followMember, sameTexts } from '../links/link-policy.ts';
 import type { MemberUpdate } from './member-claim.ts';
-import { timeNews } from './member-updates.ts';
+import { scheduleUpdates } from './member-updates.ts';
 import type { MemberChange, MembershipOutcome } from './membership.ts';
 import type { Member } from '../mesh.ts';
 import {
@@ -24,25 +24,25 @@ import type { PeerId } from '../transport.ts';
 const REFUTATION_FANOUT = 8;
 
 /** However unhealthy this peer is, its suspicions last at most this many times as long. */
-const PATIENCE_LIMIT = 4;
+const TIMEOUT_FACTOR_LIMIT = 4;
 
 /** The most reported deaths that wait to be checked; the rest returns with the next comparison of members. */
-const QUESTIONS_LIMIT = 1024;
+const REPORTED_DEATHS_LIMIT = 1024;
 
 /** How many of them are checked in each round of probes. */
-const QUESTIONS_PER_ROUND = 2;
+const DEATH_CHECKS_PER_ROUND = 2;
 
 /** Multiplies the time to answer for peers to which a link may have to be opened first. */
-const STRANGER_PATIENCE = 4;
+const UNLINKED_TIMEOUT_FACTOR = 4;
 
 /** How many peers publish the death that they found: the first of its observers, in an order that all agree on. */
-const HERALDS = 2;
+const DEATH_PUBLISHERS = 2;
 
 /** Acts on what a claim changed: the view, the links, and the news to other peers. */
 export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: MeshContext): void {
   for (const change of outcome.changes) onChange(state, change, ctx);
   for (const update of outcome.broadcast) state.news.add(update);
-  if (outcome.broadcast.length > 0) timeNews(state, ctx);
+  if (outcome.broadcast.length > 0) scheduleUpdates(state, ctx);
   if (outcome.refuted !== undefined) {
     state.counters.refutations += 1;
     const { by, addresses } = outcome.refuted;
@@ -53,11 +53,11 @@ export function applyOutcome(state: MeshState, outcome: MembershipOutcome, ctx: 
       sendGossip(state, peer, { type: 'news', news: outcome.broadcast });
     }
   }
-  for (const peer of outcome.doubted) lookAgain(state, peer, ctx);
+  for (const peer of outcome.doubted) verifySuspicion(state, peer, ctx);
   for (const claim of outcome.questioned) {
-    if (state.questions.size < QUESTIONS_LIMIT) state.questions.set(claim.peer, claim);
+    if (state.questions.size < REPORTED_DEATHS_LIMIT) state.questions.set(claim.peer, claim);
   }
-  if (outcome.changes.length > 0) judgeOutlook(state, ctx);
+  if (outcome.changes.length > 0) detectPartition(state, ctx);
   timeSuspicions(state, ctx);
 }
 
@@ -79,7 +79,7 @@ export function applyClaims(
  * Applies news from `from`. If it says that this peer is suspect or dead, `from` gets this peer's current claim, which
  * nobody else can make.
  */
-export function hearNews(
+export function applyUpdates(
   state: MeshState,
   from: PeerId,
   news: readonly MemberUpdate[],
@@ -165,7 +165,7 @@ function onFailed(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   if (state.membership.living.size() > 1 && reachable(state).length === 0) {
     state.detector.stranded();
   }
-  const patience = Math.min(PATIENCE_LIMIT, 1 + state.detector.health());
+  const patience = Math.min(TIMEOUT_FACTOR_LIMIT, 1 + state.detector.health());
   const outcome = state.membership.suspect(peer, ctx.clock.monotonicMs(), patience);
   applyOutcome(state, outcome, ctx);
   // The suspect is told first, since its answer is the best evidence.
@@ -188,7 +188,7 @@ export function canJudge(state: MeshState, peer: PeerId, nowMs: number): boolean
  * Another peer suspects `peer`. Its observers probe it; others with a link to it tell it of the suspicion, so that it
  * can refute.
  */
-function lookAgain(state: MeshState, peer: PeerId, ctx: MeshContext): void {
+function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   const nowMs = ctx.clock.monotonicMs();
   const isObserver = state.overlay.observersOf(peer).includes(state.transport.self);
   const looks = isObserver && canJudge(state, peer, nowMs) ? state.detector.probe(peer, nowMs) : [];
@@ -199,10 +199,10 @@ function lookAgain(state: MeshState, peer: PeerId, ctx: MeshContext): void {
 }
 
 /** Sends some of the peers that are reported dead what is said of them, and checks whether they answer. */
-export function lookIntoQuestions(state: MeshState, ctx: MeshContext): void {
+export function checkReportedDeaths(state: MeshState, ctx: MeshContext): void {
   let looked = 0;
   for (const [peer, claim] of state.questions) {
-    if (looked === QUESTIONS_PER_ROUND) return;
+    if (looked === DEATH_CHECKS_PER_ROUND) return;
     const record = state.membership.get(peer);
     const isOpen = record?.status === 'alive' && record.incarnation <= claim.incarnation;
     if (isOpen) {
@@ -214,14 +214,14 @@ export function lookIntoQuestions(state: MeshState, ctx: MeshContext): void {
 }
 
 /** In a partition, all observers of a peer may be on its side. So each peer also probes random others. */
-export function lookAround(state: MeshState, ctx: MeshContext): void {
+export function probeRandomPeers(state: MeshState, ctx: MeshContext): void {
   if (state.view.outlook().state !== 'partitioned') return;
   for (const peer of state.membership.living.sample(ctx.random, 1)) probeStranger(state, peer, ctx);
 }
 
 function probeStranger(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   const nowMs = ctx.clock.monotonicMs();
-  perform(state, state.detector.probe(peer, nowMs, STRANGER_PATIENCE), ctx);
+  perform(state, state.detector.probe(peer, nowMs, UNLINKED_TIMEOUT_FACTOR), ctx);
 }
 
 function onChange(state: MeshState, { record, was }: MemberChange, ctx: MeshContext): void {
@@ -257,7 +257,7 @@ export function memberOf(state: MeshState, peer: PeerId): Member | undefined {
  * Decides whether so many members are unreachable that the network may be partitioned, in which case suspicions last
  * longer.
  */
-export function judgeOutlook(state: MeshState, ctx: MeshContext): void {
+export function detectPartition(state: MeshState, ctx: MeshContext): void {
   const { membership, view } = state;
   const before = view.outlook().state;
   const alive = membership.size() - membership.suspected();
@@ -279,7 +279,7 @@ export function publishDeaths(
 ): void {
   for (const update of outcome.broadcast) {
     if (update.status !== 'dead') continue;
-    const heralds = state.overlay.observersOf(update.peer).slice(0, HERALDS);
+    const heralds = state.overlay.observersOf(update.peer).slice(0, DEATH_PUBLISHERS);
     if (!heralds.includes(state.transport.self)) continue;
     publishHint(state, () => ({ type: 'news', update }), ctx);
   }

@@ -8,13 +8,13 @@ import type { MeshContext, MeshState } from '../mesh-state.ts';
 /** Little news is sent as a datagram; much of it, as when many join, in frames. */
 const NEWS_IN_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
 
-export function timeNews(state: MeshState, ctx: MeshContext): void {
+export function scheduleUpdates(state: MeshState, ctx: MeshContext): void {
   if (state.isNewsTimed) return;
   state.isNewsTimed = true;
   schedule(ctx, 'news', 0);
 }
 
-export function tellNews(state: MeshState, ctx: MeshContext): void {
+export function sendUpdates(state: MeshState, ctx: MeshContext): void {
   state.isNewsTimed = false;
   if (state.news.isEmpty()) return;
   const size = state.membership.size();

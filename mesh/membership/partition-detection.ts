@@ -11,10 +11,10 @@ import type { MeshTiming } from '../timing.ts';
 import type { PeerId } from '../transport.ts';
 
 /** Fewer may well fail together, with one switch or one rack. */
-const SILENT_LEAST = 3;
+const MIN_UNREACHABLE = 3;
 
 /** One in this many of the members that were alive. */
-const SILENT_SHARE = 3;
+const UNREACHABLE_SHARE = 3;
 
 export interface OutlookTracker {
   readonly note: (peer: PeerId, status: MemberStatus | undefined, nowMs: number) => void;
@@ -52,7 +52,7 @@ export function createOutlook(timing: MeshTiming): OutlookTracker {
       const recent = isPartitioned
         ? silentSince.size
         : countSince(nowMs - timing.partitionWindowMs);
-      const isMany = recent >= SILENT_LEAST && recent * SILENT_SHARE >= alive + recent;
+      const isMany = recent >= MIN_UNREACHABLE && recent * UNREACHABLE_SHARE >= alive + recent;
       if (isMany !== isPartitioned) {
         isPartitioned = isMany;
         sinceMs = nowMs;

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
-import { archivePlaces } from '../../actors/node/logs/archive-paths.ts';
-import { packArchive } from '../../actors/node/logs/worker/compression.ts';
+import { archivePaths } from '../../actors/node/logs/archive-paths.ts';
+import { compressArchive } from '../../actors/node/logs/worker/compression.ts';
 import { searchLogs } from '../../actors/node/logs/worker/search.ts';
-import type { LogQuestion } from '../../actors/node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../actors/node/logs/peer-query.ts';
 import { NEEDLE, usualLog } from './logs/usual-logs.ts';
 
 const { values } = parseArgs({ options: { megabytes: { type: 'string', default: '1024' } } });
@@ -17,7 +17,7 @@ const FILE_BYTES = 10 * MIB;
 const files = Math.ceil((Number(values.megabytes) * MIB) / FILE_BYTES);
 
 const directory = mkdtempSync(join(tmpdir(), 'skein-logs-'));
-const places = archivePlaces(directory);
+const places = archivePaths(directory);
 for (const path of Object.values(places)) mkdirSync(path);
 
 /** The processor time of this process, and what it gives. */
@@ -41,7 +41,7 @@ try {
     rawBytes += bytes.length;
     if (file % 10 !== 9 && file !== files - 1) continue;
     const task = { type: 'pack', directory, budgetBytes: Infinity, living: [] } as const;
-    packSeconds += measured(() => packArchive(task)).seconds;
+    packSeconds += measured(() => compressArchive(task)).seconds;
   }
   const packedBytes = readdirSync(places.packed).reduce(
     (sum, name) => sum + statSync(join(places.packed, name)).size,
@@ -52,7 +52,7 @@ try {
     packedMegabytes: Math.round(packedBytes / 1e6),
     packSeconds,
   });
-  const questions: Readonly<Record<string, Partial<LogQuestion>>> = {
+  const questions: Readonly<Record<string, Partial<PeerLogQuery>>> = {
     newest200: { contains: ['ERROR'], limit: 200 },
     newest200AnyCase: { contains: ['error'], limit: 200 },
     onceInAll: { contains: [NEEDLE] },
@@ -65,7 +65,7 @@ try {
   };
   for (const [name, asked] of Object.entries(questions)) {
     const usual = { scope: 'all', selector: [], contains: [], not: [], regexp: [] } as const;
-    const question = { ...usual, what: 'logs', limit: 1_000, context: 0, ...asked } as LogQuestion;
+    const question = { ...usual, what: 'logs', limit: 1_000, context: 0, ...asked } as PeerLogQuery;
     const task = { type: 'search', directory, live: [], question, withinMs: 600_000 } as const;
     const { seconds, wall, of } = measured(() => [...searchLogs(task)]);
     console.log(

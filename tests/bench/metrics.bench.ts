@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, readdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { createPeerAnswers } from '../../actors/node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../actors/node/metrics/queries/local-results.ts';
 import { readExported } from '../../actors/node/metrics/scrape/scrape-text.ts';
 import { openTable } from '../../actors/node/metrics/store/series-head.ts';
 import { openSeriesStore } from '../../actors/node/metrics/store/series-store.ts';
@@ -79,7 +79,7 @@ async function keep(directory: string, count: number, until: number) {
 
 /** What a panel of a dashboard asks: the rate of some series over two hours. */
 async function ask(store: SeriesStore): Promise<number> {
-  const answers = createPeerAnswers({
+  const answers = createLocalQueryEngine({
     store: async () => store,
     description: () => undefined,
     clock,

@@ -6,7 +6,7 @@ import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { alertResources } from '../../actors/peer/health/alert-resources.ts';
 import { firingKey, idOf } from '../../actors/zone/health/alert.ts';
 import type { Alert } from '../../actors/zone/health/alert.ts';
-import type { Notice } from '../../actors/zone/health/notification.ts';
+import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import type { Receiver } from '../../actors/zone/health/receivers/receiver.ts';
 import { levelKey } from '../../consensus/index.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../runtime/index.ts';
@@ -34,7 +34,8 @@ const lost: Alert = {
 describe('alerts from the command line', () => {
   let api: ApiServer;
   const store = createMemoryStore();
-  const told: { readonly receiver: Receiver; readonly notice: Notice | undefined }[] = [];
+  const told: { readonly receiver: Receiver; readonly notice: AlertNotification | undefined }[] =
+    [];
   const put = (key: string, value: string): void =>
     void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
 
@@ -45,7 +46,7 @@ describe('alerts from the command line', () => {
       mesh: { self: 'one', member: () => undefined },
       objects: createObjects(store),
       clock: createSystemClock(),
-      tell: async (receiver: Receiver, notice: Notice | undefined) => {
+      tell: async (receiver: Receiver, notice: AlertNotification | undefined) => {
         told.push({ receiver, notice });
         return receiver.url.hostname === 'away.test'
           ? failed(new SkeinError('unavailable', 'nobody there'))

@@ -5,8 +5,8 @@ import { evacuations } from '../../actors/peer/federation/evacuation-resource.ts
 import { explanations } from '../../actors/peer/scheduling/explanation-resource.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { charterKey, charterOf, ownZoneKey } from '../../actors/objects/federation/charter.ts';
-import type { Charter, CharterDesk } from '../../actors/objects/federation/charter.ts';
-import { countsKey, sharesKey } from '../../actors/objects/federation/zone-records.ts';
+import type { Charter, CharterClient } from '../../actors/objects/federation/charter.ts';
+import { countsKey, distributionKey } from '../../actors/objects/federation/zone-records.ts';
 import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { testDeployment } from '../actors/zone/replication/cluster.ts';
@@ -39,7 +39,7 @@ describe('copies in several zones, for a person', () => {
     return store.transact({ compare: [], success: [{ type: 'put', key, value: text }] });
   };
   /** The desk of a zone that is the only voter. */
-  const change: CharterDesk['change'] = async (next) => {
+  const change: CharterClient['change'] = async (next) => {
     const decided = next(charterOf(store.view)!);
     if (decided.ok) await put(charterKey, decided.value);
     return decided;
@@ -58,7 +58,7 @@ describe('copies in several zones, for a person', () => {
     api = await startApiServer({ store, extras: [explanations(parts), evacuations(parts)] });
     await put(charterKey, charter);
     await put(ownZoneKey, 'paris');
-    await put(sharesKey(web), shares);
+    await put(distributionKey(web), shares);
     await put(countsKey('office', web), {
       generation: 1,
       replicas: 12,
@@ -101,7 +101,7 @@ describe('copies in several zones, for a person', () => {
   });
 
   it('stay with the data of their claim, which the plan and the evacuation say', async () => {
-    await put(sharesKey(web), {
+    await put(distributionKey(web), {
       generation: 1,
       copies: { office: 20 },
       standIns: {},

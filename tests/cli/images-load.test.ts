@@ -10,8 +10,8 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-fs';
-import { createDiskKeptBlobs } from '../../actors/node/images/disk-loaded-blobs.ts';
-import type { KeptBlobs } from '../../actors/node/images/loaded-blobs.ts';
+import { createDiskLoadedBlobs } from '../../actors/node/images/disk-loaded-blobs.ts';
+import type { LoadedBlobs } from '../../actors/node/images/loaded-blobs.ts';
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
 import { loadedImagesResource } from '../../actors/peer/images/loaded-image-resource.ts';
 import { levelKey } from '../../consensus/index.ts';
@@ -60,13 +60,13 @@ const saved: Files = {
 
 describe('images from a file', () => {
   let api: ApiServer;
-  let kept: KeptBlobs;
+  let kept: LoadedBlobs;
   const directory = mkdtempSync(join(tmpdir(), 'skein-load-'));
   const store = createMemoryStore();
 
   before(async () => {
     store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
-    kept = createDiskKeptBlobs(join(directory, 'kept'));
+    kept = createDiskLoadedBlobs(join(directory, 'kept'));
     const work = { images: { kept } as SharedImages };
     const mesh = createMemoryMeshes(['peer-1']).get('peer-1')!;
     api = await startApiServer({ store, extras: [loadedImagesResource({ store, mesh, work })] });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';
-import { LIST_PROTOCOL, listImages, tellImages } from '../../actors/node/images/image-lists.ts';
+import { LIST_PROTOCOL, listImages, serveImageList } from '../../actors/node/images/image-lists.ts';
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
 import type { ImageStore } from '../../actors/objects/images/image-store.ts';
 import { imageSettingsResource } from '../../actors/peer/images/settings-resource.ts';
@@ -43,7 +43,7 @@ describe('the images of a cluster', () => {
     const other = await listOf('app:1');
     meshes
       .get('peer-2')!
-      .handleStream(LIST_PROTOCOL, (_from, _header, stream) => tellImages(stream, other));
+      .handleStream(LIST_PROTOCOL, (_from, _header, stream) => serveImageList(stream, other));
     const list = () => listOf('app:1', 'web:1');
     const work = { images: { list } as SharedImages };
     api = await startApiServer({

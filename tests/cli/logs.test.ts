@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import type { LogQuestion } from '../../actors/node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../actors/node/logs/peer-query.ts';
 import type { FoundLogs } from '../../actors/node/logs/log-search.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { logResource } from '../../actors/peer/logs/resources.ts';
@@ -16,7 +16,7 @@ const PODS = '/api/v1/namespaces/default/pods';
 
 describe('skein logs', () => {
   let api: ApiServer;
-  const asked: LogQuestion[] = [];
+  const asked: PeerLogQuery[] = [];
   let found: FoundLogs;
   const none: FoundLogs = { lines: [], isCut: false, silent: [], late: [], copies: [] };
   const line = (pod: string, text: string, more = {}) => ({
@@ -34,7 +34,7 @@ describe('skein logs', () => {
   before(async () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
-    const search = async (question: LogQuestion): Promise<FoundLogs> => {
+    const search = async (question: PeerLogQuery): Promise<FoundLogs> => {
       asked.push(question);
       return found;
     };

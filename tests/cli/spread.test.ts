@@ -6,7 +6,7 @@ import { ADOPT, PLACEMENT_NAME } from '../../actors/kinds/skein/placement.ts';
 import { acceptances } from '../../actors/peer/federation/acceptance-resource.ts';
 import {
   acceptedKey,
-  findingChange,
+  conflictChange,
 } from '../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { ownZoneKey } from '../../actors/objects/federation/charter.ts';
@@ -94,7 +94,7 @@ describe('spreading from the command line', function () {
 
   it('accepts a loss where copies are kept', async () => {
     const lacking = ['/registry/configmaps/shop/a'];
-    const { key, value = '' } = findingChange('paris', 'shop', { lacking });
+    const { key, value = '' } = conflictChange('paris', 'shop', { lacking });
     put(key, value);
     assert.equal((await api.skein(['zones', 'accept', 'shop'])).code, 0);
     assert.ok(store.view.get(acceptedKey('shop')) !== undefined);

@@ -19,7 +19,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { parseArguments } from '../../cli/shell/arguments.ts';
 import { commands } from '../../cli/shell/command-table.ts';
 import { parseForward } from '../../cli/commands/port-forward.ts';
-import { parsePlace } from '../../cli/commands/cp.ts';
+import { parseLocation } from '../../cli/commands/cp.ts';
 import { splitLine } from '../../cli/completion/shell-line.ts';
 import { agoText, parseWaitMs } from '../../cli/shell/durations.ts';
 import { LEFT_OUT } from '../../cli/shell/kubectl-line.ts';
@@ -432,9 +432,9 @@ red \u001b[31m\nnext
 
 describe('small texts of verbs', () => {
   it('places are in a pod or here', () => {
-    assert.deepEqual(parsePlace('ns/web:/a:b'), { namespace: 'ns', pod: 'web', path: '/a:b' });
-    assert.deepEqual(parsePlace('./a:b'), { path: './a:b' });
-    assert.throws(() => parsePlace(':x'), /is not \[NAMESPACE\/\]POD:PATH/);
+    assert.deepEqual(parseLocation('ns/web:/a:b'), { namespace: 'ns', pod: 'web', path: '/a:b' });
+    assert.deepEqual(parseLocation('./a:b'), { path: './a:b' });
+    assert.throws(() => parseLocation(':x'), /is not \[NAMESPACE\/\]POD:PATH/);
   });
 
   it('ports are forwarded by number or name, to one of their own or any that is free', () => {

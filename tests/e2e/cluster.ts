@@ -9,8 +9,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../../cli/client/client.ts';
 import type { PeerStatus } from '../../cli/commands/status.ts';
 import { STATUS_PATH } from '../../cli/commands/status.ts';
-import type { Flock } from '../../cli/demo/demo-cluster.ts';
-import { clientOf, createFlock, PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import type { DemoCluster } from '../../cli/demo/demo-cluster.ts';
+import { clientOf, createDemoCluster, PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
 import { watchFrom } from '../../cli/client/watch.ts';
 import { PROGRAM } from '../program.ts';
@@ -65,7 +65,7 @@ export function temporaryDirectory(): { readonly path: string; readonly remove: 
 }
 
 export interface Cluster {
-  readonly flock: Flock;
+  readonly flock: DemoCluster;
   readonly directory: string;
   readonly at: (name: PeerName) => Client;
   readonly status: (name: PeerName) => Promise<PeerStatus['status']>;
@@ -81,7 +81,7 @@ export interface Cluster {
 export async function startCluster(): Promise<Cluster> {
   const { path, remove } = temporaryDirectory();
   const [mesh, , , api] = await somePorts(6);
-  const flock = createFlock({
+  const flock = createDemoCluster({
     directory: path,
     program: PROGRAM,
     pinned: { mesh, api },

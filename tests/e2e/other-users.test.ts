@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, chownSync, cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeGroup } from '../../actors/node/containers/keeper/cgroup.ts';
+import { makeCgroup } from '../../actors/node/containers/keeper/cgroup.ts';
 import { PODS_CGROUP } from '../../actors/node/containers/manifest/pod-cgroup.ts';
 import { PROGRAM } from '../program.ts';
 import { skipBecause } from '../skip-because.ts';
@@ -60,7 +60,7 @@ describe('npm start by a user without root', () => {
   }
 
   it("runs pods where root's peer has left its cgroup", async () => {
-    makeGroup(PODS_CGROUP, {});
+    makeCgroup(PODS_CGROUP, {});
     await assertServes('');
   });
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { keepSecretKeys } from '../../actors/zone/pki/secret-key-distribution.ts';
+import { createSecretKeyring } from '../../actors/zone/pki/secret-key-distribution.ts';
 import { nodeDisk, surveyLog } from '../../consensus/index.ts';
 import type { Store } from '../../consensus/index.ts';
 import { loadIdentity } from '../../mesh/index.ts';
@@ -27,7 +27,7 @@ async function keysIn(copy: string): Promise<readonly string[]> {
   const { view } = await surveyLog(nodeDisk(), join(copy, 'log'));
   const identity = await loadIdentity(join(copy, 'identity.json'));
   const clock = createSystemClock();
-  const keeping = keepSecretKeys({
+  const keeping = createSecretKeyring({
     store: { view } as Partial<Store> as Store,
     self: identity.peer,
     sealingKey: identity.sealing,

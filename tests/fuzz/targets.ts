@@ -20,8 +20,8 @@ import {
   encodeSynStream,
 } from '../../actors/objects/spdy/spdy-frames.ts';
 import { createHeaderReader, createHeaderWriter } from '../../actors/objects/spdy/spdy-headers.ts';
-import { QuestionError } from '../../actors/promql/query-error.ts';
-import { parseQuestion } from '../../actors/promql/syntax/parser.ts';
+import { QueryError } from '../../actors/promql/query-error.ts';
+import { parseQuery } from '../../actors/promql/syntax/parser.ts';
 import { fillTemplate } from '../../cli/json-path/evaluation.ts';
 import { parseTemplate, TemplateError } from '../../cli/json-path/template.ts';
 import { readYaml, SkeinError } from '../../runtime/index.ts';
@@ -60,8 +60,8 @@ export const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
     inputs: () => [encodeObject(OBJECT)],
   },
   promql: {
-    run: refusingWith(QuestionError, (input) =>
-      parseQuestion(input.toString(), { startMs: 0, endMs: 60_000, stepMs: 15_000 }),
+    run: refusingWith(QueryError, (input) =>
+      parseQuery(input.toString(), { startMs: 0, endMs: 60_000, stepMs: 15_000 }),
     ),
     inputs: () => [
       'sum by (a) (rate(b{c=~"d.*"}[5m:1m] offset 1h)) / on (a) group_left (e) -f @ 1 > bool 0x1f',

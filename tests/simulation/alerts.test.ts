@@ -1,7 +1,7 @@
 // Alerts of whole peers in virtual time: a machine that dies, and a zone whose quorum is gone.
 
 import assert from 'node:assert/strict';
-import type { Notice } from '../../actors/zone/health/notification.ts';
+import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import { ok } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
 import { createCluster } from './cluster.ts';
@@ -12,7 +12,7 @@ const MINUTE = 60_000;
 
 describe('alerts of a simulated zone', () => {
   it('tell of a dead machine once, with what that means, and of a lost quorum by who is left', async () => {
-    const heard: { readonly by: string; readonly notice: Notice }[] = [];
+    const heard: { readonly by: string; readonly notice: AlertNotification }[] = [];
     const cluster = createCluster({
       seed: 22,
       size: PEERS,

@@ -1,8 +1,8 @@
 // The cluster's authority is replaced in a zone of whole peers, whose leader dies at each step.
 
 import assert from 'node:assert/strict';
-import { keepAuthority } from '../../actors/zone/pki/authority-holders.ts';
-import type { AuthorityKeeping } from '../../actors/zone/pki/authority-holders.ts';
+import { holdAuthority } from '../../actors/zone/pki/authority-holders.ts';
+import type { AuthorityHolder } from '../../actors/zone/pki/authority-holders.ts';
 import { authorityPurpose, encodeAuthority } from '../../actors/zone/pki/certificate-authority.ts';
 import {
   clusterKey,
@@ -11,10 +11,10 @@ import {
   rotationKey,
   sealedAuthorityKey,
 } from '../../actors/zone/pki/records.ts';
-import type { ClusterRecord, RotationWish } from '../../actors/zone/pki/records.ts';
-import { createAuthority, prolonged } from '../../actors/zone/pki/new-authority.ts';
+import type { ClusterRecord, RotationRequest } from '../../actors/zone/pki/records.ts';
+import { createAuthority, prolongAuthority } from '../../actors/zone/pki/new-authority.ts';
 import type { NewAuthority } from '../../actors/zone/pki/new-authority.ts';
-import { conductRotation } from '../../actors/zone/pki/rotation/rotation-leader.ts';
+import { leadRotation } from '../../actors/zone/pki/rotation/rotation-leader.ts';
 import { followRotation } from '../../actors/zone/pki/rotation/rotation-follower.ts';
 import { keysOf, signersOf } from '../../actors/zone/pki/rotation/rotation.ts';
 import {
@@ -45,19 +45,19 @@ async function zone({ seed, size, given }: Zone) {
   const first = given ?? (await createAuthority('test', 0));
   // Made before, since real keys take real time.
   const second = await createAuthority('test', 0, 1);
-  const later = await prolonged(first.keys, simulation.peer('calendar').clock.wallMs());
+  const later = await prolongAuthority(first.keys, simulation.peer('calendar').clock.wallMs());
   const sealing = new Map(names.map((name) => [name, generateSealingKey()]));
-  const holding = new Map<string, AuthorityKeeping>();
+  const holding = new Map<string, AuthorityHolder>();
   /** The last record of the cluster that each peer took up. */
   const taken = new Map<string, ClusterRecord>();
   cluster.onUp(({ name }, { store, objects, mesh }) => {
     const { clock } = cluster.up().find((member) => member.name === name)!.life.host;
     const parts = { store, objects, clock, log: cluster.log };
-    const keeping = keepAuthority({ ...parts, self: name, sealingKey: sealing.get(name)! });
+    const keeping = holdAuthority({ ...parts, self: name, sealingKey: sealing.get(name)! });
     holding.set(name, keeping);
     const isAlive = (peer: string): boolean =>
       peer === name || mesh.member(peer)?.status === 'alive';
-    conductRotation({
+    leadRotation({
       ...parts,
       authority: keeping.current,
       create: () => Promise.resolve(second),
@@ -112,7 +112,7 @@ async function zone({ seed, size, given }: Zone) {
     clusterAt,
     heldBy: ({ name: peer }: UpMember) => holding.get(peer)!.current(),
     takenBy: ({ name: peer }: UpMember) => taken.get(peer),
-    wish: (wish: RotationWish['wish']) => write(put(rotationKey, JSON.stringify({ wish }))),
+    wish: (wish: RotationRequest['wish']) => write(put(rotationKey, JSON.stringify({ wish }))),
   };
 }
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { inNameOf } from '../../actors/objects/store/object-store.ts';
-import type { BackupPlace } from '../../actors/zone/backup/backup-destination.ts';
+import type { BackupDestination } from '../../actors/zone/backup/backup-destination.ts';
 import { scheduleKey, SCHEDULES } from '../../actors/zone/backup/backup-schedule.ts';
 import { ok, wait } from '../../runtime/index.ts';
 import { createCluster } from './cluster.ts';
@@ -49,7 +49,7 @@ describe('the schedule of backups in a simulated zone', () => {
       seed: 21,
       size: PEERS,
       backups: (member, { host: { clock } }) => {
-        const place: BackupPlace = {
+        const place: BackupDestination = {
           write: async (name) => {
             makers.add(member.name);
             const turn = begun++ % 3;

@@ -1,6 +1,9 @@
 // Customers of a Service in a simulation: from each machine that is up they ask every pod that it may lead them to, all the time.
 
-import { createKeptOutlook, standingOf } from '../../actors/node/routing/endpoint-health.ts';
+import {
+  createEndpointHealthTracker,
+  nodeHealthOf,
+} from '../../actors/node/routing/endpoint-health.ts';
 import { routesOf } from '../../actors/node/routing/route-table.ts';
 import type { Endpoint } from '../../actors/node/routing/route-table.ts';
 import { slicesOfService } from '../../actors/objects/routing/service-slices.ts';
@@ -29,9 +32,9 @@ export function endpointsAt({ name, life }: UpMember, of: string): readonly Endp
   const { view } = objects;
   const service = view.get('Service', 'default', of);
   if (service === undefined) return [];
-  const standing = (node: string): ReturnType<typeof standingOf> =>
-    standingOf({ view, mesh }, node);
-  const outlook = createKeptOutlook({ node: name }, standing, () => undefined);
+  const standing = (node: string): ReturnType<typeof nodeHealthOf> =>
+    nodeHealthOf({ view, mesh }, node);
+  const outlook = createEndpointHealthTracker({ node: name }, standing, () => undefined);
   const slices = slicesOfService(view, 'default', of);
   return routesOf(service, slices, outlook).flatMap(({ endpoints }) => endpoints);
 }

@@ -1,5 +1,5 @@
 import { deepEqual, equal } from 'node:assert/strict';
-import { answerZone, askZone } from '../../mesh/index.ts';
+import { respondToZone, requestFromZone } from '../../mesh/index.ts';
 import { z } from 'zod';
 import type { UpMember } from './cluster.ts';
 import { raiseZones } from './federated-zones.ts';
@@ -32,7 +32,7 @@ describe('zones that are tied', () => {
     await zones.until('all peers hear paris', () => hears(zones, 'office', ['paris']), 10_000);
     const [paris] = zones.of('paris').up();
     paris!.life.peer.ties.handle('offer', (from, header, stream) =>
-      answerZone(stream, { from, header }),
+      respondToZone(stream, { from, header }),
     );
     const answers: unknown[] = [];
     for (const { life } of zones.of('office').up()) {
@@ -43,7 +43,7 @@ describe('zones that are tied', () => {
         answer: z.unknown(),
         withinMs: 5_000,
       } as const;
-      void askZone(life.peer.ties, life.host.clock, question).then((answer) =>
+      void requestFromZone(life.peer.ties, life.host.clock, question).then((answer) =>
         answers.push(answer),
       );
     }
@@ -70,11 +70,11 @@ describe('zones that are tied', () => {
     zones
       .of('paris')
       .up()[0]!
-      .life.peer.ties.handle('offer', (from, _asked, stream) => answerZone(stream, from));
+      .life.peer.ties.handle('offer', (from, _asked, stream) => respondToZone(stream, from));
     const [{ life }] = zones.of('office').up() as [UpMember];
     const question = { zone: 'paris', service: 'offer', ask: {}, answer: z.string() } as const;
     let answer: unknown;
-    void askZone(life.peer.ties, life.host.clock, { ...question, withinMs: 5_000 }).then(
+    void requestFromZone(life.peer.ties, life.host.clock, { ...question, withinMs: 5_000 }).then(
       (said) => (answer = said),
     );
     await zones.until('an answer from paris', () => answer !== undefined, 10_000);

@@ -1,6 +1,6 @@
 // Watches who leads and who holds which duty while a simulation runs: one leader a term, one holder soon.
 
-import { COPIES_DUTY } from '../../actors/objects/storage/replica-decisions.ts';
+import { VOLUME_REPLICAS_DUTY } from '../../actors/objects/storage/replica-decisions.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
 import type { StoreStatus } from '../../consensus/index.ts';
 import type { Cluster, Life, Member } from './cluster.ts';
@@ -75,6 +75,6 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
   });
 
   // Without replicated volumes, a peer that has restarted sees no need for this duty.
-  const duties = () => new Set([...tenures.keys()].filter((duty) => duty !== COPIES_DUTY));
+  const duties = () => new Set([...tenures.keys()].filter((duty) => duty !== VOLUME_REPLICAS_DUTY));
   return { duties, terms: () => leaders.size };
 }

@@ -6,7 +6,7 @@ import type {
   MachineState,
   ReadMachineState,
 } from '../../actors/objects/containers/machine-state.ts';
-import type { FrontListener } from '../../actors/node/routing/proxy-listener.ts';
+import type { ProxyListener } from '../../actors/node/routing/proxy-listener.ts';
 import { createMemoryAddressBook } from '../../mesh/index.ts';
 import type { AddressBook } from '../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
@@ -30,7 +30,7 @@ export interface SimulatedMachine {
   readonly readState: ReadMachineState;
   readonly addressBook: AddressBook;
   /** The ports of one life of a peer: none is taken at its start. */
-  readonly listener: () => FrontListener;
+  readonly listener: () => ProxyListener;
 }
 
 export interface SimulatedMachineOptions {
@@ -81,7 +81,7 @@ function stateOf(clock: Clock, containers: SimulatedContainerHost): MachineState
 }
 
 /** Ports are taken and given back; nobody connects. */
-function createSimulatedListener(): FrontListener {
+function createSimulatedListener(): ProxyListener {
   const taken = new Set<string>();
   let lastPort = 40_000;
   return {

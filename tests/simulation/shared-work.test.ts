@@ -3,7 +3,7 @@
 import { equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
 import { charterOf } from '../../actors/objects/federation/charter.ts';
-import type { CharterDesk } from '../../actors/objects/federation/charter.ts';
+import type { CharterClient } from '../../actors/objects/federation/charter.ts';
 import { withDrained } from '../../actors/peer/federation/evacuation-resource.ts';
 import { call } from './api-client.ts';
 import { raiseZones } from './federated-zones.ts';
@@ -29,7 +29,7 @@ const deployment = (replicas: number) => ({
   },
 });
 
-type Next = Parameters<CharterDesk['change']>[0];
+type Next = Parameters<CharterClient['change']>[0];
 
 /** The first zone changes the charter. */
 async function agree(zones: TiedZones, next: Next): Promise<void> {

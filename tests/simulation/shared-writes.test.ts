@@ -1,9 +1,9 @@
 // Any zone takes writes of a shared namespace: its home does them, and the answer is what the asked zone then shows.
 
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
-import { answeredWrite } from '../../actors/api/federation/write-protocol.ts';
-import type { AnsweredWrite } from '../../actors/api/federation/write-protocol.ts';
-import { askZone } from '../../mesh/index.ts';
+import { writeResponse } from '../../actors/api/federation/write-protocol.ts';
+import type { ForwardedWriteResponse } from '../../actors/api/federation/write-protocol.ts';
+import { requestFromZone } from '../../mesh/index.ts';
 import type { Result } from '../../runtime/index.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
@@ -131,13 +131,13 @@ describe('a write in a shared namespace', function () {
     for (const [method, path] of tried) {
       const user = { name: 'admin', groups: ['system:masters'] };
       const body = Buffer.from(JSON.stringify(named('x')));
-      let answer: Result<AnsweredWrite> | undefined;
-      void askZone(life.peer.ties, life.host.clock, {
+      let answer: Result<ForwardedWriteResponse> | undefined;
+      void requestFromZone(life.peer.ties, life.host.clock, {
         zone: 'paris',
         service: 'write',
         ask: {},
         message: { method, path, query: '', headers: {}, body, user },
-        answer: answeredWrite,
+        answer: writeResponse,
         withinMs: 5_000,
       }).then((answered) => (answer = answered));
       await zones.until('paris answers', () => answer !== undefined, 10_000);

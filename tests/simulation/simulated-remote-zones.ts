@@ -5,7 +5,7 @@
 
 import type { Duplex } from 'node:stream';
 import { joinStreams } from '../../mesh/index.ts';
-import type { GuestHandlers, GuestLink, GuestTransport, Transport } from '../../mesh/index.ts';
+import type { RemoteHandlers, RemoteLink, RemoteTransport, Transport } from '../../mesh/index.ts';
 import { failed, ok, SkeinError, wait } from '../../runtime/index.ts';
 import type { Clock } from '../../runtime/index.ts';
 
@@ -26,12 +26,12 @@ type Asked =
       readonly header: unknown;
     };
 
-export function createSimulatedGuests(transport: Transport, clock: Clock): GuestTransport {
-  const links = new Map<string, GuestLink>();
-  const relayed = new Map<string, { readonly link: GuestLink; readonly relay: string }>();
-  let handlers: GuestHandlers | undefined;
+export function createSimulatedGuests(transport: Transport, clock: Clock): RemoteTransport {
+  const links = new Map<string, RemoteLink>();
+  const relayed = new Map<string, { readonly link: RemoteLink; readonly relay: string }>();
+  let handlers: RemoteHandlers | undefined;
 
-  const linkTo = (peer: string): GuestLink => ({
+  const linkTo = (peer: string): RemoteLink => ({
     peer,
     zone: zoneOfPeer(peer),
     isRelayed: false,
@@ -39,7 +39,7 @@ export function createSimulatedGuests(transport: Transport, clock: Clock): Guest
     close: () => transport.disconnect(peer),
   });
 
-  const relayedLink = (relay: string, peer: string): GuestLink => ({
+  const relayedLink = (relay: string, peer: string): RemoteLink => ({
     peer,
     zone: zoneOfPeer(peer),
     isRelayed: true,
@@ -56,7 +56,7 @@ export function createSimulatedGuests(transport: Transport, clock: Clock): Guest
     if (known !== undefined) handlers?.down(known.link);
   };
 
-  const beginRelayed = (relay: string, peer: string): GuestLink => {
+  const beginRelayed = (relay: string, peer: string): RemoteLink => {
     const known = relayed.get(peer)?.link;
     if (known !== undefined) return known;
     const link = relayedLink(relay, peer);
@@ -68,7 +68,7 @@ export function createSimulatedGuests(transport: Transport, clock: Clock): Guest
   const isKnown = (peer: string): boolean =>
     handlers?.zones().some(({ name }) => name === zoneOfPeer(peer)) === true;
 
-  const dialOne = async (peer: string): Promise<GuestLink | undefined> => {
+  const dialOne = async (peer: string): Promise<RemoteLink | undefined> => {
     transport.connect(peer, [`${peer}.test:7460`]);
     const untilMs = clock.monotonicMs() + DIAL_MS;
     while (links.get(peer) === undefined && clock.monotonicMs() < untilMs) await wait(clock, 20);

@@ -1,7 +1,7 @@
 // A storage driver on every machine of a simulation: it remembers where volumes are mounted, whoever asks for that.
 
 import type { CsiDriver, CsiDrivers } from '../../actors/node/storage/csi/csi-driver.ts';
-import type { BroughtRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
+import type { AttachmentRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
 import type { PodPorts } from '../../actors/peer/peer-ports.ts';
 import { ok } from '../../runtime/index.ts';
 import type { SimulatedPeer } from '../../runtime/index.ts';
@@ -26,7 +26,7 @@ export function createSimulatedStorage(wrong: (what: string) => void): Simulated
   /** MACHINE, by volume. */
   const mounts = new Map<string, Set<string>>();
   /** They outlive peers, and power cuts as well. */
-  const kept = new Map<string, readonly BroughtRecord[]>();
+  const kept = new Map<string, readonly AttachmentRecord[]>();
   const machinesWith = (volume: string): Set<string> => {
     const found = mounts.get(volume) ?? new Set();
     mounts.set(volume, found);

@@ -2,7 +2,7 @@
 
 import { equal, ok } from 'node:assert/strict';
 import { charterOf } from '../../actors/objects/federation/charter.ts';
-import { keptEdits } from '../../actors/zone/federation/mirroring/unreplicated-writes.ts';
+import { storedUnreplicatedWrites } from '../../actors/zone/federation/mirroring/unreplicated-writes.ts';
 import { call } from './api-client.ts';
 import type { ApiAnswer, ApiCall } from './api-client.ts';
 import { raiseZones } from './federated-zones.ts';
@@ -65,7 +65,7 @@ describe('a home that was cut off', () => {
     zones.heal();
     await zones.until('the late edit is everywhere', everywhere('alone', 'late'), 120_000);
     await zones.until('the new home decides', everywhere('both', 'new'), 60_000);
-    const kept = keptEdits(zones.of('paris').up()[0]!.life.peer.store.view);
+    const kept = storedUnreplicatedWrites(zones.of('paris').up()[0]!.life.peer.store.view);
     equal(kept.length, 1);
     equal(kept[0]![1].why, `${home} has changed it since`);
   });

@@ -30,7 +30,7 @@ const PODS_LIMIT = 1_000;
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /** The kinds with a pod template. Violations in a template cause warnings, not refusals. */
-const MAKERS: ReadonlySet<KindId> = new Set([
+const TEMPLATED_KINDS: ReadonlySet<KindId> = new Set([
   'CronJob',
   'DaemonSet',
   'Deployment',
@@ -49,7 +49,7 @@ const HARMLESS: ReadonlySet<string> = new Set(
 /** Whether the namespace's Pod Security labels may apply to objects of this kind. */
 export function mayBeSecured(view: Pick<View, 'get'>, id: KindId, namespace: string): boolean {
   if (id === 'Namespace') return true;
-  if (id !== 'Pod' && !MAKERS.has(id)) return false;
+  if (id !== 'Pod' && !TEMPLATED_KINDS.has(id)) return false;
   return hasStandards(view.get('Namespace', '', namespace)?.metadata?.labels);
 }
 
@@ -80,12 +80,12 @@ function podIn(object: KubernetesObject): { metadata?: ObjectMeta; spec?: PodSpe
 }
 
 /** Such as `host namespaces (hostPID=true), privileged (...)`. */
-const told = (violations: readonly Violation[]): string =>
+const formatViolations = (violations: readonly Violation[]): string =>
   violations.map(({ reason, detail }) => `${reason} (${detail})`).join(', ');
 
-export function judgeSecurity(view: View, request: AdmissionRequest): Refusal | undefined {
+export function checkPodSecurity(view: View, request: AdmissionRequest): Refusal | undefined {
   if (!concernsSecurity(view, request)) return undefined;
-  if (request.served.id === 'Namespace') return judgeNamespace(view, request);
+  if (request.served.id === 'Namespace') return checkNamespace(view, request);
   const { object, old, hearing, namespace, served } = request;
   if (served.id === 'Pod' && old !== undefined && !isNewImage(object as Pod, old as Pod)) {
     return undefined;
@@ -97,7 +97,7 @@ export function judgeSecurity(view: View, request: AdmissionRequest): Refusal | 
   const { enforce, audit, warn } = standards;
   const note = (key: string, text: string): void => hearing.annotate(`${PREFIX}${key}`, text);
   if (errors.length > 0) note('error', `Failed to parse policy: ${formatFieldErrors(errors)}`);
-  const broken = (standard: Standard): string => told(violationsOf(standard, pod));
+  const broken = (standard: Standard): string => formatViolations(violationsOf(standard, pod));
   const audited = broken(audit);
   const would = (standard: Standard, what: string): string =>
     `would violate PodSecurity "${standardText(standard)}": ${what}`;
@@ -138,7 +138,7 @@ const invalidLabels = (
 });
 
 /** Validates the labels. A request that makes them stricter gets warnings about the pods that would be refused. */
-function judgeNamespace(view: View, request: AdmissionRequest): Refusal | undefined {
+function checkNamespace(view: View, request: AdmissionRequest): Refusal | undefined {
   const { object, old, name, hearing } = request;
   const next = standardsOf((object as Namespace).metadata?.labels);
   const before = standardsOf(old?.metadata?.labels);

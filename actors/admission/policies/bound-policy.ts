@@ -81,21 +81,21 @@ function bound<S extends PolicySpec>(
 }
 
 /** A binding that matches the request, with one of its parameters, or with the error in resolving them. */
-export interface Meeting {
+export interface BindingMatch {
   readonly binding: BoundPolicy<PolicySpec>['bindings'][number];
   readonly form: ServedKind;
   readonly param: KubernetesObject | null;
   readonly problem?: string;
 }
 
-export function meetings(
+export function bindingMatches(
   policy: BoundPolicy<PolicySpec>,
   request: AdmissionRequest,
   view: Pick<ObjectView, 'get' | 'kinds' | 'list'>,
-): readonly Meeting[] {
+): readonly BindingMatch[] {
   const form = policyForm(policy.spec.matchConstraints, request, view);
   if (form === undefined) return [];
-  return policy.bindings.flatMap((binding): readonly Meeting[] => {
+  return policy.bindings.flatMap((binding): readonly BindingMatch[] => {
     if (policyForm(binding.spec.matchResources, request, view) === undefined) return [];
     const found = paramsOf(policy.spec, binding.spec, request, view);
     if (typeof found !== 'string') return found.map((param) => ({ binding, form, param }));

@@ -12,12 +12,12 @@ import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { forbidden, isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import type { ChangeRules } from '../change-rules.ts';
-import { evaluated, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
-import { judgeConditions } from '../match-conditions.ts';
+import { evaluateExpression, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
+import { evaluateConditions } from '../match-conditions.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, convertedRequest, shown, taken } from '../presented-object.ts';
-import { meetings } from './bound-policy.ts';
-import type { BoundMutation, Meeting } from './bound-policy.ts';
+import { bindingMatches } from './bound-policy.ts';
+import type { BoundMutation, BindingMatch } from './bound-policy.ts';
 import type { PolicyPorts } from './validating-policies.ts';
 
 export interface MutatingPorts extends PolicyPorts {
@@ -37,7 +37,7 @@ async function mutatedByAll(
   request: AdmissionRequest,
 ): Promise<KubernetesObject | Refusal | undefined> {
   let object: KubernetesObject | undefined;
-  for (const meeting of meetings(policy, request, ports.view)) {
+  for (const meeting of bindingMatches(policy, request, ports.view)) {
     const now = { ...request, object: object ?? request.object };
     const seen = await convertedRequest(ports.convert, now, meeting.form);
     const next = isRefusal(seen) ? seen : mutated(ports, policy, meeting, seen);
@@ -52,7 +52,7 @@ async function mutatedByAll(
 function mutated(
   ports: MutatingPorts,
   policy: BoundMutation,
-  meeting: Meeting,
+  meeting: BindingMatch,
   request: AdmissionRequest,
 ): KubernetesObject | Refusal | undefined {
   const { spec, name, conditions } = policy;
@@ -64,7 +64,7 @@ function mutated(
   };
   if (meeting.problem !== undefined) return failed(meeting.problem);
   const { form, param } = meeting;
-  const isMeant = judgeConditions(conditions, () => valuesOf(ports, request, form, param));
+  const isMeant = evaluateConditions(conditions, () => valuesOf(ports, request, form, param));
   if (isMeant === false) return undefined;
   if (isMeant !== true) return failed(isMeant.error);
   let object = request.object;
@@ -85,7 +85,7 @@ function mutated(
 function changed(
   ports: MutatingPorts,
   policy: BoundMutation,
-  { form, param }: Meeting,
+  { form, param }: BindingMatch,
   request: AdmissionRequest,
   { patchType, applyConfiguration, jsonPatch }: Mutation,
 ): unknown {
@@ -93,7 +93,7 @@ function changed(
   const { gives } = PATCH_TYPES[patchType as keyof typeof PATCH_TYPES];
   const budget = new Budget(POLICY_COST_LIMIT);
   const values = policy.variables.bind(valuesOf(ports, request, form, param), budget);
-  const outcome = evaluated(policy.compiled(text, [gives]), text, values, budget);
+  const outcome = evaluateExpression(policy.compiled(text, [gives]), text, values, budget);
   if (!outcome.ok) throw new Error(outcome.error);
   const target = shown(request, form, request.object)!;
   checkNames(outcome.value);

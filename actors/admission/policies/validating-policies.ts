@@ -5,12 +5,12 @@ import type { Validation } from '../../kinds/admissionregistration/admission-kin
 import type { ObjectView } from '../../objects/objects.ts';
 import { forbidden, isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { evaluated, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
+import { evaluateExpression, POLICY_COST_LIMIT, valuesOf } from '../expression-run.ts';
 import type { ExpressionPorts } from '../expression-run.ts';
-import { judgeConditions } from '../match-conditions.ts';
+import { evaluateConditions } from '../match-conditions.ts';
 import { convertedRequest } from '../presented-object.ts';
-import { meetings } from './bound-policy.ts';
-import type { BoundValidation, Meeting } from './bound-policy.ts';
+import { bindingMatches } from './bound-policy.ts';
+import type { BoundValidation, BindingMatch } from './bound-policy.ts';
 
 const MESSAGE_LIMIT_BYTES = 5 * 1024;
 const ANNOTATION_LIMIT_BYTES = 10 * 1024;
@@ -47,7 +47,7 @@ function messageOf(
 ): string {
   if (messageExpression !== '') {
     const compiled = policy.compiled(messageExpression, ['string']);
-    const outcome = evaluated(compiled, messageExpression, values, budget);
+    const outcome = evaluateExpression(compiled, messageExpression, values, budget);
     const text = outcome.ok && typeof outcome.value === 'string' ? outcome.value.trim() : '';
     if (text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= MESSAGE_LIMIT_BYTES) {
       return text;
@@ -56,11 +56,11 @@ function messageOf(
   return message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
 }
 
-async function judge(
+async function evaluateBinding(
   ports: PolicyPorts,
   policy: BoundValidation,
   given: AdmissionRequest,
-  { form, param, problem }: Meeting,
+  { form, param, problem }: BindingMatch,
 ): Promise<Judged> {
   const { spec, conditions, variables } = policy;
   /** An evaluation error counts as a failure, unless the policy's `failurePolicy` says otherwise. */
@@ -70,14 +70,19 @@ async function judge(
   const request = await convertedRequest(ports.convert, given, form);
   if (isRefusal(request)) return { failures: failed(request.message), annotations: [] };
   const values = valuesOf(ports, request, form, param);
-  const isMeant = judgeConditions(conditions, () => values);
+  const isMeant = evaluateConditions(conditions, () => values);
   if (isMeant === false) return { failures: [], annotations: [] };
   if (isMeant !== true) return { failures: failed(isMeant.error), annotations: [] };
   const budget = new Budget(POLICY_COST_LIMIT);
   const all = variables.bind(values, budget);
   const failures = (spec.validations ?? []).flatMap((validation, index): readonly Failure[] => {
     const { expression, reason = 'Invalid' } = validation;
-    const outcome = evaluated(policy.compiled(expression, ['bool']), expression, all, budget);
+    const outcome = evaluateExpression(
+      policy.compiled(expression, ['bool']),
+      expression,
+      all,
+      budget,
+    );
     if (!outcome.ok) return failed(outcome.error, index);
     if (outcome.value === true) return [];
     return [{ message: messageOf(policy, validation, all, budget), reason, index }];
@@ -95,7 +100,7 @@ function annotationsOf(policy: BoundValidation, values: Values) {
   const errors: string[] = [];
   for (const { key, valueExpression } of policy.spec.auditAnnotations ?? []) {
     const compiled = policy.compiled(valueExpression, ['string', 'null']);
-    const outcome = evaluated(compiled, valueExpression, values, budget);
+    const outcome = evaluateExpression(compiled, valueExpression, values, budget);
     if (!outcome.ok) errors.push(outcome.error);
     else if (typeof outcome.value === 'string' && outcome.value.trim() !== '') {
       const text = Buffer.from(outcome.value.trim()).subarray(0, ANNOTATION_LIMIT_BYTES).toString();
@@ -111,7 +116,7 @@ interface Denied extends Failure {
 }
 
 /** Returns the first refusal. Other failures only add warnings and audit annotations. */
-export async function judgePolicies(
+export async function evaluatePolicies(
   ports: PolicyPorts,
   policies: readonly BoundValidation[],
   request: AdmissionRequest,
@@ -121,10 +126,10 @@ export async function judgePolicies(
   const audited: object[] = [];
   for (const policy of policies) {
     const notes = new Map<string, Set<string>>();
-    for (const meeting of meetings(policy, request, ports.view)) {
+    for (const meeting of bindingMatches(policy, request, ports.view)) {
       const { name: binding, spec } = meeting.binding;
       const actions = spec.validationActions ?? [];
-      const { failures, annotations } = await judge(ports, policy, request, meeting);
+      const { failures, annotations } = await evaluateBinding(ports, policy, request, meeting);
       for (const [key, value] of annotations) {
         notes.set(key, (notes.get(key) ?? new Set()).add(value));
       }

@@ -1,7 +1,7 @@
 // AdmissionReview: builds the request to a webhook and parses its response. Pure.
 
 import type { ServedKind } from '../../kinds/served-kinds.ts';
-import { described } from '../admission-request.ts';
+import { describeRequest } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import { shown } from '../presented-object.ts';
 
@@ -22,7 +22,7 @@ export function reviewOf(
   version: string,
   uid: string,
 ): string {
-  const { userInfo, ...told } = described(request, form);
+  const { userInfo, ...told } = describeRequest(request, form);
   return JSON.stringify({
     kind: KIND,
     apiVersion: `${GROUP}/${version}`,
@@ -35,7 +35,7 @@ export function reviewOf(
   });
 }
 
-export interface WebhookAnswer {
+export interface WebhookResponse {
   readonly isAllowed: boolean;
   /** The operations of a JSON patch. */
   readonly patch: unknown;
@@ -52,7 +52,7 @@ export interface Expected {
 }
 
 /** Throws an error that says what is wrong with the response. */
-export function readReview(body: string, { version, uid, mayPatch }: Expected): WebhookAnswer {
+export function readReview(body: string, { version, uid, mayPatch }: Expected): WebhookResponse {
   let review: unknown;
   try {
     review = JSON.parse(body);

@@ -7,8 +7,8 @@ import type { Refusal } from '../admission-request.ts';
 import type { ChangeRules } from '../change-rules.ts';
 import type { Mutator } from '../mutation-rounds.ts';
 import { convertedBack, shown, taken } from '../presented-object.ts';
-import { askHook, concernOf } from './webhook.ts';
-import type { Concern, Hook, WebhookPorts } from './webhook.ts';
+import { callHook, matchOf } from './webhook.ts';
+import type { WebhookMatch, Hook, WebhookPorts } from './webhook.ts';
 
 export interface MutatingWebhookPorts extends WebhookPorts {
   readonly changes: ChangeRules;
@@ -18,10 +18,10 @@ export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator
   id: hook.id,
   repeats: hook.webhook.reinvocationPolicy === 'IfNeeded',
   mutate: async (request, place) => {
-    const concern = await concernOf(ports, hook, request);
+    const concern = await matchOf(ports, hook, request);
     if (concern === undefined || isRefusal(concern)) return concern;
     const { configuration, webhook } = hook;
-    const answer = await askHook(ports, hook, concern, place, ({ patch }) =>
+    const answer = await callHook(ports, hook, concern, place, ({ patch }) =>
       patchedBy(ports, webhook.name, concern, patch),
     );
     const isRefused = answer !== undefined && isRefusal(answer);
@@ -37,7 +37,7 @@ export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator
 function patchedBy(
   { changes }: MutatingWebhookPorts,
   name: string,
-  { request, form }: Concern,
+  { request, form }: WebhookMatch,
   patch: unknown,
 ): { readonly object: KubernetesObject | undefined } | Refusal {
   const { object } = request;

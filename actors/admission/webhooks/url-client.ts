@@ -6,10 +6,10 @@ import type { TLSSocket } from 'node:tls';
 import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import { serverAt, watchCertificate } from '../../objects/routing/services/certificate-validity.ts';
-import type { SawCertificate } from '../../objects/routing/services/certificate-validity.ts';
-import type { ServiceAnswer } from '../../objects/routing/services/service-client.ts';
+import type { CertificateObserver } from '../../objects/routing/services/certificate-validity.ts';
+import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';
 
-export interface UrlQuestion {
+export interface UrlRequest {
   readonly url: URL;
   /**
    * The server's certificate (PEM), or the authorities that may have signed it. Default: Node's built-in authorities.
@@ -25,10 +25,10 @@ export interface UrlQuestion {
 }
 
 /** Sends the body. Errors: unavailable, timeout, too-large. */
-export type AskUrl = (question: UrlQuestion) => Promise<Result<ServiceAnswer>>;
+export type CallUrl = (question: UrlRequest) => Promise<Result<ServiceResponse>>;
 
 export const createUrlClient =
-  (clock: Clock, sawCertificate?: SawCertificate): AskUrl =>
+  (clock: Clock, sawCertificate?: CertificateObserver): CallUrl =>
   ({ url, ca, headers, body, method = 'POST', timeoutMs, answerLimitBytes }) =>
     new Promise((resolve) => {
       const length = { 'content-length': Buffer.byteLength(body) };
@@ -42,7 +42,7 @@ export const createUrlClient =
       asked.once('socket', (socket) =>
         watchCertificate(socket as TLSSocket, serverAt(url), sawCertificate),
       );
-      const end = (outcome: Result<ServiceAnswer>): void => {
+      const end = (outcome: Result<ServiceResponse>): void => {
         timer.cancel();
         resolve(outcome);
         asked.destroy();

@@ -2,25 +2,25 @@
 
 import { isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
-import { askHook, concernOf } from './webhook.ts';
-import type { Concern, Hook, WebhookPorts } from './webhook.ts';
+import { callHook, matchOf } from './webhook.ts';
+import type { WebhookMatch, Hook, WebhookPorts } from './webhook.ts';
 
 /** Returns the refusal of the first webhook that refuses. */
-export async function askValidating(
+export async function callValidatingWebhooks(
   ports: WebhookPorts,
   hooks: readonly Hook[],
   request: AdmissionRequest,
 ): Promise<Refusal | undefined> {
-  const concerned: (readonly [Hook, Concern])[] = [];
+  const concerned: (readonly [Hook, WebhookMatch])[] = [];
   for (const hook of hooks) {
-    const concern = await concernOf(ports, hook, request);
+    const concern = await matchOf(ports, hook, request);
     if (concern === undefined) continue;
     if (isRefusal(concern)) return concern;
     concerned.push([hook, concern]);
   }
   const answers = await Promise.all(
     concerned.map(([hook, concern], index) =>
-      askHook(ports, hook, concern, `round_0_index_${index}`, (answer) => answer),
+      callHook(ports, hook, concern, `round_0_index_${index}`, (answer) => answer),
     ),
   );
   return answers.find((answer): answer is Refusal => answer !== undefined && isRefusal(answer));

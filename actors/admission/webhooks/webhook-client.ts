@@ -4,17 +4,20 @@ import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { WebhookClientConfig } from '../../kinds/admissionregistration/admission-kinds.ts';
 import { serviceHost } from '../../objects/routing/services/service-client.ts';
-import type { AskService, ServiceAnswer } from '../../objects/routing/services/service-client.ts';
-import type { AskUrl } from './url-client.ts';
+import type {
+  CallService,
+  ServiceResponse,
+} from '../../objects/routing/services/service-client.ts';
+import type { CallUrl } from './url-client.ts';
 
 /** The maximum size of a webhook's response. */
-const ANSWER_LIMIT_BYTES = 3 * 1024 * 1024;
+const RESPONSE_LIMIT_BYTES = 3 * 1024 * 1024;
 /** The maximum number of concurrent calls to one webhook. Further calls are queued. */
 const CALLS_LIMIT = 64;
 /** The maximum number of queued calls for one webhook. */
 const WAITING_LIMIT = 1_024;
 
-export interface WebhookQuestion {
+export interface WebhookRequest {
   /** The webhook's id. Each webhook has its own queue, so that calls do not wait for another webhook. */
   readonly id: string;
   readonly client: WebhookClientConfig;
@@ -23,7 +26,7 @@ export interface WebhookQuestion {
 }
 
 /** Errors: unavailable, timeout, too-large, overloaded. */
-export type AskWebhook = (question: WebhookQuestion) => Promise<Result<ServiceAnswer>>;
+export type CallWebhook = (question: WebhookRequest) => Promise<Result<ServiceResponse>>;
 
 /** The webhook's URL as error messages show it. */
 export function addressOf({ url, service }: WebhookClientConfig, timeoutMs: number): URL {
@@ -36,27 +39,27 @@ export function addressOf({ url, service }: WebhookClientConfig, timeoutMs: numb
   return address;
 }
 
-interface Line {
+interface CallQueue {
   asked: number;
   readonly waiting: (() => void)[];
 }
 
-export function createWebhookClient(askService: AskService, askUrl: AskUrl): AskWebhook {
-  const lines = new Map<string, Line>();
+export function createWebhookClient(askService: CallService, askUrl: CallUrl): CallWebhook {
+  const lines = new Map<string, CallQueue>();
 
-  const turn = async (line: Line): Promise<void> => {
+  const turn = async (line: CallQueue): Promise<void> => {
     if (line.asked >= CALLS_LIMIT) await new Promise<void>((next) => line.waiting.push(next));
     else line.asked++;
   };
 
   /** Hands the slot to the next queued call. */
-  const leave = (id: string, line: Line): void => {
+  const leave = (id: string, line: CallQueue): void => {
     const next = line.waiting.shift();
     if (next !== undefined) next();
     else if (--line.asked === 0) lines.delete(id);
   };
 
-  const dial = ({ client, body, timeoutMs }: WebhookQuestion): Promise<Result<ServiceAnswer>> => {
+  const dial = ({ client, body, timeoutMs }: WebhookRequest): Promise<Result<ServiceResponse>> => {
     const { service, caBundle = '' } = client;
     const address = addressOf(client, timeoutMs);
     const ca = caBundle === '' ? undefined : Buffer.from(caBundle, 'base64').toString();
@@ -64,7 +67,7 @@ export function createWebhookClient(askService: AskService, askUrl: AskUrl): Ask
       headers: { accept: 'application/json', 'content-type': 'application/json' },
       body,
       timeoutMs,
-      answerLimitBytes: ANSWER_LIMIT_BYTES,
+      answerLimitBytes: RESPONSE_LIMIT_BYTES,
     };
     if (service === undefined) return askUrl({ ...question, url: address, ca });
     const { namespace, name, port = 443 } = service;

@@ -4,20 +4,20 @@ import { randomUuid } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
 import type { Webhook } from '../../kinds/admissionregistration/admission-kinds.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
-import type { ServiceAnswer } from '../../objects/routing/services/service-client.ts';
+import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';
 import { forbidden, internalError, isRefusal } from '../admission-request.ts';
 import type { AdmissionRequest, Refusal } from '../admission-request.ts';
 import { valuesOf } from '../expression-run.ts';
 import type { ExpressionPorts } from '../expression-run.ts';
-import { judgeConditions } from '../match-conditions.ts';
+import { evaluateConditions } from '../match-conditions.ts';
 import type { Condition } from '../match-conditions.ts';
 import { webhookForm } from '../request-match.ts';
 import { convertedRequest } from '../presented-object.ts';
 import { readReview, refusalOf, reviewOf } from './admission-review.ts';
-import type { WebhookAnswer } from './admission-review.ts';
+import type { WebhookResponse } from './admission-review.ts';
 import type { CallOutcome, WebhookCall } from './webhook-call.ts';
 import { addressOf } from './webhook-client.ts';
-import type { AskWebhook } from './webhook-client.ts';
+import type { CallWebhook } from './webhook-client.ts';
 
 /** A webhook of a configuration. */
 export interface Hook {
@@ -31,7 +31,7 @@ export interface Hook {
 }
 
 export interface WebhookPorts extends ExpressionPorts {
-  readonly askWebhook: AskWebhook;
+  readonly askWebhook: CallWebhook;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -40,34 +40,34 @@ export interface WebhookPorts extends ExpressionPorts {
 }
 
 /** A request in the version of the kind that a webhook wants to see. */
-export interface Concern {
+export interface WebhookMatch {
   readonly form: ServedKind;
   readonly request: AdmissionRequest;
 }
 
 /** Undefined if the webhook does not match the request. */
-export async function concernOf(
+export async function matchOf(
   ports: ExpressionPorts,
   { webhook, conditions }: Hook,
   given: AdmissionRequest,
-): Promise<Concern | Refusal | undefined> {
+): Promise<WebhookMatch | Refusal | undefined> {
   const form = webhookForm(webhook, given, ports.view);
   if (form === undefined) return undefined;
   const request = await convertedRequest(ports.convert, given, form);
   if (isRefusal(request)) return request;
-  const verdict = judgeConditions(conditions, () => valuesOf(ports, request, form));
+  const verdict = evaluateConditions(conditions, () => valuesOf(ports, request, form));
   if (verdict === true) return { form, request };
   if (verdict === false || webhook.failurePolicy === 'Ignore') return undefined;
   return forbidden(request, verdict.error);
 }
 
 /** The result of `take` for the webhook's response; undefined if the call failed and failures are ignored. */
-export async function askHook<T extends object>(
+export async function callHook<T extends object>(
   ports: WebhookPorts,
   hook: Hook,
-  { request, form }: Concern,
+  { request, form }: WebhookMatch,
   index: string,
-  take: (answer: WebhookAnswer) => T | Refusal,
+  take: (answer: WebhookResponse) => T | Refusal,
 ): Promise<T | Refusal | undefined> {
   const { id, webhook, mayPatch } = hook;
   const { name, failurePolicy } = webhook;
@@ -78,7 +78,7 @@ export async function askHook<T extends object>(
     const seconds = (ports.clock.monotonicMs() - askedMs) / 1_000;
     ports.onCall?.({ id, name, mayPatch, isIgnored, operation, seconds, outcome });
   };
-  const answer = await answerOf(ports, hook, request, form);
+  const answer = await responseOf(ports, hook, request, form);
   if ('why' in answer) {
     told({ type: 'failed', ...answer });
     const why = `failed calling webhook ${JSON.stringify(name)}: ${answer.why}`;
@@ -111,12 +111,12 @@ interface Failure {
 
 const UNAVAILABLE = 503;
 
-async function answerOf(
+async function responseOf(
   { askWebhook, clock, random }: WebhookPorts,
   { id, webhook, mayPatch }: Hook,
   request: AdmissionRequest,
   form: ServedKind,
-): Promise<WebhookAnswer | Failure> {
+): Promise<WebhookResponse | Failure> {
   const { clientConfig: client, timeoutSeconds = 10, admissionReviewVersions } = webhook;
   const version = admissionReviewVersions.find((one) => one === 'v1' || one === 'v1beta1') ?? 'v1';
   const leftMs = request.untilMs - clock.monotonicMs();
@@ -128,7 +128,7 @@ async function answerOf(
   request.hearing.waits();
   const body = reviewOf(request, form, version, uid);
   const answered = await askWebhook({ id, client, body, timeoutMs });
-  const trouble = troubleWith(answered);
+  const trouble = describeFailure(answered);
   if (trouble !== undefined) {
     const post = `Post ${JSON.stringify(addressOf(client, timeoutMs).href)}`;
     const code = answered.ok ? answered.value.status : UNAVAILABLE;
@@ -144,9 +144,9 @@ async function answerOf(
 }
 
 /** The maximum number of characters of an invalid response to quote in a message. */
-const TOLD_LENGTH = 256;
+const QUOTED_LENGTH_LIMIT = 256;
 
-function troubleWith(answered: Result<ServiceAnswer>): string | undefined {
+function describeFailure(answered: Result<ServiceResponse>): string | undefined {
   if (!answered.ok) {
     const { code, message } = answered.error;
     // Clients look for Go's wording.
@@ -154,6 +154,6 @@ function troubleWith(answered: Result<ServiceAnswer>): string | undefined {
   }
   const { status, body } = answered.value;
   if (status >= 200 && status < 300) return undefined;
-  const told = JSON.stringify(body.toString().slice(0, TOLD_LENGTH));
+  const told = JSON.stringify(body.toString().slice(0, QUOTED_LENGTH_LIMIT));
   return `it answered with status ${status}: ${told}`;
 }

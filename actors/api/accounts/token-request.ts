@@ -15,7 +15,7 @@ import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject } from '../request/body.ts';
 import { objectAt, stringAt, stringsAt } from '../reviews/review-fields.ts';
 import { badRequest, conflict, forbidden, fromSkeinError, invalid, notFound } from '../status.ts';
-import { askAbout } from '../writes/admission-step.ts';
+import { admitOther } from '../writes/admission-step.ts';
 import { catchUp } from '../writes/commit.ts';
 import { checkDuplicateFields } from '../writes/strict-fields.ts';
 
@@ -116,7 +116,7 @@ export async function requestToken(exchange: Exchange): Promise<ApiResponse> {
     throw badRequest(`a TokenRequest is needed, not ${JSON.stringify(kind)}`);
   }
   const asked = { group: NAMED.group, version: 'v1', kind: NAMED.kind };
-  const body = await askAbout(exchange, 'CREATE', asked, withDefaults(given));
+  const body = await admitOther(exchange, 'CREATE', asked, withDefaults(given));
   const spec = objectAt(body, '', 'spec') ?? {};
   const seconds = secondsIn(spec);
   const audiences = audiencesIn(spec);

@@ -2,7 +2,7 @@
 
 import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
 import type { TokenReview } from '../authentication.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import { userOfClaims } from './account-review.ts';
 
 /** If a valid token names an account that is unknown here, the request waits this long for this peer to catch up. */
@@ -14,7 +14,7 @@ export function createTokenReview({
   objects,
   store,
   reviewToken,
-}: Pick<GatewayOptions, 'accountTokens' | 'objects' | 'store' | 'reviewToken'>): TokenReview {
+}: Pick<ApiOptions, 'accountTokens' | 'objects' | 'store' | 'reviewToken'>): TokenReview {
   const reviewOwn: TokenReview = async (token, audiences = [ACCOUNT_ISSUER]) => {
     const user = audiences.includes(ACCOUNT_ISSUER) ? await reviewToken(token) : undefined;
     return user === undefined ? undefined : { ...user, audiences: [ACCOUNT_ISSUER] };

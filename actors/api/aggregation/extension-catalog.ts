@@ -8,20 +8,20 @@ import {
   AGGREGATOR,
   discoveryPath,
   identityHeaders,
-  placeOfServer,
+  serviceOfServer,
   tlsOfServer,
 } from '../../objects/routing/services/extension-server.ts';
-import type { AskService } from '../../objects/routing/services/service-client.ts';
+import type { CallService } from '../../objects/routing/services/service-client.ts';
 import type { GroupVersion, ServedResource } from '../discovery/catalog.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import type { ExtensionServer, ExtensionServers } from './extension-servers.ts';
 import { foreignContents } from '../openapi/foreign-contents.ts';
 import type { ForeignContents } from '../openapi/foreign-contents.ts';
 import { offeredDocument, offeredResources } from './offered-resources.ts';
 
-const AGAIN_MS = 60_000;
-const ANSWER_MS = 5_000;
-const ANSWER_LIMIT_BYTES = 4 * 1024 * 1024;
+const REFRESH_INTERVAL_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
+const RESPONSE_LIMIT_BYTES = 4 * 1024 * 1024;
 
 /** A server's last discovery response. */
 export interface Offer {
@@ -47,12 +47,12 @@ export interface ExtensionEntry extends GroupVersion {
 
 const NOTHING: Offer = { resources: [], isStale: true };
 
-const nobody: AskService = () =>
+const nobody: CallService = () =>
   Promise.resolve(failed(new SkeinError('unavailable', 'this peer asks nobody')));
 
 /** Returns all groups and versions of such servers: the same value until something changes. */
 export function createExtensionCatalog(
-  { objects: { view }, ask = nobody, clock }: Pick<GatewayOptions, 'objects' | 'ask' | 'clock'>,
+  { objects: { view }, ask = nobody, clock }: Pick<ApiOptions, 'objects' | 'ask' | 'clock'>,
   servers: ExtensionServers,
 ): () => readonly ExtensionEntry[] {
   const offers = new Map<string, KnownOffer>();
@@ -61,14 +61,14 @@ export function createExtensionCatalog(
 
   /** The text of a successful answer. */
   const read = async (server: ExtensionServer, path: string): Promise<string | undefined> => {
-    const place = placeOfServer(server)!;
+    const place = serviceOfServer(server)!;
     const answer = await ask({
       service: place,
       tls: tlsOfServer(view, server, place),
       path,
       headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
-      timeoutMs: ANSWER_MS,
-      answerLimitBytes: ANSWER_LIMIT_BYTES,
+      timeoutMs: RESPONSE_TIMEOUT_MS,
+      answerLimitBytes: RESPONSE_LIMIT_BYTES,
     });
     return answer.ok && answer.value.status === 200 ? String(answer.value.body) : undefined;
   };
@@ -110,7 +110,8 @@ export function createExtensionCatalog(
     for (const server of servers.all()) {
       const { name = '', resourceVersion } = server.metadata ?? {};
       const offer = offers.get(name);
-      const isFresh = offer?.of === resourceVersion && nowMs - (offer?.askedAtMs ?? 0) < AGAIN_MS;
+      const isFresh =
+        offer?.of === resourceVersion && nowMs - (offer?.askedAtMs ?? 0) < REFRESH_INTERVAL_MS;
       if (!isFresh && !asking.has(name)) void learn(server);
     }
   };

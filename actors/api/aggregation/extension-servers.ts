@@ -8,12 +8,12 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import {
   identityHeaders,
-  placeOfServer,
+  serviceOfServer,
   tlsOfServer,
 } from '../../objects/routing/services/extension-server.ts';
 import { frontProxySecret } from '../../objects/routing/services/front-proxy.ts';
 import { chooseBackend } from '../../objects/routing/services/service-backend.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import type { ApiRequest, ProxyTarget, User } from '../request/api-request.ts';
 import type { Route } from '../request/route.ts';
 import { unavailable } from '../status.ts';
@@ -47,7 +47,7 @@ export function createExtensionServers(view: Pick<ObjectView, 'list' | 'watch'>)
   const servers = new Map<string, ExtensionServer>();
   let sorted: readonly ExtensionServer[] | undefined;
   const learn = (name: string, service: ExtensionServer | undefined): void => {
-    if (service !== undefined && placeOfServer(service) !== undefined) servers.set(name, service);
+    if (service !== undefined && serviceOfServer(service) !== undefined) servers.set(name, service);
     else servers.delete(name);
     sorted = undefined;
   };
@@ -68,14 +68,14 @@ export function createExtensionServers(view: Pick<ObjectView, 'list' | 'watch'>)
 
 /** Throws 503 with the reason while the server is unavailable. */
 export function targetOf(
-  { objects: { view }, streams, random }: Pick<GatewayOptions, 'objects' | 'streams' | 'random'>,
+  { objects: { view }, streams, random }: Pick<ApiOptions, 'objects' | 'streams' | 'random'>,
   server: ExtensionServer,
   request: ApiRequest,
   user: User,
 ): ProxyTarget {
   const refuse = (why: string) =>
     unavailable(`the API server of ${server.metadata?.name ?? ''} is not available: ${why}`);
-  const place = placeOfServer(server)!;
+  const place = serviceOfServer(server)!;
   const backend = chooseBackend(view, place, random);
   if ('reason' in backend) throw refuse(backend.message);
   const condition = findCondition(server.status?.conditions, AVAILABLE);

@@ -31,14 +31,14 @@ const cut = (text: string): string =>
   text.length > TEXT_LENGTH ? `${text.slice(0, TEXT_LENGTH)}…` : text;
 
 /** Reviews only read, although they are sent as create requests. */
-const isQuestion = (asked: Attributes): boolean =>
+const isReview = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.resource.endsWith('reviews');
 
 /** Successful reads are not logged, because most lines would be about them. */
-function isTold({ asked }: AuditEntry, code: number): boolean {
+function isLogged({ asked }: AuditEntry, code: number): boolean {
   if (code === 401 || code === 403) return true;
   if (asked === undefined || asked.type === 'path') return false;
-  return !READS.has(asked.verb) && !isQuestion(asked);
+  return !READS.has(asked.verb) && !isReview(asked);
 }
 
 function fieldsOf({ user, impersonator, asked }: AuditEntry): Record<string, string> {
@@ -77,7 +77,7 @@ export function createAuditLog(clock: Clock, log: Logger): AuditLog {
 
   return {
     record: (entry, code, beganMs) => {
-      if (!isTold(entry, code)) return;
+      if (!isLogged(entry, code)) return;
       const nowMs = clock.monotonicMs();
       if (!mayWrite(nowMs)) {
         omitted += 1;

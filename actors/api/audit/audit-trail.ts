@@ -12,7 +12,7 @@ import type { AuditEntry } from './audit-log.ts';
 import type { AuditPolicy, AuditStage } from './audit-policy.ts';
 
 /** The audit policy, and the sink for its events. */
-export interface AuditDesk {
+export interface AuditRecorder {
   readonly policy: AuditPolicy;
   /** Must not wait, and not throw. */
   readonly write: (event: AuditEvent) => void;
@@ -63,7 +63,7 @@ function followed(response: ApiResponse, tell: () => void): ApiResponse {
 
 /** `entry` is filled in while the request is handled. */
 export function followRequest(
-  { policy, write }: AuditDesk,
+  { policy, write }: AuditRecorder,
   { clock, random }: Ports,
   arrived: ApiRequest,
   entry: AuditEntry,

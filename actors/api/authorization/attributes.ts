@@ -2,12 +2,12 @@
 
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { selectedName } from '../../kinds/values/field-selectors.ts';
-import type { Deed } from '../../objects/store/write-origin.ts';
+import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { User } from '../request/api-request.ts';
 import type { Route } from '../request/route.ts';
 
 /** A request for a resource. `*` in a field stands for all values, which reviews may ask about. */
-export interface ResourceAttributes extends Deed {
+export interface ResourceAttributes extends UserAction {
   readonly type: 'resource';
   /** The selectors of requests for several objects; '' for none. */
   readonly fieldSelector?: string;

@@ -31,7 +31,7 @@ const RBAC_KINDS = {
 } as const;
 
 /** The most missing rules that one refusal names. */
-const TOLD_RULES = 100;
+const NAMED_RULES_LIMIT = 100;
 
 /** The user who writes a role, binding or monitor, and the namespace. */
 export interface Granting {
@@ -144,7 +144,7 @@ function notHeld(
   }
   if (covering.missing.length === 0) return undefined;
   const groups = user.groups.map((group) => JSON.stringify(group)).join(' ');
-  const rules = covering.missing.slice(0, TOLD_RULES).map(ruleText).join('\n');
+  const rules = covering.missing.slice(0, NAMED_RULES_LIMIT).map(ruleText).join('\n');
   const why =
     `user ${JSON.stringify(user.name)} (groups=[${groups}]) is attempting to grant RBAC permissions ` +
     `not currently held:\n${rules}`;

@@ -3,7 +3,11 @@
 
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../objects/metrics/monitor-scope.ts';
+import {
+  POD_MONITOR,
+  monitoredNamespaces,
+  SERVICE_MONITOR,
+} from '../../objects/metrics/monitor-scope.ts';
 import type { User } from '../request/api-request.ts';
 import type { Authorizer } from './attributes.ts';
 
@@ -23,7 +27,7 @@ export function refuseMonitor(
   old: KubernetesObject | undefined,
 ): string | undefined {
   if (old !== undefined && sameValue(specOf(next), specOf(old))) return undefined;
-  const reach = reachOf(next);
+  const reach = monitoredNamespaces(next);
   const other = reach === 'all' ? reach : reach.find((name) => name !== next.metadata?.namespace);
   if (other === undefined) return undefined;
   const pods = { group: '', resource: 'pods', subresource: '', namespace: '', name: '' };

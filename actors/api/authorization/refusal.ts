@@ -5,7 +5,7 @@ import { StatusError } from '../status.ts';
 import type { Attributes } from './attributes.ts';
 
 /** Describes a request, such as `User "bob" cannot create resource "pods" in API group "" in the namespace "default"`. */
-export function deedText(asked: Attributes, user: User): string {
+export function actionText(asked: Attributes, user: User): string {
   const who = `User ${JSON.stringify(user.name)}`;
   if (asked.type === 'path')
     return `${who} cannot ${asked.verb} path ${JSON.stringify(asked.path)}`;
@@ -18,7 +18,7 @@ export function deedText(asked: Attributes, user: User): string {
 
 /** The 403 error for this request; `reason` is the authorizer's explanation. */
 export function mayNot(user: User, asked: Attributes, reason = ''): StatusError {
-  const words = `${deedText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
+  const words = `${actionText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
   if (asked.type === 'path') return new StatusError(403, 'Forbidden', `forbidden: ${words}`, {});
   const { resource, group, name } = asked;
   const qualified = `${resource}${group === '' ? '' : `.${group}`}`;

@@ -7,7 +7,7 @@ import { listHas } from '../../kinds/values/first-index.ts';
 const ALL = '*';
 
 /** The most combinations of verb and resource in one rule; a larger rule must be split. */
-const DEEDS_LIMIT = 50_000;
+const ACTIONS_LIMIT = 50_000;
 
 /** The search ends after so many resources that are not covered. */
 const MISSING_LIMIT = 100;
@@ -55,7 +55,7 @@ const covers = (held: PolicyRule, wanted: PolicyRule): boolean =>
     (held.nonResourceURLs ?? []).some((pattern) => coversPath(pattern, path)),
   );
 
-const deedsOf = ({
+const actionsOf = ({
   verbs,
   apiGroups = [],
   resources = [],
@@ -67,7 +67,7 @@ const deedsOf = ({
     apiGroups.length * resources.length * Math.max(1, resourceNames.length));
 
 /** Splits a rule into rules with one verb and one resource each. */
-function* singleDeeds(rule: PolicyRule): Generator<PolicyRule> {
+function* singleActions(rule: PolicyRule): Generator<PolicyRule> {
   if (rule.verbs.length === 0) return;
   const { apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
   const names = resourceNames.length === 0 ? [undefined] : resourceNames;
@@ -87,14 +87,14 @@ function* singleDeeds(rule: PolicyRule): Generator<PolicyRule> {
 
 /** The rules in `wanted` that `held` does not cover, grouped by resource. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): Covering {
-  const limit = Math.min(DEEDS_LIMIT, Math.floor(COMPARISONS_LIMIT / held.length));
+  const limit = Math.min(ACTIONS_LIMIT, Math.floor(COMPARISONS_LIMIT / held.length));
   if (wanted.length > limit) return { type: 'too-many', deeds: wanted.length, limit };
   const left = wanted.filter((rule) => !held.some((own) => covers(own, rule)));
-  const deeds = left.reduce((sum, rule) => sum + deedsOf(rule), 0);
+  const deeds = left.reduce((sum, rule) => sum + actionsOf(rule), 0);
   if (deeds > limit) return { type: 'too-many', deeds, limit };
   const missing = new Map<string, { readonly what: object; readonly verbs: Set<string> }>();
   for (const rule of left) {
-    for (const deed of singleDeeds(rule)) {
+    for (const deed of singleActions(rule)) {
       if (held.some((own) => covers(own, deed))) continue;
       const { verbs, ...what } = deed;
       const key = JSON.stringify(what);

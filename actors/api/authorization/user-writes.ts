@@ -2,7 +2,7 @@
 
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
-import type { Deed } from '../../objects/store/write-origin.ts';
+import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { PartName, Requester } from '../../kinds/kind-definition.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
@@ -25,7 +25,7 @@ import { SKEIN_VERSION } from '../extra-resources.ts';
 import type { Authorization } from './authorizer.ts';
 import { escalationOf } from './escalation.ts';
 import { isMonitor, refuseMonitor } from './monitor-rights.ts';
-import { deedText } from './refusal.ts';
+import { actionText } from './refusal.ts';
 import { refuseForSigner } from './signer-rights.ts';
 
 type Anything = KubernetesObject & { readonly spec?: object; readonly status?: object };
@@ -35,24 +35,28 @@ const served: ReadonlySet<string> = new Set(
   builtInKinds.all.map(({ id, names }) => `${names.group}/${names.plural} ${id}`),
 );
 
-const isServedAs = ({ group, resource }: Deed, kind: KindId): boolean =>
+const isServedAs = ({ group, resource }: UserAction, kind: KindId): boolean =>
   isCustom(kind) ? kind === `${resource}.${group}` : served.has(`${group}/${resource} ${kind}`);
 
 const REMOVALS: ReadonlySet<string> = new Set(['delete', 'deletecollection']);
 
-const isRemoval = ({ verb, subresource }: Deed): boolean =>
+const isRemoval = ({ verb, subresource }: UserAction): boolean =>
   REMOVALS.has(verb) || subresource === 'eviction';
 
 /** Uses this peer's present roles and kinds. */
-export function createUserJudge(authorization: Authorization, kinds: () => ServedKinds) {
-  const refuseDeed = (user: Requester, deed: Deed): string | undefined => {
+export function createUserWriteGuard(authorization: Authorization, kinds: () => ServedKinds) {
+  const refuseDeed = (user: Requester, deed: UserAction): string | undefined => {
     const asked = { type: 'resource', ...deed } as const;
     const { allowed, reason } = authorization.authorize(user, asked);
     if (allowed) return undefined;
-    return `${deedText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
+    return `${actionText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
   };
 
-  const refuseWrite = (user: Requester, deed: Deed, object: ProposedObject): string | undefined => {
+  const refuseWrite = (
+    user: Requester,
+    deed: UserAction,
+    object: ProposedObject,
+  ): string | undefined => {
     const { key, type, before, after } = object;
     if (!isOf(deed, object, kinds())) {
       const what = deed.subresource === '' ? deed.resource : `${deed.resource}/${deed.subresource}`;
@@ -100,7 +104,7 @@ const ESCALATING: ReadonlySet<KindId> = new Set([
 ]);
 
 /** Whether the request can result in this write. */
-function isOf(deed: Deed, object: ProposedObject, kinds: ServedKinds): boolean {
+function isOf(deed: UserAction, object: ProposedObject, kinds: ServedKinds): boolean {
   const { type, key, before, after } = object;
   const { verb, group, resource, subresource, namespace, name } = deed;
   // Removing a peer also deletes its Node.
@@ -127,7 +131,7 @@ function isOf(deed: Deed, object: ProposedObject, kinds: ServedKinds): boolean {
 }
 
 /** A created or resized object also changes the quotas of its namespace, and an eviction the disruption budget. */
-function isCount(deed: Deed, object: ProposedObject, isCreation: boolean): boolean {
+function isCount(deed: UserAction, object: ProposedObject, isCreation: boolean): boolean {
   const { key, type, before, after } = object;
   if (key.namespace !== deed.namespace || type !== 'update') return false;
   if (key.kind === 'ResourceQuota') {
@@ -150,7 +154,7 @@ const isChange = (verb: string): boolean => verb === 'update' || verb === 'patch
 
 /** The old object with only those changes of the next one that the request may make. */
 function changedBy(
-  deed: Deed,
+  deed: UserAction,
   kind: ServedKind | undefined,
   next: Anything,
   old: Anything,

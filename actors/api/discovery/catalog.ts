@@ -7,7 +7,7 @@ import { compareVersions } from '../../kinds/rules/version-order.ts';
 import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import type { ExtraResources } from '../extra-resources.ts';
-import { extraPlace } from '../extra-resources.ts';
+import { extraGroupVersion } from '../extra-resources.ts';
 
 export interface ServedSubresource {
   readonly name: string;
@@ -19,7 +19,7 @@ export interface ServedSubresource {
 }
 
 /** The schema of a custom kind, as it was at a revision. */
-export interface BroughtSchema {
+export interface CustomSchema {
   readonly revision: number;
   readonly written: ObjectSchema['written'];
 }
@@ -38,7 +38,7 @@ export interface ServedResource {
   /** Differs when objects are stored in another version than before. Absent where nothing is stored. */
   readonly storageVersionHash?: string;
   /** Absent for built-in kinds. */
-  readonly brought?: BroughtSchema;
+  readonly brought?: CustomSchema;
 }
 
 export interface GroupVersion {
@@ -145,7 +145,7 @@ export function buildCatalog(
     ...all.filter(({ id }) => !isCustom(id)).map(served),
     ...reviews,
     ...extras.filter(isListed).map((extra) => ({
-      ...extraPlace(extra),
+      ...extraGroupVersion(extra),
       plural: extra.plural,
       singular: extra.singular,
       kind: extra.kind,

@@ -5,12 +5,12 @@
 //                                         '--not in time--> the home zone's response, with a warning
 
 import { prefixEnd } from '../../../consensus/index.ts';
-import type { Ties } from '../../../mesh/index.ts';
-import { askZone } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
+import { requestFromZone } from '../../../mesh/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { ownZone, sharingOf } from '../../objects/federation/charter.ts';
-import { coveredPrefix } from '../../objects/federation/home-zone.ts';
+import { syncedNamespacesPrefix } from '../../objects/federation/home-zone.ts';
 import { originsPrefix, readOrigin } from '../../objects/federation/mirror-origins.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer, answerObject } from '../exchange.ts';
@@ -26,39 +26,39 @@ import { parseDeleteOptions } from '../writes/delete-options.ts';
 import { dryRunOf } from '../writes/change.ts';
 import { scaleOf } from '../writes/scale.ts';
 import { withOwnFields } from './remote-identifiers.ts';
-import { guestUser } from './remote-user.ts';
-import { answeredWrite } from './write-protocol.ts';
-import type { AnsweredWrite, AskedWrite } from './write-protocol.ts';
+import { remoteUser } from './remote-user.ts';
+import { writeResponse } from './write-protocol.ts';
+import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-protocol.ts';
 
 /** A home zone takes up to 7 s for a write, which is the longest that its own clients wait. */
-const HOME_MS = 10_000;
+const HOME_TIMEOUT_MS = 10_000;
 /** How long the response waits for the write to be mirrored back. */
-const BACK_MS = 2_000;
+const MIRROR_TIMEOUT_MS = 2_000;
 /** The headers on which the answer depends; the user agent names the manager of the fields. */
 const HEADERS = ['content-type', 'user-agent'];
 
 /** Throws 503 when the home zone is unreachable, in which case nothing was written. */
 export async function writeAtHome(
   exchange: Exchange,
-  ties: Pick<Ties, 'zones' | 'open'>,
+  ties: Pick<FederationLinks, 'zones' | 'open'>,
   home: string,
 ): Promise<ApiResponse> {
   const { gateway, route } = exchange;
   const namespace = route.namespace === '' ? route.name : route.namespace;
-  checkHeard(exchange, ties, home, namespace);
+  checkReachable(exchange, ties, home, namespace);
   let wasSent = false;
-  const open: Ties['open'] = async (...to) => {
+  const open: FederationLinks['open'] = async (...to) => {
     const opened = await ties.open(...to);
     wasSent = opened.ok;
     return opened;
   };
-  const answered = await askZone({ open }, gateway.clock, {
+  const answered = await requestFromZone({ open }, gateway.clock, {
     zone: home,
     service: 'write',
     ask: {},
     message: askedOf(exchange, home),
-    answer: answeredWrite,
-    withinMs: HOME_MS,
+    answer: writeResponse,
+    withinMs: HOME_TIMEOUT_MS,
   });
   if (!answered.ok) {
     const { message } = answered.error;
@@ -69,9 +69,9 @@ export async function writeAtHome(
   return answerWith(exchange, home, answered.value);
 }
 
-function checkHeard(
+function checkReachable(
   { gateway: { clock } }: Exchange,
-  ties: Pick<Ties, 'zones'>,
+  ties: Pick<FederationLinks, 'zones'>,
   home: string,
   namespace: string,
 ): void {
@@ -89,7 +89,7 @@ function checkHeard(
 function askedOf(
   { gateway, request, route, definition, user }: Exchange,
   home: string,
-): AskedWrite {
+): ForwardedWriteRequest {
   const { id: kind } = definition;
   const { namespace, name } = route;
   const copy: KubernetesObject | undefined = gateway.objects.view.get(kind, namespace, name);
@@ -119,7 +119,7 @@ function askedOf(
  * them all.
  */
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
-  const covered = store.view.get(coveredPrefix + home)?.value ?? '{}';
+  const covered = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';
   const [term] = (JSON.parse(covered) as Record<string, readonly number[]>)[namespace] ?? [];
   return term !== undefined && term === sharingOf(store.view, namespace)?.term;
 }
@@ -132,7 +132,7 @@ const isDryRun = (exchange: Exchange): boolean =>
 async function answerWith(
   exchange: Exchange,
   home: string,
-  { status, body, warnings }: AnsweredWrite,
+  { status, body, warnings }: ForwardedWriteResponse,
 ): Promise<ApiResponse> {
   const said = JSON.parse(body) as JsonObject;
   const told = (response: ApiResponse, ...more: readonly string[]): ApiResponse => {
@@ -145,7 +145,7 @@ async function answerWith(
     const refused = refusal(said as unknown as Status);
     return status === 403 ? told(refused, whoDecides(exchange, home)) : told(refused);
   }
-  if (isDryRun(exchange)) return told(json(inTermsOfCopy(exchange, said), status));
+  if (isDryRun(exchange)) return told(json(inTermsOfMirror(exchange, said), status));
   const written = writtenKeys(exchange, said);
   const isGone = exchange.route.verb.startsWith('delete');
   const isBack = (): boolean =>
@@ -155,15 +155,15 @@ async function answerWith(
     });
   if (!(await soon(exchange.gateway, isBack))) {
     const late = `zone ${home} has done it, and this zone does not show it yet`;
-    return told(json(inTermsOfCopy(exchange, said), status), late);
+    return told(json(inTermsOfMirror(exchange, said), status), late);
   }
-  if (isGone) return told(json(inTermsOfCopy(exchange, said), status));
-  return told(presentCopy(exchange, said, status));
+  if (isGone) return told(json(inTermsOfMirror(exchange, said), status));
+  return told(currentMirror(exchange, said, status));
 }
 
 const whoDecides = ({ gateway, user }: Exchange, home: string): string =>
   `zone ${home} decides who may write here, and knows you as ` +
-  `${guestUser(ownZone(gateway.store.view) ?? '', user).name}: bind a role to that name there`;
+  `${remoteUser(ownZone(gateway.store.view) ?? '', user).name}: bind a role to that name there`;
 
 interface WrittenKey {
   readonly key: string;
@@ -182,7 +182,7 @@ function writtenKeys({ route, definition }: Exchange, said: JsonObject): readonl
   });
 }
 
-/** Whether the condition holds within `BACK_MS`. It is checked on each change of the mirrored objects. */
+/** Whether the condition holds within `MIRROR_TIMEOUT_MS`. It is checked on each change of the mirrored objects. */
 function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Promise<boolean> {
   if (holds()) return Promise.resolve(true);
   return new Promise((resolve) => {
@@ -192,7 +192,7 @@ function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Prom
       stop();
       resolve(holds());
     };
-    const timer = clock.setTimer(BACK_MS, settle);
+    const timer = clock.setTimer(MIRROR_TIMEOUT_MS, settle);
     stop = store.watch(originsPrefix, prefixEnd(originsPrefix), store.view.revision(), {
       events: () => {
         if (holds()) settle();
@@ -202,7 +202,7 @@ function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Prom
   });
 }
 
-function presentCopy(exchange: Exchange, said: JsonObject, status: number): ApiResponse {
+function currentMirror(exchange: Exchange, said: JsonObject, status: number): ApiResponse {
   const { gateway, route, definition } = exchange;
   const { metadata } = said as KubernetesObject;
   const name = route.name === '' ? (metadata?.name ?? '') : route.name;
@@ -217,7 +217,7 @@ function presentCopy(exchange: Exchange, said: JsonObject, status: number): ApiR
 }
 
 /** The home zone's response, with the object's version, uid and local fields as this zone shows them. */
-function inTermsOfCopy(exchange: Exchange, said: JsonObject): JsonObject {
+function inTermsOfMirror(exchange: Exchange, said: JsonObject): JsonObject {
   const { gateway, route, definition } = exchange;
   const { id: kind } = definition;
   const copy: KubernetesObject | undefined = gateway.objects.view.get(

@@ -5,17 +5,17 @@ import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { isObject } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
-interface Said {
+interface IdentifierPair {
   readonly here: string;
   readonly there: string;
 }
 
 /** The origin of a write that another zone forwarded. */
-export interface Guest {
+export interface RemoteOrigin {
   readonly zone: string;
   /** The identifier of the mirrored object in that zone (`here`), and of the original in this zone (`there`). */
-  readonly version?: Said | undefined;
-  readonly uid?: Said | undefined;
+  readonly version?: IdentifierPair | undefined;
+  readonly uid?: IdentifierPair | undefined;
 }
 
 /** Marks a version of this zone for a remote user whose zone has not mirrored it. */
@@ -24,20 +24,23 @@ const UNSEEN = 'unseen:';
 const OUTDATED = 'outdated';
 
 /** The version that the client means. A version that the client's zone no longer shows matches none here. */
-export function meantVersion(guest: Guest | undefined, said: unknown): unknown {
+export function meantVersion(guest: RemoteOrigin | undefined, said: unknown): unknown {
   if (guest === undefined) return said;
   const { version } = guest;
   if (version !== undefined && said === version.here) return version.there;
   return String(said).startsWith(UNSEEN) ? String(said).slice(UNSEEN.length) : OUTDATED;
 }
 
-export function meantUid(guest: Guest | undefined, said: unknown): unknown {
+export function meantUid(guest: RemoteOrigin | undefined, said: unknown): unknown {
   const uid = guest?.uid;
   return uid !== undefined && said === uid.here ? uid.there : said;
 }
 
 /** An object of this zone as a remote user's patch sees it: with the version and uid that they know. */
-export function asGuestSees(guest: Guest | undefined, object: KubernetesObject): KubernetesObject {
+export function asRemoteUserSees(
+  guest: RemoteOrigin | undefined,
+  object: KubernetesObject,
+): KubernetesObject {
   if (guest === undefined) return object;
   const { resourceVersion = '', uid = '' } = object.metadata ?? {};
   const { version } = guest;
@@ -52,7 +55,7 @@ export function asGuestSees(guest: Guest | undefined, object: KubernetesObject):
 
 /** A remote user's object, once it is known to refer to `own`: with the values that this zone has assigned to `own`. */
 export function inOwnTerms(
-  guest: Guest | undefined,
+  guest: RemoteOrigin | undefined,
   kind: KindId,
   object: JsonObject,
   own: KubernetesObject,

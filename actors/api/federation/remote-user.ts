@@ -6,7 +6,7 @@ import type { User } from '../request/api-request.ts';
 const AUTHENTICATED = 'system:authenticated';
 
 /** `zone:office:anna` for anna of office, and likewise for groups, `system:masters` among them. */
-export const guestUser = (zone: string, { name, groups }: User): User => ({
+export const remoteUser = (zone: string, { name, groups }: User): User => ({
   name: `zone:${zone}:${name}`,
   groups: groups.map((group) => (group === AUTHENTICATED ? group : `zone:${zone}:${group}`)),
 });

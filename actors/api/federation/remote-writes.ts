@@ -1,25 +1,25 @@
 // Performs the writes that other zones forward, as the remote user, and never forwards them again.
 
-import type { Ties } from '../../../mesh/index.ts';
-import { talkOver } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
+import { openMessageStream } from '../../../mesh/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
-import type { Gateway } from '../api-server.ts';
+import type { ApiHandler } from '../api-server.ts';
 import { bodyOf } from '../request/api-request.ts';
-import { guestUser } from './remote-user.ts';
-import { askedWrite } from './write-protocol.ts';
-import type { AnsweredWrite, AskedWrite } from './write-protocol.ts';
+import { remoteUser } from './remote-user.ts';
+import { writeRequest } from './write-protocol.ts';
+import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-protocol.ts';
 
 /** Returns a function that ends this. */
-export const takeGuestWrites = (
-  ties: Pick<Ties, 'handle'>,
-  gateway: Pick<Gateway, 'handle'>,
+export const serveRemoteWrites = (
+  ties: Pick<FederationLinks, 'handle'>,
+  gateway: Pick<ApiHandler, 'handle'>,
   log: Logger,
 ): (() => void) =>
   ties.handle('write', (from, _header, stream) => {
-    const talk = talkOver(stream);
+    const talk = openMessageStream(stream);
     const answer = async (): Promise<void> => {
-      for await (const asked of talk.hear(askedWrite)) {
+      for await (const asked of talk.hear(writeRequest)) {
         await talk.say(await writeFor(from, gateway, asked));
         return talk.end();
       }
@@ -36,16 +36,16 @@ export const takeGuestWrites = (
 
 async function writeFor(
   zone: string,
-  gateway: Pick<Gateway, 'handle'>,
-  { method, path, query, headers, body, user, version, uid }: AskedWrite,
-): Promise<AnsweredWrite> {
+  gateway: Pick<ApiHandler, 'handle'>,
+  { method, path, query, headers, body, user, version, uid }: ForwardedWriteRequest,
+): Promise<ForwardedWriteResponse> {
   const response = await gateway.handle({
     method,
     path,
     query: new URLSearchParams(query),
     headers: { ...headers, accept: 'application/json' },
     body,
-    certificateUser: guestUser(zone, user),
+    certificateUser: remoteUser(zone, user),
     guest: { zone, version, uid },
   });
   const { warning = [] } = response.headers;

@@ -5,15 +5,15 @@
 //                '--none is reachable, or none has it in time--> the response, with a warning
 
 import { z } from 'zod';
-import { askZone } from '../../../mesh/index.ts';
+import { requestFromZone } from '../../../mesh/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { isAuthored } from '../../objects/federation/mirrored-kinds.ts';
+import { isMirrorable } from '../../objects/federation/mirrored-kinds.ts';
 import { sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
 import type { Exchange } from '../exchange.ts';
 
 /** How long a response waits for another zone. */
-const WAIT_MS = 1_000;
+const REPLICATION_TIMEOUT_MS = 1_000;
 
 const answer = z.object({ has: z.boolean() });
 
@@ -28,14 +28,14 @@ function sharingOfWritten(
 ): Sharing | undefined {
   const { deletionTimestamp: _ending, ...living } = metadata;
   if (route.subresource === 'status' || request.guest !== undefined) return undefined;
-  if (!isAuthored(kind, { metadata: living })) return undefined;
+  if (!isMirrorable(kind, { metadata: living })) return undefined;
   const namespace = kind === 'Namespace' ? metadata.name : metadata.namespace;
   const sharing = sharingOf(gateway.store.view, namespace ?? '');
   return sharing?.isHome === true && sharing.among.length > 1 ? sharing : undefined;
 }
 
 /** Adds a warning unless another zone has the write in time. */
-export async function surviveHome(
+export async function awaitReplication(
   exchange: Exchange,
   kind: KindId,
   object: KubernetesObject,
@@ -52,12 +52,12 @@ export async function surviveHome(
     .map(({ name }) => name);
   const asked = heard.map(async (zone) => {
     const ask = { type: 'have', revision };
-    const said = await askZone(ties, clock, {
+    const said = await requestFromZone(ties, clock, {
       zone,
       service: 'follow',
       ask,
       answer,
-      withinMs: WAIT_MS,
+      withinMs: REPLICATION_TIMEOUT_MS,
     });
     if (!said.ok || !said.value.has) throw new Error(`${zone} does not have it`);
   });

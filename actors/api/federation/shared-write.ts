@@ -3,17 +3,17 @@
 import type { Compare } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
-import { partOf } from '../../objects/federation/mirrored-kinds.ts';
+import { mirrorModeOf } from '../../objects/federation/mirrored-kinds.ts';
 import { charterKey, sharingOf } from '../../objects/federation/charter.ts';
 import type { Sharing } from '../../objects/federation/charter.ts';
-import { givenKey, holdsHome } from '../../objects/federation/home-zone.ts';
+import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { originOf } from '../../objects/federation/mirror-origins.ts';
 import type { Exchange } from '../exchange.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import { decodeObject, isObject } from '../request/body.ts';
 import type { ResourceRoute, Route, Verb } from '../request/route.ts';
 import { StatusError, unavailable } from '../status.ts';
-import type { Guest } from './remote-identifiers.ts';
+import type { RemoteOrigin } from './remote-identifiers.ts';
 
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
 
@@ -22,12 +22,12 @@ const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
  * Throws 503 while the namespace is being handed over to another zone.
  */
 function sharingOfWrite(
-  { store, objects }: Pick<GatewayOptions, 'objects' | 'store'>,
+  { store, objects }: Pick<ApiOptions, 'objects' | 'store'>,
   { verb, group, version, plural, namespace, name, subresource }: ResourceRoute,
 ): Sharing | undefined {
   if (READS.has(verb)) return undefined;
   const kind = objects.view.kinds().at(group, version, plural)?.id;
-  if (kind === undefined || partOf(kind) === 'own') return undefined;
+  if (kind === undefined || mirrorModeOf(kind) === 'own') return undefined;
   // Each zone has a status of its own, and signs its own tokens.
   if (subresource !== '' && subresource !== 'scale') return undefined;
   const shared = kind === 'Namespace' ? name : namespace;
@@ -50,7 +50,7 @@ export function homeOfWrite(exchange: Exchange): string | undefined {
 }
 
 /** Refuses forwarded writes, except those of shared objects whose home zone is this zone. Throws 403. */
-export function checkGuest(gateway: GatewayOptions, route: Route, { zone }: Guest): void {
+export function checkRemoteWrite(gateway: ApiOptions, route: Route, { zone }: RemoteOrigin): void {
   const sharing = route.type === 'resource' ? sharingOfWrite(gateway, route) : undefined;
   if (sharing?.isHome === true && sharing.among.includes(zone)) return;
   const why = `this zone does not write that for zone ${zone}: the namespace has another home now, or is not shared`;
@@ -69,7 +69,7 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
     if (isOwn(exchange)) return [];
     throw unavailable(`zone ${sharing.home} writes that now: nothing was changed, try again`);
   }
-  return [charterKey, givenKey].map((key) => {
+  return [charterKey, handoverKey].map((key) => {
     const to = view.get(key)?.modRevision ?? 0;
     return { target: 'mod', key, is: '=', to };
   });

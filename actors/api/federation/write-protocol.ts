@@ -7,7 +7,7 @@ const text = z.string();
 
 const said = z.object({ here: text, there: text });
 
-export const askedWrite = z.object({
+export const writeRequest = z.object({
   method: text,
   path: text,
   query: text,
@@ -20,13 +20,13 @@ export const askedWrite = z.object({
   /** The same for the uid, where that differs. */
   uid: said.optional(),
 });
-export type AskedWrite = z.infer<typeof askedWrite>;
+export type ForwardedWriteRequest = z.infer<typeof writeRequest>;
 
-export const answeredWrite = z.object({
+export const writeResponse = z.object({
   status: z.int(),
   /** JSON. */
   body: text,
   /** The values of Warning headers. */
   warnings: z.array(text).max(LIST_LIMIT),
 });
-export type AnsweredWrite = z.infer<typeof answeredWrite>;
+export type ForwardedWriteResponse = z.infer<typeof writeResponse>;

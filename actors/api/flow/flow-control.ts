@@ -7,11 +7,11 @@ import type { Clock } from '../../../runtime/index.ts';
 import { tooManyRequests } from '../status.ts';
 import type { FairSeats } from './fair-seats.ts';
 import { createFairSeats } from './fair-seats.ts';
-import type { FlowPlace } from './flow-order.ts';
+import type { FlowClassification } from './flow-order.ts';
 import type { LevelLimits } from './level-limits.ts';
 
 /** A request that waits longer than this is refused and may be repeated. */
-const WAIT_MS = 10_000;
+const QUEUE_TIMEOUT_MS = 10_000;
 
 /** The limits of a deleted priority level, for the requests that are still in it. */
 const GONE = { seats: 1, lends: 0, borrows: 0, lineLimit: 0, waitingLimit: 0 } as const;
@@ -20,7 +20,7 @@ interface Ticket {
   readonly enter: () => void;
 }
 
-type Seat = Pick<FlowPlace, 'level' | 'flow' | 'width'>;
+type Seat = Pick<FlowClassification, 'level' | 'flow' | 'width'>;
 
 export interface FlowControl {
   /**
@@ -99,12 +99,12 @@ export function createFlowControl(
       };
       const onTimer = (): void => {
         line.withdraw(place.flow, ticket);
-        reject(refusal(place, `no turn within ${WAIT_MS / 1_000} s for a request`));
+        reject(refusal(place, `no turn within ${QUEUE_TIMEOUT_MS / 1_000} s for a request`));
       };
       const outcome = line.ask(place.flow, place.width, ticket);
       if (outcome === 'seated') return resolve(leaveOnce(place));
       if (outcome === 'full') return reject(refusal(place, 'too many wait already among those'));
-      const timer = clock.setTimer(WAIT_MS, onTimer);
+      const timer = clock.setTimer(QUEUE_TIMEOUT_MS, onTimer);
     });
 
   return {

@@ -11,7 +11,7 @@ import { schemaMatches } from './flow-rules.ts';
 import { levelLimits } from './level-limits.ts';
 import type { LevelLimits } from './level-limits.ts';
 
-export interface FlowPlace {
+export interface FlowClassification {
   /** The name of the priority level. */
   readonly level: string;
   /** The name of the flow, whose requests take turns. */
@@ -24,7 +24,7 @@ export interface FlowPlace {
 
 export interface FlowOrder {
   /** `limit` is the parameter of a list. */
-  readonly placeOf: (user: User, asked: Attributes, limit: string) => FlowPlace;
+  readonly placeOf: (user: User, asked: Attributes, limit: string) => FlowClassification;
   readonly levels: () => ReadonlyMap<string, LevelLimits>;
 }
 

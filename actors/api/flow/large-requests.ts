@@ -13,7 +13,7 @@ const HEAP_PER_VALUE = 300;
 /** Writes that need less do not wait. */
 const LARGE_BYTES = 512 * 1024;
 /** The part of the memory for all large writes together. One that needs more runs alone. */
-const MEMORY_PART = 1 / 4;
+const MEMORY_FRACTION = 1 / 4;
 
 const LEVEL = 'large-writes';
 
@@ -49,7 +49,7 @@ export type EnterLarge = (tenant: string, heapBytes: number) => Promise<LargeTur
 /** Without a limit of memory, as in the simulator, no write waits. */
 export function createLargeRequests(clock: Clock, memoryBytes: number | undefined): EnterLarge {
   if (memoryBytes === undefined) return () => undefined;
-  const seats = memoryBytes * MEMORY_PART;
+  const seats = memoryBytes * MEMORY_FRACTION;
   const level = { name: LEVEL, seats, lends: 0, borrows: 0, lineLimit: 100, waitingLimit: 1_000 };
   const levels = new Map([[LEVEL, level]]);
   const flow = createFlowControl(clock, () => levels);

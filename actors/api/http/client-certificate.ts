@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { guestUser } from '../federation/remote-user.ts';
+import { remoteUser } from '../federation/remote-user.ts';
 import type { User } from '../request/api-request.ts';
 
 /** PEM texts; each may hold several certificates. */
@@ -73,7 +73,7 @@ function read(socket: TLSSocket, authorities: ClientAuthorities): Shown | undefi
   if (guestAuthorities.size > 0 && !hasSigned(clientAuthority, raw)) {
     // Names of authorities prove nothing: another zone chooses its own.
     const home = [...guestAuthorities].find(([, authority]) => hasSigned(authority, raw));
-    return home && { user: guestUser(home[0], user), issuer: '' };
+    return home && { user: remoteUser(home[0], user), issuer: '' };
   }
   const [by = ''] = listed(issuer.CN);
   return { user, issuer: by };

@@ -3,7 +3,7 @@
 import { createGzip } from 'node:zlib';
 import { pipeline } from 'node:stream/promises';
 import { drained, isGone } from './drain.ts';
-import type { SendingRoom } from './send-budget.ts';
+import type { SendBudget } from './send-budget.ts';
 import type { ServerMessage } from './server-message.ts';
 
 /** Shorter answers are not compressed, as in Kubernetes. Characters count as bytes. */
@@ -34,7 +34,7 @@ export async function sendBody(
   { request, response }: ServerMessage,
   chunks: AsyncIterator<Chunk, void>,
   writeHead: WriteHead,
-  room: SendingRoom,
+  room: SendBudget,
 ): Promise<void> {
   const first: Chunk[] = [];
   let length = 0;

@@ -15,7 +15,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import { refusal } from '../request/api-request.ts';
 import type { JsonResponse, ProxyTarget } from '../request/api-request.ts';
 import { badRequest, tooManyRequests, unavailable } from '../status.ts';
-import { secured } from '../../objects/routing/services/service-client.ts';
+import { startTls } from '../../objects/routing/services/service-client.ts';
 import { joinConnection } from '../streams/port-forward.ts';
 import { hasLinks, linkRewriting, throughProxy } from './proxied-html.ts';
 import { createServerAgent } from './server-agent.ts';
@@ -26,7 +26,7 @@ import type { ServerMessage } from './server-message.ts';
 const PROXIED_LIMIT = 512;
 
 /** The target must begin its answer within this time. */
-const ANSWER_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 
 /**
  * Headers for a single connection (RFC 9110 section 7.6.1), and the client's credentials for this API, which the
@@ -165,7 +165,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
     const plain = dialled.value;
     // Like Kubernetes, this does not verify the certificate of a pod, which has no known authority.
     const unverified = { servername: '', rejectUnauthorized: false };
-    const connection = isSecure ? secured(plain, server?.tls ?? unverified) : plain;
+    const connection = isSecure ? startTls(plain, server?.tls ?? unverified) : plain;
     connection.on('error', () => undefined);
     connection.once('close', () => plain.destroy());
     const asked = started({ createConnection: () => connection });
@@ -186,8 +186,8 @@ export function createHttpProxy(clock: Clock): HttpProxy {
 
   /** Aborts the request when no answer begins in time. */
   const limited = (asked: ClientRequest): void => {
-    const late = clock.setTimer(ANSWER_MS, () => {
-      asked.destroy(new Error(`no answer within ${ANSWER_MS / 1_000} s`));
+    const late = clock.setTimer(RESPONSE_TIMEOUT_MS, () => {
+      asked.destroy(new Error(`no answer within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
     });
     for (const event of ['response', 'upgrade', 'close']) asked.once(event, () => late.cancel());
   };

@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError, packageText, SkeinError } from '../../../runtime/index.ts';
-import type { Gateway } from '../api-server.ts';
+import type { ApiHandler } from '../api-server.ts';
 import { refusal } from '../request/api-request.ts';
 import { StatusError } from '../status.ts';
 import { warningHeader } from '../reads/revisions.ts';
@@ -19,11 +19,11 @@ import type { ClientAuthorities } from './client-certificate.ts';
 import { createDashboardPages } from './dashboard-pages.ts';
 import { createHttpProxy } from './http-proxy.ts';
 import { createStreamUpgrade } from './stream-upgrade.ts';
-import { leadToZones } from './zone-proxy.ts';
+import { proxyToZones } from './zone-proxy.ts';
 import type { OtherZones } from './zone-proxy.ts';
 import { createRequestReader } from './request-reader.ts';
 import { HTTP2_LIMITS, limitStream, trackSessions } from './http2-sessions.ts';
-import { createSendingRoom, isRefusal } from './send-budget.ts';
+import { createSendBudget, isRefusal } from './send-budget.ts';
 import { writeResponse } from './response-writer.ts';
 import type { ServerMessage } from './server-message.ts';
 import { isHttp2, serverMessage } from './server-message.ts';
@@ -36,14 +36,14 @@ const HEADERS_LIMIT = 100;
  * The time limits for a client's headers and for its whole request, how often they are checked, and the limit for the
  * TLS handshake.
  */
-const HEADERS_MS = 10_000;
-const REQUEST_MS = 60_000;
-const CHECK_MS = 2_000;
-const HANDSHAKE_MS = 10_000;
+const HEADERS_TIMEOUT_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 60_000;
+const CHECK_INTERVAL_MS = 2_000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 /** A connection without requests is closed after this time. */
-const IDLE_MS = 120_000;
+const IDLE_TIMEOUT_MS = 120_000;
 /** A client that reads none of its waiting data for this long is disconnected. */
-const STALLED_MS = 60_000;
+const STALL_TIMEOUT_MS = 60_000;
 /** How long a client has to read the refusal of a request that cannot be parsed. */
 const LINGER_MS = 1_000;
 /** How often TCP checks whether a silent client is still connected. */
@@ -61,7 +61,7 @@ export interface ApiServerOptions {
   /** With 0 the system chooses a port. */
   readonly port: number;
   readonly tls: TlsMaterial;
-  readonly gateway: Gateway;
+  readonly gateway: ApiHandler;
   readonly clock: Clock;
   readonly log: Logger;
   /** A warning for clients with a certificate of the authority with this common name. */
@@ -126,11 +126,11 @@ function limit(server: BothServer, clock: Clock): void {
   server.maxHeaderSize = HEADER_LIMIT_BYTES;
   server.maxConnections = CONNECTIONS_LIMIT;
   server.maxHeadersCount = HEADERS_LIMIT;
-  server.headersTimeout = HEADERS_MS;
-  server.requestTimeout = REQUEST_MS;
-  server.connectionsCheckingInterval = CHECK_MS;
-  server.keepAliveTimeout = IDLE_MS;
-  server.timeout = STALLED_MS;
+  server.headersTimeout = HEADERS_TIMEOUT_MS;
+  server.requestTimeout = REQUEST_TIMEOUT_MS;
+  server.connectionsCheckingInterval = CHECK_INTERVAL_MS;
+  server.keepAliveTimeout = IDLE_TIMEOUT_MS;
+  server.timeout = STALL_TIMEOUT_MS;
   // A watch may be silent for long; a client counts as stalled only when data is waiting for it.
   server.on('timeout', (socket: Partial<Socket>) => {
     if ((socket.writableLength ?? 0) > 0) socket.destroy?.();
@@ -186,7 +186,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   const stops = new Set<() => void>();
   const pages = createDashboardPages(packageText);
   const proxy = createHttpProxy(clock);
-  const room = createSendingRoom(options.memoryBytes);
+  const room = createSendBudget(options.memoryBytes);
   const sending = { clock, room, outbox: createWatchOutbox(clock, room) };
 
   const serve = async (message: ServerMessage): Promise<void> => {
@@ -195,7 +195,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       stops.add(stop);
       response.once('close', () => stops.delete(stop));
     };
-    if (isHttp2(message)) limitStream(response, STALLED_MS);
+    if (isHttp2(message)) limitStream(response, STALL_TIMEOUT_MS);
     const warning = options.warningFor?.(certificates.issuer(request.socket as TLSSocket) ?? '');
     if (warning !== undefined) response.setHeader('warning', warningHeader(warning));
     const asked = readRequest(request);
@@ -220,7 +220,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       allowHTTP1: true,
       requestCert: true,
       rejectUnauthorized: false,
-      handshakeTimeout: HANDSHAKE_MS,
+      handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
     } as SecureServerOptions) as BothServer;
   } catch (error) {
     throw new SkeinError('invalid', 'the serving key or certificate cannot be read', {}, error);
@@ -228,7 +228,8 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   limit(server, clock);
   const connections = trackSessions(server);
   const { zones } = options;
-  const endLed = zones && leadToZones(server, { zones, clock, log, helloMs: HANDSHAKE_MS });
+  const endLed =
+    zones && proxyToZones(server, { zones, clock, log, helloMs: HANDSHAKE_TIMEOUT_MS });
   server.on('request', (request, response) => {
     serve(serverMessage(request, response)).catch((error: unknown) => {
       log.error('answer failed', { why: asSkeinError(error).message });

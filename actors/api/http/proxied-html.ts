@@ -10,7 +10,7 @@ type StartTag = Parameters<Rewriter['emitStartTag']>[0];
 /**
  * The positions of a tag's attributes in the page. They exist for start tags, although the type does not declare them.
  */
-interface TagPlace {
+interface TagLocation {
   readonly startOffset: number;
   readonly attrs?: Readonly<Record<string, { readonly startOffset: number }>>;
 }
@@ -74,7 +74,7 @@ function rewrittenTag(
   raw: string,
   base: string,
 ): string {
-  const place = sourceCodeLocation as TagPlace | null | undefined;
+  const place = sourceCodeLocation as TagLocation | null | undefined;
   let html = raw;
   // From last to first, so that the positions of earlier attributes stay valid.
   for (const { name, value } of attrs.toReversed()) {

@@ -15,7 +15,7 @@ type Incoming = IncomingMessage | Http2ServerRequest;
 const NOTHING = new Uint8Array();
 
 /** A request with a body uses a seat, so the body must arrive within this time. */
-const BODY_MS = 30_000;
+const BODY_TIMEOUT_MS = 30_000;
 
 /** Whether there is a body. Trying to read one would cost more than answering a small request. */
 function hasBody(message: Incoming): boolean {
@@ -32,9 +32,9 @@ function readBody(message: Incoming, clock: Clock): Promise<Uint8Array> {
   if (!hasBody(message)) return Promise.resolve(NOTHING);
   return new Promise((resolve, reject) => {
     const reading = { isGivenUp: false };
-    const timer = clock.setTimer(BODY_MS, () => {
+    const timer = clock.setTimer(BODY_TIMEOUT_MS, () => {
       reading.isGivenUp = true;
-      reject(requestTimeout(`the body was not there within ${BODY_MS / 1_000} s`));
+      reject(requestTimeout(`the body was not there within ${BODY_TIMEOUT_MS / 1_000} s`));
     });
     collectBody(message, reading)
       .then(resolve, reject)

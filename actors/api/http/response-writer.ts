@@ -8,7 +8,7 @@ import type { ApiResponse, Headers, JsonResponse } from '../request/api-request.
 import { listPieces } from '../request/api-request.ts';
 import { printFrozen } from '../watch/wire.ts';
 import { sendBody, THRESHOLD_BYTES } from './compression.ts';
-import type { SendingRoom } from './send-budget.ts';
+import type { SendBudget } from './send-budget.ts';
 import type { ServerMessage } from './server-message.ts';
 import type { WatchOutbox } from './watch-outbox.ts';
 
@@ -82,7 +82,7 @@ async function* cut(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
 export interface Sending {
   readonly clock: Clock;
   readonly outbox: WatchOutbox;
-  readonly room: SendingRoom;
+  readonly room: SendBudget;
 }
 
 /**

@@ -4,8 +4,8 @@ import { totalmem } from 'node:os';
 import { StatusError, tooManyRequests } from '../status.ts';
 
 /** The parts of the memory for long answers and for watches that are behind. */
-const ANSWERS_PART = 1 / 16;
-const WATCHES_PART = 1 / 8;
+const RESPONSES_FRACTION = 1 / 16;
+const WATCHES_FRACTION = 1 / 8;
 
 /**
  * The most unsent bytes for one client before production pauses. Below the minimum, each piece would have to wait for
@@ -17,7 +17,7 @@ const COPIES = 4;
 /** A watcher that is further behind is disconnected and must start again. */
 const WATCH_BYTES = { least: 1024 * 1024, most: 16 * 1024 * 1024 } as const;
 
-export interface SendingRoom {
+export interface SendBudget {
   /**
    * Called before a long answer begins, and returns a function to call at its end. Throws 429 if too many are in
    * progress.
@@ -29,7 +29,7 @@ export interface SendingRoom {
 }
 
 /** The memory limit of this process's cgroup, or else the machine's memory. */
-function memoryThereIs(): number {
+function availableMemory(): number {
   const limit = process.constrainedMemory();
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }
@@ -37,8 +37,8 @@ function memoryThereIs(): number {
 const within = (bytes: number, { least, most }: typeof ANSWER_BYTES | typeof WATCH_BYTES): number =>
   Math.min(most, Math.max(least, bytes));
 
-export function createSendingRoom(memoryBytes = memoryThereIs()): SendingRoom {
-  const forAnswers = memoryBytes * ANSWERS_PART;
+export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
+  const forAnswers = memoryBytes * RESPONSES_FRACTION;
   const mostAnswers = Math.floor(forAnswers / (ANSWER_BYTES.least * COPIES));
   let answers = 0;
   let watches = 0;
@@ -56,7 +56,7 @@ export function createSendingRoom(memoryBytes = memoryThereIs()): SendingRoom {
       watches++;
       return () => void watches--;
     },
-    watchBytes: () => within((memoryBytes * WATCHES_PART) / watches, WATCH_BYTES),
+    watchBytes: () => within((memoryBytes * WATCHES_FRACTION) / watches, WATCH_BYTES),
   };
 }
 

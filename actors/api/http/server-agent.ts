@@ -4,11 +4,11 @@ import { Agent } from 'node:http';
 import type { ClientRequestArgs } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { asSkeinError } from '../../../runtime/index.ts';
-import { secured } from '../../objects/routing/services/service-client.ts';
+import { startTls } from '../../objects/routing/services/service-client.ts';
 import type { ProxyTarget } from '../request/api-request.ts';
 
 /** Such servers close idle connections after 90 s, so this peer always closes first. */
-const IDLE_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 /** The most idle connections to one pod. */
 const IDLE_LIMIT = 16;
 
@@ -33,7 +33,7 @@ class ServerAgent extends Agent {
     const fail = (error: Error): void => done?.(error, undefined as never);
     dial().then(
       (dialled) => {
-        if (dialled.ok) done?.(null, secured(dialled.value, server.tls));
+        if (dialled.ok) done?.(null, startTls(dialled.value, server.tls));
         else fail(dialled.error);
       },
       (error: unknown) => fail(asSkeinError(error)),
@@ -42,4 +42,4 @@ class ServerAgent extends Agent {
 }
 
 export const createServerAgent = (): Agent =>
-  new ServerAgent({ keepAlive: true, maxFreeSockets: IDLE_LIMIT, timeout: IDLE_MS });
+  new ServerAgent({ keepAlive: true, maxFreeSockets: IDLE_LIMIT, timeout: IDLE_TIMEOUT_MS });

@@ -7,7 +7,7 @@ import type { ServerOptions, WebSocket } from 'ws';
 import { createWebSocketStream, WebSocketServer } from 'ws';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 import { asSkeinError } from '../../../runtime/index.ts';
-import type { Gateway } from '../api-server.ts';
+import type { ApiHandler } from '../api-server.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { refusal } from '../request/api-request.ts';
 import { tooManyRequests } from '../status.ts';
@@ -18,7 +18,7 @@ import type { PodConnection } from '../streams/pod-connection.ts';
 import { forwardPortsChannels } from '../streams/port-forward-channels.ts';
 import { forwardPortsSpdy } from '../streams/port-forward-spdy.ts';
 import { LAST_READ_MS } from '../streams/stream-transport.ts';
-import { tellWebSocket } from '../streams/one-way-websocket.ts';
+import { streamToWebSocket } from '../streams/one-way-websocket.ts';
 import type { HttpProxy } from './http-proxy.ts';
 import type { ReadRequest } from './request-reader.ts';
 
@@ -29,7 +29,7 @@ const MESSAGE_LIMIT_BYTES = 1024 * 1024;
 const SESSIONS_LIMIT = 256;
 
 /** A ping detects an unnoticed disconnect: when it cannot be sent, the connection breaks. */
-const PING_MS = 30_000;
+const PING_INTERVAL_MS = 30_000;
 
 /** The library has `closeTimeout`; its published types do not. */
 const WEB_SOCKETS: ServerOptions & { readonly closeTimeout: number } = {
@@ -40,7 +40,7 @@ const WEB_SOCKETS: ServerOptions & { readonly closeTimeout: number } = {
 };
 
 export interface StreamUpgradeOptions {
-  readonly gateway: Gateway;
+  readonly gateway: ApiHandler;
   readonly proxy: HttpProxy;
   readonly clock: Clock;
   readonly log: Logger;
@@ -106,9 +106,9 @@ export function createStreamUpgrade({
       sessions.set(socket, () => webSocket.close(CLOSE.goingAway));
       const ping = (): void => {
         webSocket.ping();
-        timer = clock.setTimer(PING_MS, ping);
+        timer = clock.setTimer(PING_INTERVAL_MS, ping);
       };
-      let timer = clock.setTimer(PING_MS, ping);
+      let timer = clock.setTimer(PING_INTERVAL_MS, ping);
       webSocket.once('close', () => timer.cancel());
       ready(webSocket).catch((error: unknown) => {
         log.warn('stream session failed', { why: asSkeinError(error).message });
@@ -183,7 +183,7 @@ export function createStreamUpgrade({
       // If the handshake fails, only the socket's close event reports it, and the stream must end then.
       if (told.type === 'stream') socket.once('close', () => told.stream.destroy());
       shakeHands(message, socket, head, protocol, (webSocket) =>
-        tellWebSocket(webSocket, told, protocol),
+        streamToWebSocket(webSocket, told, protocol),
       );
     } else if (!socket.destroyed) connect(outcome, message, socket, head);
     else if (outcome.type === 'command') outcome.session.kill();

@@ -8,13 +8,13 @@ import { createPace } from '../pace.ts';
 import type { EventSink } from '../request/api-request.ts';
 import { bytesOfEvent } from '../watch/wire.ts';
 import { drained, isGone } from './drain.ts';
-import type { SendingRoom } from './send-budget.ts';
+import type { SendBudget } from './send-budget.ts';
 
 /** Returns the function that sends a watch's events, once its headers are sent. */
 export type WatchOutbox = (response: ServerResponse) => EventSink;
 
 /** Create one for all watchers of a server. */
-export function createWatchOutbox(clock: Clock, room: SendingRoom): WatchOutbox {
+export function createWatchOutbox(clock: Clock, room: SendBudget): WatchOutbox {
   /** The watchers with waiting events, first come, first served. */
   const sends = new Set<() => void>();
   let isSending = false;

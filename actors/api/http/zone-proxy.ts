@@ -19,7 +19,7 @@ export interface OtherZones {
   readonly open: (zone: string) => Promise<Result<Duplex>>;
 }
 
-export interface LeadingOptions {
+export interface ZoneProxyOptions {
   readonly zones: OtherZones;
   readonly clock: Clock;
   readonly log: Logger;
@@ -31,7 +31,7 @@ export interface LeadingOptions {
 const ALERT = Buffer.from([21, 3, 3, 0, 2, 2, 80]);
 
 /** Returns a function that closes the proxied connections. */
-export function leadToZones(server: Server, options: LeadingOptions): () => void {
+export function proxyToZones(server: Server, options: ZoneProxyOptions): () => void {
   const { zones, clock, log, helloMs } = options;
   const ledOn = new Set<Socket>();
   const secure = server.listeners('connection') as ((socket: Socket) => void)[];
@@ -50,7 +50,7 @@ export function leadToZones(server: Server, options: LeadingOptions): () => void
   server.removeAllListeners('connection');
   server.on('connection', (socket) => {
     if (zones.names().length === 0) return serve(socket);
-    lookAt(socket, clock, helloMs, (serverName = '') => {
+    peekServerName(socket, clock, helloMs, (serverName = '') => {
       const zone = zoneNamed(serverName);
       if (zone === undefined || !zones.names().includes(zone)) serve(socket);
       else void leadOn(socket, zone);
@@ -60,7 +60,7 @@ export function leadToZones(server: Server, options: LeadingOptions): () => void
 }
 
 /** Reads the name in the hello, and puts back what it has read. Closes connections that end before, or take too long. */
-function lookAt(
+function peekServerName(
   socket: Socket,
   clock: Clock,
   withinMs: number,

@@ -2,7 +2,7 @@
 
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { broughtSchema } from './custom-schemas.ts';
+import { customSchema } from './custom-schemas.ts';
 import type { GroupVersionKind } from './definition-names.ts';
 import { definitionOf, publishedName } from './definition-names.ts';
 import type { Path } from './operations.ts';
@@ -42,7 +42,7 @@ export async function contentsOf(
     const { group, version, kind: name, brought: schema } = resource;
     if (schema !== undefined) {
       const kind = { group, version, kind: name };
-      const make = (): JsonObject => broughtSchema(dialect, schema.written(), kind);
+      const make = (): JsonObject => customSchema(dialect, schema.written(), kind);
       brought.set(definitionOf(kind, true), make);
     }
     paths.push(...pathsOf(resource));

@@ -74,7 +74,7 @@ function published(dialect: Dialect, written: WrittenSchema, isRoot: boolean): J
 }
 
 /** The definition of a user's kind. */
-export function broughtSchema(
+export function customSchema(
   dialect: Dialect,
   written: WrittenSchema,
   kind: GroupVersionKind,

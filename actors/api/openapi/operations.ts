@@ -57,7 +57,7 @@ const tagOf = ({ group, version }: GroupVersionKind): string => {
  * For each verb of discovery: the HTTP method, Kubernetes' action, the start of the operation's id, and the status
  * codes.
  */
-const DEEDS: Readonly<Record<string, readonly [Method, string, string, readonly number[]]>> = {
+const ACTIONS: Readonly<Record<string, readonly [Method, string, string, readonly number[]]>> = {
   get: ['get', 'get', 'read', [200]],
   list: ['get', 'list', 'list', [200]],
   create: ['post', 'post', 'create', [200, 201, 202]],
@@ -80,7 +80,7 @@ function promised(asked: GroupVersionKind, action: string): readonly Parameter[]
     : parameters;
 }
 
-interface Place {
+interface OperationTarget {
   readonly resource: ServedResource;
   readonly kind: GroupVersionKind;
   readonly definition: string;
@@ -88,8 +88,11 @@ interface Place {
   readonly words: string;
 }
 
-function operation(verb: string, { resource, kind, definition, words }: Place): Operation {
-  const [method, action, begin, codes] = DEEDS[verb]!;
+function operation(
+  verb: string,
+  { resource, kind, definition, words }: OperationTarget,
+): Operation {
+  const [method, action, begin, codes] = ACTIONS[verb]!;
   const isDelete = method === 'delete';
   const bodyOf = isDelete
     ? 'meta.v1.DeleteOptions'
@@ -115,10 +118,14 @@ function operation(verb: string, { resource, kind, definition, words }: Place): 
 }
 
 /** The operations for those verbs that the resource supports. */
-const served = (place: Place, verbs: readonly string[], wanted: readonly string[]): Operation[] =>
+const served = (
+  place: OperationTarget,
+  verbs: readonly string[],
+  wanted: readonly string[],
+): Operation[] =>
   wanted.filter((verb) => verbs.includes(verb)).map((verb) => operation(verb, place));
 
-function subresourcePath(base: string, place: Place, sub: ServedSubresource): Path {
+function subresourcePath(base: string, place: OperationTarget, sub: ServedSubresource): Path {
   const { resource } = place;
   const kind = {
     group: sub.group ?? resource.group,
@@ -128,13 +135,13 @@ function subresourcePath(base: string, place: Place, sub: ServedSubresource): Pa
   const isOwn = kind.group === resource.group && kind.kind === resource.kind;
   const isText = sub.name === 'log';
   const isConnect = kind.kind.endsWith('Options');
-  const inner: Place = {
+  const inner: OperationTarget = {
     resource,
     kind,
     definition: isOwn ? place.definition : definitionOf(kind),
     words: place.words + capital(sub.name),
   };
-  const operations = served(inner, sub.verbs, Object.keys(DEEDS)).map((made) =>
+  const operations = served(inner, sub.verbs, Object.keys(ACTIONS)).map((made) =>
     isText || isConnect ? asText(made, sub.name, isConnect) : made,
   );
   return { path: `${base}/${sub.name}`, parameters: [pathParameter('name')], operations };
@@ -164,13 +171,13 @@ export function pathsOf(resource: ServedResource): readonly Path[] {
   const definition = resource.brought ? definitionOf(kind, true) : definitionOf(kind);
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
   const scope = namespaced ? `${root}/namespaces/{namespace}` : root;
-  const place: Place = {
+  const place: OperationTarget = {
     resource,
     kind,
     definition,
     words: (namespaced ? 'Namespaced' : '') + name,
   };
-  const everywhere: Place = { ...place, words: `${name}ForAllNamespaces` };
+  const everywhere: OperationTarget = { ...place, words: `${name}ForAllNamespaces` };
   const inNamespace = (path: Path): Path =>
     namespaced ? { ...path, parameters: [...path.parameters, pathParameter('namespace')] } : path;
   const base = `${scope}/${plural}/{name}`;

@@ -68,22 +68,24 @@ function answerDocument(
 }
 
 /** The memory limit for the cached documents of custom kinds. */
-const BROUGHT_LIMIT_BYTES = 16 * 1024 * 1024;
+const CUSTOM_LIMIT_BYTES = 16 * 1024 * 1024;
 
-const isBrought = ({ resources }: GroupVersion): boolean =>
+const hasCustomKinds = ({ resources }: GroupVersion): boolean =>
   resources.some(({ brought }) => brought !== undefined);
 
 /** Changes when the definitions of these kinds do. */
 const revisionOf = ({ resources }: GroupVersion): string =>
   resources.map(({ plural, brought }) => `${plural}@${brought?.revision}`).join();
 
-interface Kept<T> {
+interface BuildCache<T> {
   readonly get: (key: string) => T | undefined;
   readonly set: (key: string, value: T) => void;
 }
 
 /** Builds each item once. Concurrent requests wait for the same build. */
-function createWorkshop<T>(kept: Kept<T>): (key: string, build: () => Promise<T>) => Promise<T> {
+function createCachedBuilder<T>(
+  kept: BuildCache<T>,
+): (key: string, build: () => Promise<T>) => Promise<T> {
   const underway = new Map<string, Promise<T>>();
   return async (key, build) => {
     const known = kept.get(key) ?? underway.get(key);
@@ -105,27 +107,27 @@ export function createPublication(options: PublicationOptions): Publication {
   const { catalog, version, clock } = options;
   const pace = createPace(clock);
   // Built-in kinds never change, and all clients ask for them.
-  const document = createWorkshop(new Map<string, Document>());
-  const piece = createWorkshop(new Map<string, Piece>());
-  const broughtDocument = createWorkshop(
-    createBoundedCache<Document>(BROUGHT_LIMIT_BYTES, ({ bytes }) => bytes.length),
+  const document = createCachedBuilder(new Map<string, Document>());
+  const piece = createCachedBuilder(new Map<string, Piece>());
+  const broughtDocument = createCachedBuilder(
+    createBoundedCache<Document>(CUSTOM_LIMIT_BYTES, ({ bytes }) => bytes.length),
   );
-  const broughtPiece = createWorkshop(
+  const broughtPiece = createCachedBuilder(
     createBoundedCache<Piece>(
-      BROUGHT_LIMIT_BYTES,
+      CUSTOM_LIMIT_BYTES,
       ({ paths, definitions }) => paths.bytes.length + definitions.bytes.length,
     ),
   );
 
   /** The hash of a document that need not be built to know it. */
   const hashOf = async (entry: GroupVersion): Promise<string> =>
-    isBrought(entry)
+    hasCustomKinds(entry)
       ? hash64(`${version} ${nameOf(entry)} ${revisionOf(entry)}`)
       : (await documentV3(entry)).hash;
 
   const documentV3 = (entry: GroupVersion): Promise<Document> => {
     const build = (): Promise<Document> => buildV3([entry], version, pace);
-    if (!isBrought(entry)) return document(nameOf(entry), build);
+    if (!hasCustomKinds(entry)) return document(nameOf(entry), build);
     return broughtDocument(`${nameOf(entry)} ${revisionOf(entry)}`, async () => ({
       ...(await build()),
       hash: await hashOf(entry),
@@ -134,9 +136,9 @@ export function createPublication(options: PublicationOptions): Publication {
 
   const documentV2 = async (name: string, form: FormV2): Promise<Document> => {
     const all = catalog();
-    const common = all.filter((entry) => !isBrought(entry));
+    const common = all.filter((entry) => !hasCustomKinds(entry));
     const pieces = [await piece(name, () => form.piece(common, false, pace))];
-    for (const entry of all.filter(isBrought)) {
+    for (const entry of all.filter(hasCustomKinds)) {
       const key = `${name} ${nameOf(entry)} ${revisionOf(entry)}`;
       pieces.push(await broughtPiece(key, () => form.piece([entry], true, pace)));
     }

@@ -2,7 +2,7 @@
 
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { ExtraRequest, ExtraResources } from '../extra-resources.ts';
-import { extraPlace } from '../extra-resources.ts';
+import { extraGroupVersion } from '../extra-resources.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { User } from '../request/api-request.ts';
 import { isObject } from '../request/body.ts';
@@ -57,7 +57,7 @@ export async function firingAlerts(
 ): Promise<readonly FiringAlert[]> {
   const resource = extras.find(({ plural }) => plural === PLURAL);
   if (resource === undefined) return [];
-  const { group } = extraPlace(resource);
+  const { group } = extraGroupVersion(resource);
   const deed = { verb: 'list', group, resource: PLURAL, subresource: '', name: '' };
   const mayIn = (namespace: string): boolean =>
     authorize(user, { type: 'resource', ...deed, namespace }).allowed;

@@ -5,16 +5,16 @@ import { sorted } from '../../promql/evaluation/sorting.ts';
 import { labelValue, METRIC_NAME, type Labels } from '../../promql/labels.ts';
 import type { LeafSource, MetricDescription, Missing, Steps } from '../../promql/leaf.ts';
 import type { Matcher } from '../../promql/matchers.ts';
-import { answerQuestion } from '../../promql/query.ts';
+import { evaluateQuery } from '../../promql/query.ts';
 import {
   EVALUATION_WORK_LIMIT,
   labelBytes,
   labelWork,
   type QueryBudget,
 } from '../../promql/query-budget.ts';
-import { OverloadError, QuestionError } from '../../promql/query-error.ts';
+import { OverloadError, QueryError } from '../../promql/query-error.ts';
 import { parseSelectors } from '../../promql/syntax/parser.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import { createQuerySlots, type TakeSlot } from '../query-slots.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
@@ -27,7 +27,7 @@ import { PROMETHEUS_ROOT } from './prometheus-path.ts';
 import {
   durationIn,
   FORM_LIMIT_BYTES,
-  formOfQuestion,
+  formOfQuery,
   limitIn,
   stepsIn,
   timeIn,
@@ -48,7 +48,7 @@ const SLOTS = { what: 'queries', slots: 20, slotsPerUser: 10 };
 const slotsOf = new WeakMap<LeafSource, TakeSlot>();
 
 interface Asked {
-  readonly options: GatewayOptions;
+  readonly options: ApiOptions;
   readonly source: LeafSource;
   readonly user: User;
   /** The account that the slot and the memory are charged to. */
@@ -94,7 +94,7 @@ function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
   const limit = limitIn(form);
   const lookbackMs = durationIn(form, 'lookback_delta');
   return limited(asked, async (budget) => {
-    const answer = await answerQuestion(source, {
+    const answer = await evaluateQuery(source, {
       text: form.get('query') ?? '',
       steps,
       readable,
@@ -195,7 +195,7 @@ const answers: Readonly<Record<string, (asked: Asked) => ApiResponse | Promise<A
   },
   query_range: (asked) => answered(asked, stepsIn(asked.form)),
   series: async (asked) => {
-    if (!asked.form.has('match[]')) throw new QuestionError('match[] is missing: select series');
+    if (!asked.form.has('match[]')) throw new QueryError('match[] is missing: select series');
     return limited(asked, async (budget) => {
       const { series, missing } = await found(asked, budget);
       const object = (labels: Labels): string => JSON.stringify(labelsObject(labels));
@@ -226,7 +226,7 @@ function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {
-    throw new QuestionError(`label ${JSON.stringify(segment)} is not percent-encoded UTF-8`);
+    throw new QueryError(`label ${JSON.stringify(segment)} is not percent-encoded UTF-8`);
   }
 }
 
@@ -261,7 +261,7 @@ async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
 
 /** Serves a path below /prometheus. Any user may query, and sees only what their other rights let them read. */
 export async function answerPrometheus(
-  options: GatewayOptions,
+  options: ApiOptions,
   request: ApiRequest,
   path: string,
   user: User,
@@ -273,13 +273,13 @@ export async function answerPrometheus(
     return failure(413, `the form is too large, the limit is ${FORM_LIMIT_BYTES / 1024} KiB`);
   }
   const readable = readableSeries(objects.view, authorization.authorize, user);
-  const form = formOfQuestion(request);
+  const form = formOfQuery(request);
   const charged = tenantOf(user.name);
   const asked = { options, source, user, charged, form, readable, nowMs: clock.wallMs() };
   try {
     return await answerAt(asked, path.slice(PROMETHEUS_ROOT.length));
   } catch (error) {
-    if (!(error instanceof QuestionError)) throw error;
+    if (!(error instanceof QueryError)) throw error;
     return failure(error instanceof OverloadError ? 429 : 400, error.message);
   }
 }

@@ -1,7 +1,7 @@
 // The parameters of Prometheus' API: in the query, or in a form that is posted.
 
 import { numberOf } from '../../promql/numbers.ts';
-import { QuestionError } from '../../promql/query-error.ts';
+import { QueryError } from '../../promql/query-error.ts';
 import { durationMs } from '../../promql/syntax/durations.ts';
 import type { Steps } from '../../promql/leaf.ts';
 import type { ApiRequest } from '../request/api-request.ts';
@@ -10,7 +10,7 @@ import type { ApiRequest } from '../request/api-request.ts';
 export const FORM_LIMIT_BYTES = 256 * 1024;
 
 /** Those of a posted form come first. */
-export function formOfQuestion({ method, query, body }: ApiRequest): URLSearchParams {
+export function formOfQuery({ method, query, body }: ApiRequest): URLSearchParams {
   if (method !== 'POST') return query;
   return new URLSearchParams([...new URLSearchParams(Buffer.from(body).toString()), ...query]);
 }
@@ -24,7 +24,7 @@ export function timeIn(form: URLSearchParams, name: string, otherwise: number): 
   if (given === '') return otherwise;
   const ms = DATE.test(given) ? Date.parse(given) : Math.round(numberOf(given) * 1000);
   if (Number.isSafeInteger(ms)) return ms;
-  throw new QuestionError(
+  throw new QueryError(
     `${name} is ${JSON.stringify(given)}: give seconds since 1970, or a time such as 2026-12-21T10:00:00Z`,
   );
 }
@@ -35,7 +35,7 @@ export function durationIn(form: URLSearchParams, name: string): number | undefi
   if (given === '') return undefined;
   const ms = durationMs(given) ?? Math.round(numberOf(given) * 1000);
   if (ms > 0 && Number.isSafeInteger(ms)) return ms;
-  throw new QuestionError(
+  throw new QueryError(
     `${name} is ${JSON.stringify(given)}: give seconds or a duration such as 30s, more than 0`,
   );
 }
@@ -44,15 +44,15 @@ export function durationIn(form: URLSearchParams, name: string): number | undefi
 export function limitIn(form: URLSearchParams): number {
   const given = form.get('limit') ?? '';
   if (!/^\d*$/.test(given)) {
-    throw new QuestionError(`limit is ${JSON.stringify(given)}: give a whole number`);
+    throw new QueryError(`limit is ${JSON.stringify(given)}: give a whole number`);
   }
   return Number(given) || Infinity;
 }
 
 export function stepsIn(form: URLSearchParams): Steps {
   const missing = ['start', 'end', 'step'].find((name) => (form.get(name) ?? '') === '');
-  if (missing !== undefined) throw new QuestionError(`${missing} is missing`);
+  if (missing !== undefined) throw new QueryError(`${missing} is missing`);
   const [startMs, endMs] = [timeIn(form, 'start', 0), timeIn(form, 'end', 0)];
-  if (endMs < startMs) throw new QuestionError('the end is before the start');
+  if (endMs < startMs) throw new QueryError('the end is before the start');
   return { startMs, endMs, stepMs: durationIn(form, 'step')! };
 }

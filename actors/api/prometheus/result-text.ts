@@ -3,7 +3,7 @@
 import { labelPairs, type Labels } from '../../promql/labels.ts';
 import { NO_VALUE, type Missing, type Steps } from '../../promql/leaf.ts';
 import { numberText } from '../../promql/numbers.ts';
-import type { Answer, AnswerValue } from '../../promql/query.ts';
+import type { QueryResult, ResultValue } from '../../promql/query.ts';
 
 export const labelsObject = (labels: Labels): Readonly<Record<string, string>> =>
   Object.fromEntries(labelPairs(labels));
@@ -24,7 +24,7 @@ interface Written {
   readonly parts: readonly (() => string)[];
 }
 
-function written(value: AnswerValue, { startMs, stepMs }: Steps): Written {
+function written(value: ResultValue, { startMs, stepMs }: Steps): Written {
   const timeOf = (step: number): number => startMs + step * stepMs;
   const isInstant = stepMs === 0;
   const series = (labels: Labels, said: string): string =>
@@ -69,7 +69,11 @@ function notesText(warnings: readonly string[], infos: readonly string[] = []): 
 }
 
 /** The result in chunks. `limit` truncates the series, which adds a warning. */
-export function* answerPieces(answer: Answer, steps: Steps, limit: number): Generator<Uint8Array> {
+export function* answerPieces(
+  answer: QueryResult,
+  steps: Steps,
+  limit: number,
+): Generator<Uint8Array> {
   const { type, parts } = written(answer.value, steps);
   const isList = type === 'vector' || type === 'matrix';
   const open = `{"status":"success","data":{"resultType":"${type}","result":${isList ? '[' : ''}`;

@@ -3,13 +3,13 @@
 import { createBoundedCache } from '../../values/bounded-cache.ts';
 
 /** The cache's limit in bytes, and as a fraction of memory. Nothing is cached until a client asks for protobuf. */
-const KEPT_BYTES_LIMIT = 64 * 1024 * 1024;
-const KEPT_PART = 1 / 32;
+const CACHE_BYTES_LIMIT = 64 * 1024 * 1024;
+const CACHE_FRACTION = 1 / 32;
 
 /** What an item costs beside its bytes. */
 const ENTRY_BYTES = 300;
 
-interface KeptItem {
+interface CachedItem {
   readonly revision: number;
   readonly item: Uint8Array;
 }
@@ -18,12 +18,12 @@ interface KeptItem {
  * Returns the cached item for this key and revision, or else the result of `encode`. An object in its stored form uses
  * its store key, and any other form of it a longer key.
  */
-export type KeptItems = (key: string, revision: number, encode: () => Uint8Array) => Uint8Array;
+export type EncodedCache = (key: string, revision: number, encode: () => Uint8Array) => Uint8Array;
 
-export function createKeptItems(memoryBytes = Infinity): KeptItems {
+export function createEncodedCache(memoryBytes = Infinity): EncodedCache {
   const items = createBoundedCache(
-    Math.min(KEPT_BYTES_LIMIT, memoryBytes * KEPT_PART),
-    ({ item }: KeptItem) => item.length + ENTRY_BYTES,
+    Math.min(CACHE_BYTES_LIMIT, memoryBytes * CACHE_FRACTION),
+    ({ item }: CachedItem) => item.length + ENTRY_BYTES,
   );
   return (key, revision, encode) => {
     const known = items.get(key);

@@ -7,10 +7,10 @@ import type { VersionBound } from '../request/parameters.ts';
 import { revisionTooLarge } from '../status.ts';
 
 /** How long a read waits until the leader confirms that the data is the newest. */
-const BARRIER_MS = 1_000;
+const BARRIER_TIMEOUT_MS = 1_000;
 
 /** How long a read waits for a revision that another peer has applied and this one has not. */
-const CATCH_UP_MS = 3_000;
+const CATCH_UP_TIMEOUT_MS = 3_000;
 
 /** How fresh the answer is, and a warning if it may be outdated. */
 export interface Freshness {
@@ -60,12 +60,12 @@ export async function awaitFreshness(
 ): Promise<Freshness> {
   if (bound.revision === 0) return { atLeast: 0 };
   if (bound.revision !== undefined) {
-    if (!(await applied(store, clock, bound.revision, CATCH_UP_MS))) {
+    if (!(await applied(store, clock, bound.revision, CATCH_UP_TIMEOUT_MS))) {
       throw revisionTooLarge(bound.revision, store.view.revision());
     }
     return { atLeast: bound.revision };
   }
-  const barrier = await store.barrier(BARRIER_MS);
+  const barrier = await store.barrier(BARRIER_TIMEOUT_MS);
   if (barrier.ok) return { atLeast: barrier.value };
   const warning = `this peer has no contact with a quorum of its zone: the answer ${age(store)}`;
   return { atLeast: 0, warning };

@@ -7,7 +7,7 @@ import { writeYaml, yamlPieces } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import type { Status } from '../status.ts';
-import type { Guest } from '../federation/remote-identifiers.ts';
+import type { RemoteOrigin } from '../federation/remote-identifiers.ts';
 
 /** An HTTP server in the cluster to which a request is forwarded. */
 export interface ProxyTarget {
@@ -49,7 +49,7 @@ export interface ApiRequest {
   /** The address that it came from, as far as known. */
   readonly from?: string | undefined;
   /** The zone that forwarded the request, if any. */
-  readonly guest?: Guest;
+  readonly guest?: RemoteOrigin;
 }
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;

@@ -1,7 +1,7 @@
 // Finds duplicate fields in a JSON text, of which a parser silently keeps the last.
 
 /** The most fields in a result. */
-const TOLD_LIMIT = 100;
+const REPORTED_LIMIT = 100;
 
 interface Level {
   readonly isArray: boolean;
@@ -79,7 +79,7 @@ function visitKeys(text: string, visit: (isRepeated: boolean, pathOf: () => stri
 export function duplicateFields(text: string): readonly string[] {
   const found = new Set<string>();
   visitKeys(text, (isRepeated, pathOf) => {
-    if (isRepeated && found.size < TOLD_LIMIT) found.add(pathOf());
+    if (isRepeated && found.size < REPORTED_LIMIT) found.add(pathOf());
   });
   return [...found];
 }
@@ -94,7 +94,7 @@ export function strictFaults(text: string, unknownFields: readonly string[]): re
   const unknown = new Set(unknownFields);
   const found = new Set<string>();
   visitKeys(text, (isRepeated, pathOf) => {
-    if (found.size >= TOLD_LIMIT || (!isRepeated && unknown.size === 0)) return;
+    if (found.size >= REPORTED_LIMIT || (!isRepeated && unknown.size === 0)) return;
     const path = pathOf();
     if (unknown.has(path)) found.add(`unknown field ${JSON.stringify(path)}`);
     else if (isRepeated) found.add(duplicateField(path));

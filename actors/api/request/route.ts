@@ -77,7 +77,7 @@ function verbOf(method: string, named: boolean, watches: boolean): Verb {
 }
 
 /** Splits the path after the version into namespace, plural, name and subresource. */
-function place(rest: readonly string[]): {
+function parseResourcePath(rest: readonly string[]): {
   namespace: string;
   plural: string;
   name: string;
@@ -116,7 +116,7 @@ function parseOwn(method: string, path: string, query: URLSearchParams): Route {
   const names = tail.map(decode);
   const [group, version, rest] =
     root === 'api' ? ['', names[0]!, names.slice(1)] : [names[0]!, names[1]!, names.slice(2)];
-  const placed = place(rest);
+  const placed = parseResourcePath(rest);
   const { name, subresource } = placed;
   // A HEAD request has no body that could carry events.
   const watches = method === 'GET' && ['1', 'true'].includes(query.get('watch') ?? '');

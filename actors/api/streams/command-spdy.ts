@@ -9,13 +9,13 @@ import type { Clock } from '../../../runtime/index.ts';
 import type { ExecSession } from '../../objects/containers/pod-streams.ts';
 import { parseResize } from './channel-protocol.ts';
 import type { ExecStreams } from './pod-exec.ts';
-import { finalWords } from './pod-exec.ts';
+import { exitMessage } from './pod-exec.ts';
 import { serveSpdy } from '../../objects/spdy/spdy-connection.ts';
 import type { CommandProtocol } from './stream-transport.ts';
 import { LAST_READ_MS } from './stream-transport.ts';
 
 /** A client that has not opened its streams after this time is considered gone. */
-const STREAMS_WAIT_MS = 30_000;
+const STREAMS_TIMEOUT_MS = 30_000;
 
 /** The most bytes of one message on the resize stream, which is JSON without a length. */
 const RESIZE_LIMIT_BYTES = 1_024;
@@ -57,7 +57,7 @@ export async function bridgeCommandSpdy(
     const finish = (): void => connection.finish(LAST_READ_MS);
     join(opened, command).then(finish, finish);
   });
-  const late = clock.setTimer(STREAMS_WAIT_MS, () => connection.close());
+  const late = clock.setTimer(STREAMS_TIMEOUT_MS, () => connection.close());
   const why = await connection.closed;
   late.cancel();
   session.kill();
@@ -77,7 +77,7 @@ async function join(opened: ReadonlyMap<string, Duplex>, command: SpdyCommand): 
   if (exited.ok) await Promise.all(outputs);
   const told = opened.get('error')!;
   told.resume();
-  told.write(finalWords(exited, command.protocol));
+  told.write(exitMessage(exited, command.protocol));
   for (const stream of opened.values()) stream.end();
   await Promise.all([...opened.values()].map((stream) => written(stream)));
 }

@@ -8,7 +8,7 @@ import { CHANNEL, frame, packed, parseFrame } from './channel-protocol.ts';
 import { bytesOf, CLOSE, discard, sendOutput } from './channel-socket.ts';
 import { mayBeHasty, untilSettled } from './early-reader.ts';
 import type { ExecStreams } from './pod-exec.ts';
-import { finalWords } from './pod-exec.ts';
+import { exitMessage } from './pod-exec.ts';
 
 /** When this many bytes of standard input wait for the command, the socket is not read. */
 const STDIN_HIGH_WATER_BYTES = 1024 * 1024;
@@ -71,7 +71,7 @@ export async function bridgeCommand(socket: WebSocket, command: WebSocketCommand
   const exited = await session.exited;
   if (exited.ok) await Promise.all(outputs);
   ended = true;
-  const words = finalWords(exited, protocol);
+  const words = exitMessage(exited, protocol);
   if (words === '') socket.close(CLOSE.normal);
   else {
     const message = packed(frame(CHANNEL.error, words), protocol);

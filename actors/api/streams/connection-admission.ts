@@ -3,7 +3,7 @@
 import type { Exchange } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { flag } from '../request/parameters.ts';
-import { askAbout } from '../writes/admission-step.ts';
+import { admitOther } from '../writes/admission-step.ts';
 import { forwardedPorts } from './port-forward.ts';
 
 const KINDS: Readonly<Record<string, string>> = {
@@ -32,7 +32,7 @@ export async function admitConnection(exchange: Exchange): Promise<Exchange> {
   const { request, route, definition } = exchange;
   const kind = KINDS[route.subresource] ?? `${definition.names.kind}ProxyOptions`;
   const asked = optionsOf(exchange);
-  const options = await askAbout(exchange, 'CONNECT', { group: '', version: 'v1', kind }, asked);
+  const options = await admitOther(exchange, 'CONNECT', { group: '', version: 'v1', kind }, asked);
   if (options === asked) return exchange;
   if (route.proxyPath !== undefined) {
     const { path } = options;

@@ -14,7 +14,7 @@ const FIRST_CAREFUL_MINOR = 34;
 export const SETTLING_MS = 100;
 
 /** A client that answers no ping is not one of the affected clients, and gets its output after this time. */
-export const PONG_WAIT_MS = 2_000;
+export const PONG_TIMEOUT_MS = 2_000;
 
 /** client-go speaks only v5 and always sends a name, but only kubectl's name tells its version. */
 export function mayBeHasty(protocol: ChannelProtocol, userAgent: string | undefined): boolean {
@@ -35,7 +35,7 @@ export function untilSettled(socket: WebSocket, clock: Clock): Promise<void> {
       timer.cancel();
       timer = clock.setTimer(SETTLING_MS, settled);
     };
-    let timer = clock.setTimer(PONG_WAIT_MS, settled);
+    let timer = clock.setTimer(PONG_TIMEOUT_MS, settled);
     socket.once('pong', begun).once('message', settled).once('close', settled);
     socket.ping();
   });

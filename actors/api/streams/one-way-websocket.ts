@@ -8,28 +8,29 @@ import { CLOSE, sendAll } from './channel-socket.ts';
 import { cannotAgree, offersOf, upgradeRequired } from './stream-transport.ts';
 
 /** A streaming response, which continues until one side ends it. */
-export type Told = Extract<ApiResponse, { type: 'stream' | 'watch' }>;
+export type StreamingResponse = Extract<ApiResponse, { type: 'stream' | 'watch' }>;
 
 /** The names of the message formats that clients may request. Clients that name none get bytes. */
 const IN_BASE64 = 'base64.binary.k8s.io';
-const TOLD_PROTOCOLS = ['binary.k8s.io', IN_BASE64];
+const ONE_WAY_PROTOCOLS = ['binary.k8s.io', IN_BASE64];
 
 /** The most unsent bytes for one watcher. One that is further behind is disconnected and must start again. */
 const BACKLOG_BYTES = 16 * 1024 * 1024;
 
 /** Throws 400 if the request upgrades to something else, and 403 if client and server have no protocol in common. */
-export function toldProtocol(headers: Readonly<Record<string, string | undefined>>): string {
+export function oneWayProtocol(headers: Readonly<Record<string, string | undefined>>): string {
   if (headers['upgrade']?.toLowerCase() !== 'websocket') throw upgradeRequired();
   const offers = offersOf(headers['sec-websocket-protocol']);
-  const protocol = offers.length === 0 ? '' : TOLD_PROTOCOLS.find((name) => offers.includes(name));
-  if (protocol === undefined) throw cannotAgree(offers, TOLD_PROTOCOLS);
+  const protocol =
+    offers.length === 0 ? '' : ONE_WAY_PROTOCOLS.find((name) => offers.includes(name));
+  if (protocol === undefined) throw cannotAgree(offers, ONE_WAY_PROTOCOLS);
   return protocol;
 }
 
 /** Runs until everything is sent or the client is gone. */
-export async function tellWebSocket(
+export async function streamToWebSocket(
   socket: WebSocket,
-  told: Told,
+  told: StreamingResponse,
   protocol: string,
 ): Promise<void> {
   socket.on('error', () => socket.terminate());

@@ -97,7 +97,7 @@ export function exitStatus(exited: Result<number>): Partial<Status> {
 }
 
 /** Reports the exit in the protocol's format. Versions before v4 expect plain text, where no text means success. */
-export function finalWords(exited: Result<number>, protocol: string): string {
+export function exitMessage(exited: Result<number>, protocol: string): string {
   const status = exitStatus(exited);
   if (/^v[45]\./.test(protocol)) return JSON.stringify(status);
   return status.status === 'Success' ? '' : (status.message ?? '');

@@ -9,7 +9,7 @@ import type { SpdyHeaders } from '../../objects/spdy/spdy-headers.ts';
 import { serveSpdy } from '../../objects/spdy/spdy-connection.ts';
 
 /** The second stream of a connection must follow the first within this time. */
-const PAIR_WAIT_MS = 30_000;
+const PAIR_TIMEOUT_MS = 30_000;
 
 /** The longest id of a connection. */
 const ID_LENGTH_LIMIT = 64;
@@ -33,7 +33,7 @@ export async function forwardPortsSpdy(
     const found = pairs.get(id);
     if (found !== undefined) return found;
     const streams = new Map<string, Duplex>();
-    const late = clock.setTimer(PAIR_WAIT_MS, () => {
+    const late = clock.setTimer(PAIR_TIMEOUT_MS, () => {
       pairs.delete(id);
       for (const stream of streams.values()) stream.destroy();
     });

@@ -13,7 +13,7 @@ import type { Matches, ObjectEvent } from './watch-events.ts';
 import { eventFor } from './watch-events.ts';
 
 /** The time between two bookmarks of an idle watch. */
-const BOOKMARK_MS = 60_000;
+const BOOKMARK_INTERVAL_MS = 60_000;
 
 /** How many objects are sent before it is checked whether the client keeps up. */
 const INITIAL_BATCH = 50;
@@ -108,13 +108,13 @@ export function startWatch(
 
   const onBookmarkTime = (): void => {
     if (following && plan.bookmarks) sendBookmark();
-    if (open) bookmarkTimer = clock.setTimer(BOOKMARK_MS, onBookmarkTime);
+    if (open) bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
   };
   const onLifeOver = (): void => {
     if (plan.bookmarks && following) sendBookmark();
     close();
   };
-  let bookmarkTimer = clock.setTimer(BOOKMARK_MS, onBookmarkTime);
+  let bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
   const lifeTimer = clock.setTimer(plan.lifeMs, onLifeOver);
 
   if (plan.initial.length === 0 && !plan.marksInitialEnd) follow();

@@ -4,7 +4,7 @@
 //                          | yes: with the newest data
 //                      mutate --> prepared again, by all rules --> validate --> committed
 
-import { ADMISSION_MS } from '../../admission/admission.ts';
+import { ADMISSION_TIMEOUT_MS } from '../../admission/admission.ts';
 import { isRefusal } from '../../admission/admission-request.ts';
 import type {
   AdmissionRequest,
@@ -53,8 +53,8 @@ function optionsOf({ route, request }: Exchange): object {
 }
 
 /** The deadline for a request's webhook calls, across all its attempts. */
-export const askingEnd = ({ gateway }: Exchange): number =>
-  gateway.clock.monotonicMs() + ADMISSION_MS;
+export const admissionDeadline = ({ gateway }: Exchange): number =>
+  gateway.clock.monotonicMs() + ADMISSION_TIMEOUT_MS;
 
 export interface Asked {
   readonly operation: Operation;
@@ -89,15 +89,15 @@ function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
 }
 
 /** Whether any webhook or policy could match writes of this kind. */
-export const mayConcernOthers = ({ gateway, definition, route }: Exchange): boolean =>
+export const mayNeedAdmission = ({ gateway, definition, route }: Exchange): boolean =>
   gateway.admission.isNeeded(definition.id, route.namespace);
 
 /** Whether a webhook or a policy matches this write. */
-export const concernsOthers = (exchange: Exchange, asked: Asked): boolean =>
+export const needsAdmission = (exchange: Exchange, asked: Asked): boolean =>
   exchange.gateway.admission.concerns(requestOf(exchange, asked));
 
 /** The object after all webhooks and policies. Throws their refusals, and the errors of `check`. */
-export async function askOthers(
+export async function runAdmission(
   exchange: Exchange,
   asked: Asked,
   complete: Complete,
@@ -115,7 +115,7 @@ export async function askOthers(
  * Runs admission on something that is not an object of the kind, such as a Binding or the options of an exec. May
  * mutate it.
  */
-export async function askAbout(
+export async function admitOther(
   exchange: Exchange,
   operation: 'CONNECT' | 'CREATE',
   other: GroupVersionKind,
@@ -131,10 +131,10 @@ export async function askAbout(
     ...body,
     ...(operation === 'CREATE' && { metadata }),
   } as KubernetesObject;
-  const asked = { operation, object, old: undefined, other, untilMs: askingEnd(exchange) };
-  if (!mayConcernOthers(exchange) || !concernsOthers(exchange, asked)) return body;
+  const asked = { operation, object, old: undefined, other, untilMs: admissionDeadline(exchange) };
+  if (!mayNeedAdmission(exchange) || !needsAdmission(exchange, asked)) return body;
   const same = (made: KubernetesObject): KubernetesObject => made;
-  return (await askOthers(exchange, asked, same, same)) as JsonObject;
+  return (await runAdmission(exchange, asked, same, same)) as JsonObject;
 }
 
 /** An object that may be invalid, with its validation error. */
@@ -151,7 +151,7 @@ export function draft(exchange: Exchange, make: (exchange: Exchange) => Kubernet
     return { object: make(exchange) };
   } catch (error) {
     const isInvalid = error instanceof StatusError && error.status.reason === 'Invalid';
-    if (!isInvalid || !mayConcernOthers(exchange)) throw error;
+    if (!isInvalid || !mayNeedAdmission(exchange)) throw error;
     return { object: make({ ...exchange, isDraft: true }), error };
   }
 }

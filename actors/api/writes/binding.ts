@@ -10,7 +10,7 @@ import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject, isObject } from '../request/body.ts';
 import { conflict, invalid, notFound } from '../status.ts';
-import { askAbout } from './admission-step.ts';
+import { admitOther } from './admission-step.ts';
 import { dryRunOf } from './change.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT } from './commit.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
@@ -40,7 +40,7 @@ export async function bind(exchange: Exchange): Promise<ApiResponse> {
   const given = decodeObject(request.body, request.headers['content-type']);
   checkDuplicateFields(exchange, 'Binding');
   const kind = { group: '', version: 'v1', kind: 'Binding' };
-  const body = await askAbout(exchange, 'CREATE', kind, given);
+  const body = await admitOther(exchange, 'CREATE', kind, given);
   const target = targetOf(exchange, body);
   const uid = isObject(body['metadata']) ? (body['metadata']['uid'] ?? '') : '';
   const isDryRun = dryRunOf(exchange);

@@ -16,7 +16,13 @@ import { lookUp } from '../reads/get.ts';
 import { isDryRun } from '../request/parameters.ts';
 import { conflict, forbidden, notFound } from '../status.ts';
 import type { Asked, Draft } from './admission-step.ts';
-import { askingEnd, askOthers, concernsOthers, draft, mayConcernOthers } from './admission-step.ts';
+import {
+  admissionDeadline,
+  runAdmission,
+  needsAdmission,
+  draft,
+  mayNeedAdmission,
+} from './admission-step.ts';
 import type { Also } from './commit.ts';
 import { catchUp, commit, ATTEMPTS_LIMIT } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';
@@ -27,7 +33,7 @@ import { addressChanges, addressRelease } from './service-writes.ts';
 export type Decide = (old: KubernetesObject, exchange: Exchange) => KubernetesObject;
 
 /** How webhooks and policies see a change. */
-export interface Seen {
+export interface AdmissionView {
   readonly operation: 'DELETE' | 'UPDATE';
   /** What they see instead of the object, such as a Scale, and how it is read again. */
   readonly other?: {
@@ -57,7 +63,7 @@ export interface ChangeOptions {
   /** Writes nothing; by default as the query says. */
   readonly dryRun?: boolean;
   /** Absent when webhooks and policies were asked before. */
-  readonly seen?: Seen;
+  readonly seen?: AdmissionView;
   /** Further writes in the same transaction. May throw a StatusError. */
   readonly alongside?: (old: KubernetesObject) => readonly ObjectWrite[];
 }
@@ -146,12 +152,15 @@ function growthCharges(
 }
 
 /** The object as this peer knows it, or the newest one once this peer has caught up. Throws 404. */
-async function look(exchange: Exchange, caughtUp: number | undefined): Promise<KubernetesObject> {
+async function readCurrent(
+  exchange: Exchange,
+  caughtUp: number | undefined,
+): Promise<KubernetesObject> {
   const { route, definition } = exchange;
   const { id: kind } = definition;
   const found = lookUp(exchange, kind, route.namespace, route.name, caughtUp ?? 0);
   if (found !== undefined) return found;
-  if (caughtUp === undefined) return look(exchange, await catchUp(exchange));
+  if (caughtUp === undefined) return readCurrent(exchange, await catchUp(exchange));
   throw notFound(namesOf(exchange), route.name);
 }
 
@@ -165,32 +174,32 @@ const unchanged = (
     { ...next, metadata: { ...next.metadata, resourceVersion: '' } },
   );
 
-interface Question extends Asked {
+interface ChangeAdmission extends Asked {
   /** The whole object as it is stored. */
   readonly before: KubernetesObject;
 }
 
 /** Undefined if no webhook or policy is concerned. */
-function questionAbout(
+function admissionFor(
   exchange: Exchange,
   old: KubernetesObject,
   next: KubernetesObject,
-  { operation, other }: Seen,
+  { operation, other }: AdmissionView,
   untilMs: number,
-): Question | undefined {
-  if (!mayConcernOthers(exchange)) return undefined;
+): ChangeAdmission | undefined {
+  if (!mayNeedAdmission(exchange)) return undefined;
   const shown = other?.shown ?? ((object) => object);
   const object = operation === 'DELETE' ? undefined : shown(next);
   const asked = { operation, object, old: shown(old), other: other?.kind, untilMs };
-  return concernsOthers(exchange, asked) ? { ...asked, before: old } : undefined;
+  return needsAdmission(exchange, asked) ? { ...asked, before: old } : undefined;
 }
 
 /** The next state after webhooks and policies. Throws their refusals. */
-async function askAboutChange(
+async function admitChange(
   exchange: Exchange,
-  asked: Question,
+  asked: ChangeAdmission,
   { object: wanted, error }: Draft,
-  { other, again }: Seen,
+  { other, again }: AdmissionView,
 ): Promise<KubernetesObject> {
   let next = wanted;
   const check = (changed: KubernetesObject): KubernetesObject => {
@@ -200,7 +209,7 @@ async function askAboutChange(
     }
     return other?.shown(next) ?? next;
   };
-  await askOthers(exchange, asked, (changed) => changed, check);
+  await runAdmission(exchange, asked, (changed) => changed, check);
   return next;
 }
 
@@ -214,23 +223,23 @@ export async function change(
   { retries, isRemoval = false, dryRun = dryRunOf(exchange), alongside, seen }: ChangeOptions,
 ): Promise<Changed> {
   let caughtUp: number | undefined;
-  const untilMs = askingEnd(exchange);
+  const untilMs = admissionDeadline(exchange);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
     await exchange.pause?.();
-    const found = await look(exchange, caughtUp);
+    const found = await readCurrent(exchange, caughtUp);
     const [old = found] = isRemoval ? [] : await inAskedVersion(exchange, [found]);
     let next: KubernetesObject;
     let others: readonly ObjectWrite[];
     try {
       const wanted = draft(exchange, (exchange) => decide(old, exchange));
-      const asked = seen && questionAbout(exchange, old, wanted.object, seen, untilMs);
+      const asked = seen && admissionFor(exchange, old, wanted.object, seen, untilMs);
       if (asked === undefined && wanted.error !== undefined) throw wanted.error;
       if (asked !== undefined && caughtUp === undefined) {
         caughtUp = await catchUp(exchange);
         continue;
       }
       next =
-        asked === undefined ? wanted.object : await askAboutChange(exchange, asked, wanted, seen!);
+        asked === undefined ? wanted.object : await admitChange(exchange, asked, wanted, seen!);
       others = [...(alongside?.(old) ?? []), ...growthCharges(exchange, old, next)];
     } catch (error) {
       if (caughtUp !== undefined) throw error;

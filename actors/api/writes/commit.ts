@@ -4,21 +4,21 @@ import type { Transaction } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { assert, failed, SkeinError } from '../../../runtime/index.ts';
 import { isConfiguring, underAdmission } from '../../objects/store/admission-record.ts';
-import type { Deed } from '../../objects/store/write-origin.ts';
+import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { attributesOf } from '../authorization/attributes.ts';
 import { heldHome } from '../federation/shared-write.ts';
-import { surviveHome } from '../federation/replication-wait.ts';
+import { awaitReplication } from '../federation/replication-wait.ts';
 import type { Exchange } from '../exchange.ts';
 import { namesOf } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
 import { checkDefinition, underDefinition } from './definition-writes.ts';
 
 /** The time limit for a write; clients are promised an answer within 5 s, besides the time that webhooks take. */
-const WRITE_MS = 4_800;
+const WRITE_TIMEOUT_MS = 4_800;
 
 /** How long a write waits for the newest data. */
-const BARRIER_MS = 2_000;
+const BARRIER_TIMEOUT_MS = 2_000;
 
 /** How often a write is tried before the client gets a conflict. */
 export const ATTEMPTS_LIMIT = 5;
@@ -39,7 +39,7 @@ export async function commit(
 ): Promise<number | undefined> {
   const { gateway, route, user } = exchange;
   await exchange.pause?.();
-  const behalf = { type: 'user', user, deed: deedOf(exchange) } as const;
+  const behalf = { type: 'user', user, deed: actionOf(exchange) } as const;
   const compare = [
     ...also.compare,
     ...heldHome(exchange),
@@ -54,7 +54,7 @@ export async function commit(
   if (outcome.ok) {
     const { revision } = outcome.value;
     const [first] = writes;
-    if (first !== undefined) await surviveHome(exchange, first.kind, first.object, revision);
+    if (first !== undefined) await awaitReplication(exchange, first.kind, first.object, revision);
     return revision;
   }
   const { code } = outcome.error;
@@ -66,7 +66,7 @@ export async function commit(
 }
 
 /** The user's request, so that the leader can check it against what is written. */
-function deedOf({ route, request }: Exchange): Deed {
+function actionOf({ route, request }: Exchange): UserAction {
   const asked = attributesOf(route, request.method, request.query);
   assert(asked.type === 'resource', 'only objects of a kind are written');
   const { verb, group, resource, subresource, namespace, name } = asked;
@@ -76,8 +76,8 @@ function deedOf({ route, request }: Exchange): Deed {
 async function withDeadline<T>(exchange: Exchange, work: Promise<Result<T>>): Promise<Result<T>> {
   const { clock } = exchange.gateway;
   return new Promise((resolve, reject) => {
-    const timer = clock.setTimer(WRITE_MS, () => {
-      const words = `no quorum answered within ${WRITE_MS} ms: the write may or may not be done`;
+    const timer = clock.setTimer(WRITE_TIMEOUT_MS, () => {
+      const words = `no quorum answered within ${WRITE_TIMEOUT_MS} ms: the write may or may not be done`;
       resolve(failed(new SkeinError('timeout', words)));
     });
     work.then(resolve, reject).finally(() => timer.cancel());
@@ -89,7 +89,7 @@ async function withDeadline<T>(exchange: Exchange, work: Promise<Result<T>>): Pr
  * starts the request again.
  */
 export async function catchUp(exchange: Exchange): Promise<number> {
-  const barrier = await exchange.gateway.store.barrier(BARRIER_MS);
+  const barrier = await exchange.gateway.store.barrier(BARRIER_TIMEOUT_MS);
   if (barrier.ok) {
     checkDefinition(exchange);
     return barrier.value;

@@ -29,11 +29,11 @@ import {
   StatusError,
 } from '../status.ts';
 import {
-  askingEnd,
-  askOthers,
-  concernsOthers,
+  admissionDeadline,
+  runAdmission,
+  needsAdmission,
   draft,
-  mayConcernOthers,
+  mayNeedAdmission,
   returned,
 } from './admission-step.ts';
 import { at, dryRunOf } from './change.ts';
@@ -190,18 +190,22 @@ export async function createObject(
     (route.namespace !== '' &&
       gateway.objects.view.list('ResourceQuota', route.namespace).length > 0);
   // Other creations must not wait for this request's webhooks.
-  const ready = await madeByAll(exchange, make, mayRename);
+  const ready = await makeAdmitted(exchange, make, mayRename);
   const create = (): Promise<KubernetesObject> => createAtOnce(exchange, ready, mayRename);
   return takesTurns ? takeTurns(route.namespace, create) : create();
 }
 
 /** Builds the object from the user's request, built-in admission, webhooks and policies. */
-async function madeByAll(exchange: Exchange, make: Make, mayRename: boolean): Promise<Make> {
+async function makeAdmitted(exchange: Exchange, make: Make, mayRename: boolean): Promise<Make> {
   const whole: Make = (exchange) => admitted(exchange, make(exchange));
-  if (!mayConcernOthers(exchange)) return whole;
+  if (!mayNeedAdmission(exchange)) return whole;
   const { object: first, error } = draft(exchange, make);
-  const asked = { operation: 'CREATE', old: undefined, untilMs: askingEnd(exchange) } as const;
-  if (!concernsOthers(exchange, { ...asked, object: first })) return whole;
+  const asked = {
+    operation: 'CREATE',
+    old: undefined,
+    untilMs: admissionDeadline(exchange),
+  } as const;
+  if (!needsAdmission(exchange, { ...asked, object: first })) return whole;
   const { id } = exchange.definition;
   const { namespace = '', name = '' } = first.metadata ?? {};
   const newest = await catchUp(exchange);
@@ -210,7 +214,7 @@ async function madeByAll(exchange: Exchange, make: Make, mayRename: boolean): Pr
     throw alreadyExists(namesOf(exchange), name);
   }
   const object = admitted(exchange, first);
-  const made = (await askOthers(
+  const made = (await runAdmission(
     exchange,
     { ...asked, object },
     (changed) => returned(() => admitted(exchange, changed)),

@@ -4,7 +4,7 @@
 import type { Compare, Transaction } from '../../../consensus/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { withStanding } from '../../kinds/custom/accepted-names.ts';
+import { withAcceptedNames } from '../../kinds/custom/accepted-names.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
@@ -24,7 +24,7 @@ export const DEFINITIONS_LIMIT = 2_000;
 export const DEFINITIONS_LIMIT_BYTES = 64 * 1024 * 1024;
 
 /** Throws 403 when one more definition would exceed the limits. */
-function checkRoom(exchange: Exchange, definition: KubernetesObject): void {
+function checkDefinitionLimits(exchange: Exchange, definition: KubernetesObject): void {
   const texts = exchange.gateway.objects.view.texts(KIND);
   const bytes = texts.reduce((sum, { value }) => sum + value.length, 0);
   const isFull = texts.length >= DEFINITIONS_LIMIT || bytes >= DEFINITIONS_LIMIT_BYTES;
@@ -48,7 +48,7 @@ export function namedDefinition(
   const { gateway } = exchange;
   const { view } = gateway.objects;
   const definition = object as CustomResourceDefinition;
-  if (definition.status?.acceptedNames === undefined) checkRoom(exchange, object);
+  if (definition.status?.acceptedNames === undefined) checkDefinitionLimits(exchange, object);
   const key = storePrefix(KIND);
   const unchanged: Compare = {
     target: 'mod',
@@ -59,7 +59,7 @@ export function namedDefinition(
   };
   const now = timestamp(gateway.clock.wallMs());
   return {
-    object: withStanding(definition, definitionsOfGroup(view, definition.spec.group), now),
+    object: withAcceptedNames(definition, definitionsOfGroup(view, definition.spec.group), now),
     also: { compare: hasNames(definition) ? [] : [unchanged], success: [] },
   };
 }

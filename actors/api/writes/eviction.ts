@@ -3,16 +3,16 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
-import { askBudget } from '../../objects/replication/disruption-budget.ts';
+import { checkBudget } from '../../objects/replication/disruption-budget.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
-import { onlyCopies } from '../../objects/storage/replicated-volumes.ts';
+import { soleReplicaRefusal } from '../../objects/storage/replicated-volumes.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { decodeObject, isObject } from '../request/body.ts';
 import { badRequest, StatusError } from '../status.ts';
-import { askAbout } from './admission-step.ts';
+import { admitOther } from './admission-step.ts';
 import { remove } from './delete.ts';
 import { deleteOptionsOf } from './delete-options.ts';
 import { checkDuplicateFields } from './strict-fields.ts';
@@ -35,7 +35,7 @@ function refuse(why: string, retryAfterSeconds?: number): StatusError {
  * allowed.
  */
 function budgetWrites(view: ObjectView, pod: Pod): readonly ObjectWrite[] {
-  const verdict = askBudget(view, pod);
+  const verdict = checkBudget(view, pod);
   if (verdict.type === 'allowed') return verdict.writes;
   if (verdict.type === 'refused') {
     throw refuse(verdict.why, verdict.isCounted ? undefined : UNCOUNTED_RETRY_SECONDS);
@@ -52,7 +52,7 @@ function checkData(view: ObjectView, pod: Pod): void {
     const claim = view.get('PersistentVolumeClaim', pod.metadata?.namespace ?? '', name);
     return view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '') ?? [];
   });
-  const why = onlyCopies(volumes, pod.spec?.nodeName ?? '');
+  const why = soleReplicaRefusal(volumes, pod.spec?.nodeName ?? '');
   if (why === undefined) return;
   throw new StatusError(429, 'TooManyRequests', `Cannot evict pod: ${why}`, {
     retryAfterSeconds: COPY_RETRY_SECONDS,
@@ -77,7 +77,7 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
     );
   }
   const kind = { group: 'policy', version: 'v1', kind: 'Eviction' };
-  const asked = await askAbout(exchange, 'CREATE', kind, body);
+  const asked = await admitOther(exchange, 'CREATE', kind, body);
   const given = asked['deleteOptions'] ?? {};
   if (!isObject(given)) throw badRequest('deleteOptions must be an object');
   await remove(exchange, deleteOptionsOf(request.query, given), {

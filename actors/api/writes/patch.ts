@@ -1,7 +1,7 @@
 // PATCH of an object or of its status.
 
 import { asServed } from '../../kinds/served-kinds.ts';
-import { asGuestSees, inOwnTerms } from '../federation/remote-identifiers.ts';
+import { asRemoteUserSees, inOwnTerms } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject } from '../exchange.ts';
 import { isApplyPatch, parsePatch, patchTypesOf } from '../patch/apply-patch.ts';
@@ -39,7 +39,7 @@ export async function patch(
   const { object } = await change(
     exchange,
     (old, exchange) => {
-      const now = asServed(definition, asGuestSees(guest, old)) as JsonObject;
+      const now = asServed(definition, asRemoteUserSees(guest, old)) as JsonObject;
       // As in Kubernetes, a status is there before anybody wrote one, so a JSON patch can add to it.
       const patchable = definition.strategy.hasStatus ? { status: {}, ...now } : now;
       const patched = patchOf(patchable, schema);

@@ -3,7 +3,7 @@
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
 import { randomUuid } from '../../../runtime/index.ts';
-import { preparedAgain } from '../../admission/changed-object.ts';
+import { prepareMutated } from '../../admission/changed-object.ts';
 import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { PartName, StatusSubresource } from '../../kinds/kind-definition.ts';
 import { idleFieldsOf } from '../../kinds/effects/idle-fields.ts';
@@ -28,7 +28,7 @@ import { copyWarnings } from '../patch/apply/last-applied.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { checkOnlyDefault } from './default-class.ts';
 import { excuses } from './excused-fields.ts';
-import type { Seen } from './change.ts';
+import type { AdmissionView } from './change.ts';
 import type { Written } from './managed-fields.ts';
 import type { StatusCause, StatusError } from '../status.ts';
 import { badRequest, forbidden, invalid } from '../status.ts';
@@ -48,11 +48,11 @@ export const toCause = ({ path, message, reason }: FieldError): StatusCause => (
 });
 
 /** How many characters of a patch an error message repeats. */
-const TOLD_PATCH_LENGTH = 1_024;
+const QUOTED_PATCH_LENGTH = 1_024;
 
 /** The 422 error for a patch with an invalid result, as in Kubernetes. */
 export function invalidPatch({ request }: Exchange, why: string): StatusError {
-  const text = Buffer.from(request.body.subarray(0, TOLD_PATCH_LENGTH)).toString();
+  const text = Buffer.from(request.body.subarray(0, QUOTED_PATCH_LENGTH)).toString();
   const message = `Invalid value: ${JSON.stringify(text)}: ${why}`;
   const nameless = { group: '', plural: '', kind: '' };
   return invalid(nameless, '', [{ reason: 'FieldValueInvalid', message, field: 'patch' }]);
@@ -154,7 +154,7 @@ export function prepareAgain(
   const { name = '', managedFields } = changed.metadata ?? {};
   const way = part === 'object' ? undefined : part;
   const change = { changed, old, part: way, user, nowMs: gateway.clock.wallMs() };
-  const next = settled(exchange, name, preparedAgain(definition, change));
+  const next = settled(exchange, name, prepareMutated(definition, change));
   if (old === undefined) checkNew(exchange, next);
   else checkChanged(exchange, next, old, part);
   return managedFields === undefined
@@ -163,7 +163,7 @@ export function prepareAgain(
 }
 
 /** How webhooks and policies see an update of this part. */
-export const updateOf = (part: Part): Seen => ({
+export const updateOf = (part: Part): AdmissionView => ({
   operation: 'UPDATE',
   again: (exchange, changed, old) => prepareAgain(exchange, changed, old, part),
 });

@@ -12,7 +12,7 @@ import {
   selectorOfLabels,
 } from '../../kinds/values/label-selectors.ts';
 import type { Selector } from '../../kinds/values/label-selectors.ts';
-import { asGuestSees } from '../federation/remote-identifiers.ts';
+import { asRemoteUserSees } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer, namesOf } from '../exchange.ts';
 import { isApplyPatch, parsePatch } from '../patch/apply-patch.ts';
@@ -23,7 +23,7 @@ import type { JsonObject } from '../request/json-object.ts';
 import { decodeObject, isObject } from '../request/body.ts';
 import { badRequest, invalid } from '../status.ts';
 import { applied } from './apply.ts';
-import type { Seen } from './change.ts';
+import type { AdmissionView } from './change.ts';
 import { change } from './change.ts';
 import { tracked } from './managed-fields.ts';
 import { invalidPatch, prepareAgain, prepareChanged } from './preparation.ts';
@@ -104,7 +104,7 @@ function scaling({ request, route }: Exchange): (scale: JsonObject) => JsonObjec
 }
 
 /** Webhooks and policies see and change the Scale. */
-const seenScale = (definition: Pick<NamedKind, 'scale'>): Seen => ({
+const seenScale = (definition: Pick<NamedKind, 'scale'>): AdmissionView => ({
   operation: 'UPDATE',
   other: {
     kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
@@ -127,7 +127,7 @@ export async function writeScale(exchange: Exchange): Promise<ApiResponse> {
   const { object } = await change(
     exchange,
     (old, exchange) => {
-      const scale = scaled(scaleOf(definition, asGuestSees(request.guest, old)));
+      const scale = scaled(scaleOf(definition, asRemoteUserSees(request.guest, old)));
       checkNames(exchange, scale);
       checkDecidedFrom(exchange, scale, old);
       const replicas = replicasOf(exchange, scale);

@@ -28,7 +28,7 @@ const YAML_ERRORS = 'yaml: unmarshal errors:';
 const STRICT = 'strict decoding error';
 
 /** How many rounded numbers are named. */
-const TOLD_LIMIT = 5;
+const NAMED_LIMIT = 5;
 
 /** What the body is, if it is no object of the route's kind: `Scale`, for instance. */
 type Other = string | undefined;
@@ -117,7 +117,7 @@ export function checkDuplicateFields(exchange: Exchange, other?: string): void {
   const type = request.headers['content-type'];
   if (validation === 'Ignore' || mediaTypeOf(type) === PROTOBUF_TYPE) return;
   const text = textOf(request.body);
-  for (const number of roundedNumbers(text).slice(0, TOLD_LIMIT)) {
+  for (const number of roundedNumbers(text).slice(0, NAMED_LIMIT)) {
     exchange.warnings.push(`${number} is kept as ${Number(number)}: write it as a text`);
   }
   const isStrict = validation === 'Strict';

@@ -6,12 +6,12 @@ import { lookUp } from '../reads/get.ts';
 import { limitsAround, SHAPE_LIMITS } from '../request/body-shape.ts';
 import type { Shape } from '../request/body-shape.ts';
 import { heapFor } from '../flow/large-requests.ts';
-import type { GatewayOptions } from '../options.ts';
+import type { ApiOptions } from '../options.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { ResourceRoute } from '../request/route.ts';
 
 /** The requested object as it is stored; empty if there is none. */
-function storedText({ store, objects }: GatewayOptions, route: ResourceRoute): string {
+function storedText({ store, objects }: ApiOptions, route: ResourceRoute): string {
   const { group, version, plural, namespace, name } = route;
   const kind = name === '' ? undefined : objects.view.kinds().at(group, version, plural)?.id;
   const kv = kind && store.view.get(storeKey({ kind, namespace, name }));
@@ -20,7 +20,7 @@ function storedText({ store, objects }: GatewayOptions, route: ResourceRoute): s
 
 /** The heap that a write may need. A small patch of a large object costs as much as sending all of it. */
 export const heapOfWrite = (
-  gateway: GatewayOptions,
+  gateway: ApiOptions,
   { body, headers }: ApiRequest,
   route: ResourceRoute,
 ): number =>

@@ -70,7 +70,7 @@ function anySelectStep({ field, mode }: SelectNode, operand: Step): Step {
 }
 
 /** A whole number of any type as an index. */
-function placeOf(key: Value): number {
+function listIndexOf(key: Value): number {
   if (typeof key === 'number') return key;
   if (typeof key === 'bigint') return -1;
   const number = key instanceof Uint || key instanceof Double ? Number(key.value) : Number.NaN;
@@ -80,7 +80,7 @@ function placeOf(key: Value): number {
 
 function itemOf(holder: Value, key: Value): Value | undefined {
   if (holder instanceof List) {
-    const place = placeOf(key);
+    const place = listIndexOf(key);
     return place < 0 || place >= holder.size ? undefined : holder.at(place);
   }
   if (holder instanceof MapValue) return holder.find(key);

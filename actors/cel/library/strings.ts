@@ -1,7 +1,7 @@
 // String functions, as in version 2 of cel-go's extension: substring, split, replace, format and others.
 
 import type { Budget } from '../budget.ts';
-import { lengthOf, placeOf } from '../characters.ts';
+import { lengthOf, unitIndexOf } from '../characters.ts';
 import { itemSizeOf } from '../cost/bound.ts';
 import type { Bound } from '../cost/bound.ts';
 import { CHARACTER_COST, perCharacter } from '../cost/prices.ts';
@@ -17,14 +17,14 @@ const outOfRange = (index: number): ExpressionError =>
   new ExpressionError(`index out of range: ${index}`);
 
 /** The character's UTF-16 index; one past the last character is allowed. */
-function checkedPlace(text: string, index: number): number {
-  const place = index < 0 ? undefined : placeOf(text, index);
+function checkedIndex(text: string, index: number): number {
+  const place = index < 0 ? undefined : unitIndexOf(text, index);
   if (place === undefined) throw outOfRange(index);
   return place;
 }
 
 function charAt(text: string, index: number): string {
-  const code = text.codePointAt(checkedPlace(text, index));
+  const code = text.codePointAt(checkedIndex(text, index));
   return code === undefined ? '' : String.fromCodePoint(code);
 }
 
@@ -32,13 +32,13 @@ function substring(text: string, start: number, end?: number): string {
   if (end !== undefined && start > end) {
     throw new ExpressionError(`invalid substring range. start: ${start}, end: ${end}`);
   }
-  const from = checkedPlace(text, start);
-  return text.slice(from, end === undefined ? undefined : checkedPlace(text, end));
+  const from = checkedIndex(text, start);
+  return text.slice(from, end === undefined ? undefined : checkedIndex(text, end));
 }
 
 function indexOf(text: string, part: string, from = 0): number {
   if (from < 0) throw outOfRange(from);
-  const start = placeOf(text, from);
+  const start = unitIndexOf(text, from);
   if (start === undefined) return part === '' ? lengthOf(text) : -1;
   const place = text.indexOf(part, start);
   return place === -1 ? -1 : lengthOf(text.slice(0, place));
@@ -46,7 +46,7 @@ function indexOf(text: string, part: string, from = 0): number {
 
 function lastIndexOf(text: string, part: string, from?: number): number {
   if (from !== undefined && from < 0) throw outOfRange(from);
-  const start = from === undefined ? text.length : placeOf(text, from);
+  const start = from === undefined ? text.length : unitIndexOf(text, from);
   if (part === '') return start === undefined ? lengthOf(text) : lengthOf(text.slice(0, start));
   if (start === undefined || (from !== undefined && start >= text.length)) return -1;
   const place = text.lastIndexOf(part, start);

@@ -3,24 +3,24 @@
 import type { ValueType } from '../value-type.ts';
 import type { Value } from '../values.ts';
 
-interface Place {
+interface SourcePosition {
   /** Where in the text: the offset of the operator or name that the node stands for. */
   readonly at: number;
 }
 
-export interface LiteralNode extends Place {
+export interface LiteralNode extends SourcePosition {
   readonly kind: 'literal';
   readonly value: Value;
   readonly type: ValueType;
 }
 
-export interface NameNode extends Place {
+export interface NameNode extends SourcePosition {
   readonly kind: 'name';
   /** Starts with a dot if it must not be a variable of a macro. */
   readonly name: string;
 }
 
-export interface SelectNode extends Place {
+export interface SelectNode extends SourcePosition {
   readonly kind: 'select';
   readonly operand: Node;
   readonly field: string;
@@ -28,7 +28,7 @@ export interface SelectNode extends Place {
   readonly mode: 'value' | 'presence' | 'optional';
 }
 
-export interface CallNode extends Place {
+export interface CallNode extends SourcePosition {
   readonly kind: 'call';
   /** Operators are calls too: `_+_`, `!_`, `_[_]`. `_&&_` and `_||_` have two arguments or more. */
   readonly name: string;
@@ -36,12 +36,12 @@ export interface CallNode extends Place {
   readonly args: readonly Node[];
 }
 
-export interface ListNode extends Place {
+export interface ListNode extends SourcePosition {
   readonly kind: 'list';
   readonly items: readonly { readonly value: Node; readonly isOptional: boolean }[];
 }
 
-export interface MapNode extends Place {
+export interface MapNode extends SourcePosition {
   readonly kind: 'map';
   readonly entries: readonly {
     readonly key: Node;
@@ -51,10 +51,10 @@ export interface MapNode extends Place {
 }
 
 /** `Object{name: value}` */
-export interface ObjectNode extends Place {
+export interface ObjectNode extends SourcePosition {
   readonly kind: 'object';
   readonly name: string;
-  readonly fields: readonly (Place & {
+  readonly fields: readonly (SourcePosition & {
     readonly name: string;
     readonly value: Node;
     readonly isOptional: boolean;
@@ -72,7 +72,7 @@ export type LoopName =
   | 'transformMapEntry';
 
 /** A macro that looks at each item of a list or map. */
-export interface LoopNode extends Place {
+export interface LoopNode extends SourcePosition {
   readonly kind: 'loop';
   readonly loop: LoopName;
   readonly range: Node;
@@ -85,7 +85,7 @@ export interface LoopNode extends Place {
 }
 
 /** `cel.bind(name, value, body)`, `opt.optMap(name, body)` and `opt.optFlatMap(name, body)`. */
-export interface BindNode extends Place {
+export interface BindNode extends SourcePosition {
   readonly kind: 'bind';
   readonly variant: 'bind' | 'optMap' | 'optFlatMap';
   readonly variable: string;

@@ -166,4 +166,4 @@ export type ValidatingAdmissionPolicyBinding = PolicyBinding<'ValidatingAdmissio
 export type MutatingAdmissionPolicyBinding = PolicyBinding<'MutatingAdmissionPolicyBinding'>;
 
 /** Whether a field is set and not empty. */
-export const isSaid = (text: Text): text is string => text !== undefined && text !== '';
+export const isNonEmpty = (text: Text): text is string => text !== undefined && text !== '';

@@ -1,7 +1,7 @@
 // ValidatingAdmissionPolicy and MutatingAdmissionPolicy: rules in CEL that a write must fulfil, or that change it.
 
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import type { MatchResources, PolicySpec } from './admission-kinds.ts';
@@ -51,7 +51,7 @@ export const validatingAdmissionPolicyKind: KindDefinition<'ValidatingAdmissionP
     hasStatus: true,
     countsGenerations: true,
     needsRevision: true,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
   },
 };
 

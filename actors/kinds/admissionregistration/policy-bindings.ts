@@ -11,7 +11,7 @@ import {
   validateLabelSelector,
 } from '../rules/field-rules.ts';
 import { pathSegmentProblems, subdomainProblems } from '../../values/name-rules.ts';
-import { isSaid } from './admission-kinds.ts';
+import { isNonEmpty } from './admission-kinds.ts';
 import type { ParamRef, PolicyBinding } from './admission-kinds.ts';
 import { validateMatchResources, validateMutatedOperations } from './match-validation.ts';
 import { setResourceDefaults } from './policies.ts';
@@ -38,7 +38,7 @@ function validateParamRef(reference: ParamRef | undefined): Errors {
     ...(name === '' && selector === undefined
       ? [required(path, 'one of name or selector must be specified')]
       : []),
-    ...(isSaid(action)
+    ...(isNonEmpty(action)
       ? oneOf(`${path}.parameterNotFoundAction`, action, ['Deny', 'Allow'])
       : [required(`${path}.parameterNotFoundAction`)]),
   ];

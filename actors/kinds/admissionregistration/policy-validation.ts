@@ -8,7 +8,7 @@ import {
   qualifiedNameProblems,
   subdomainProblems,
 } from '../../values/name-rules.ts';
-import { isSaid } from './admission-kinds.ts';
+import { isNonEmpty } from './admission-kinds.ts';
 import type {
   AuditAnnotation,
   MutatingAdmissionPolicy,
@@ -29,7 +29,7 @@ import {
   validateMutatedOperations,
 } from './match-validation.ts';
 import { REINVOCATION_POLICIES } from './webhook-validation.ts';
-import { isWord } from '../../cel/field-names.ts';
+import { isReservedWord } from '../../cel/field-names.ts';
 import { firstIndex } from '../values/first-index.ts';
 
 type Errors = readonly FieldError[];
@@ -45,7 +45,7 @@ function validateParamKind({ apiVersion, kind }: ParamKind): Errors {
   const group = parts.length > 1 ? parts[0]! : '';
   const versionErrors = (): Errors => {
     const at = `${path}.apiVersion`;
-    if (!isSaid(apiVersion)) return [required(at)];
+    if (!isNonEmpty(apiVersion)) return [required(at)];
     if (parts.length > 2) {
       return [invalid(at, apiVersion, `unexpected GroupVersion string: ${apiVersion}`)];
     }
@@ -60,7 +60,7 @@ function validateParamKind({ apiVersion, kind }: ParamKind): Errors {
   const mixed = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
   return [
     ...versionErrors(),
-    ...(isSaid(kind)
+    ...(isNonEmpty(kind)
       ? problems.length > 0
         ? [invalid(`${path}.kind`, kind, mixed)]
         : []
@@ -89,7 +89,7 @@ function validateShared(
     ...validateConditions('spec.matchConditions', spec.matchConditions, scope),
     ...said.flatMap(({ name = '', expression = '' }, i): Errors => {
       const at = `spec.variables[${i}]`;
-      const isName = /^[_a-zA-Z]\w*$/.test(name) && !isWord(name);
+      const isName = /^[_a-zA-Z]\w*$/.test(name) && !isReservedWord(name);
       const one = named.compiled[i];
       return [
         ...(name.trim() === ''
@@ -184,7 +184,7 @@ export const PATCH_TYPES = {
 
 function validateMutation(at: string, mutation: Mutation, scope: AdmissionScope): Errors {
   const { patchType } = mutation;
-  if (!isSaid(patchType)) return [required(`${at}.patchType`)];
+  if (!isNonEmpty(patchType)) return [required(`${at}.patchType`)];
   if (!Object.hasOwn(PATCH_TYPES, patchType)) {
     return [notSupported(`${at}.patchType`, patchType, Object.keys(PATCH_TYPES))];
   }
@@ -218,7 +218,7 @@ export function validateMutatingPolicy({ spec = {} }: Readonly<MutatingAdmission
     ...(mutations.length === 0
       ? [required('spec.mutations', 'mutations must contain at least one item')]
       : mutations.flatMap((one, i) => validateMutation(`spec.mutations[${i}]`, one, scope))),
-    ...(isSaid(reinvocationPolicy)
+    ...(isNonEmpty(reinvocationPolicy)
       ? oneOf('spec.reinvocationPolicy', reinvocationPolicy, REINVOCATION_POLICIES)
       : [required('spec.reinvocationPolicy')]),
   ];

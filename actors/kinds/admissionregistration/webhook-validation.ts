@@ -10,7 +10,7 @@ import type {
   WebhookClientConfig,
   WebhookConfiguration,
 } from './admission-kinds.ts';
-import { isSaid } from './admission-kinds.ts';
+import { isNonEmpty } from './admission-kinds.ts';
 import {
   FAILURE_POLICIES,
   MATCH_POLICIES,
@@ -31,7 +31,7 @@ export function validateWebhooks({ webhooks = [] }: Readonly<WebhookConfiguratio
   const names = webhooks.map(({ name }) => name);
   return webhooks.flatMap((webhook, i) => {
     const at = `webhooks[${i}]`;
-    const isTaken = isSaid(webhook.name) && firstIndex(names, webhook.name) < i;
+    const isTaken = isNonEmpty(webhook.name) && firstIndex(names, webhook.name) < i;
     return [
       ...validateWebhook(at, webhook),
       ...(isTaken ? [duplicate(`${at}.name`, webhook.name)] : []),
@@ -48,7 +48,7 @@ function validateWebhook(at: string, webhook: Webhook): Errors {
     ...oneOf(`${at}.failurePolicy`, webhook.failurePolicy, FAILURE_POLICIES),
     ...oneOf(`${at}.matchPolicy`, webhook.matchPolicy, MATCH_POLICIES),
     ...oneOf(`${at}.reinvocationPolicy`, webhook.reinvocationPolicy, REINVOCATION_POLICIES),
-    ...(isSaid(sideEffects)
+    ...(isNonEmpty(sideEffects)
       ? oneOf(`${at}.sideEffects`, sideEffects, HARMLESS)
       : [required(`${at}.sideEffects`, `must specify one of ${HARMLESS.join(', ')}`)]),
     ...(isTimely
@@ -73,7 +73,7 @@ function validateWebhook(at: string, webhook: Webhook): Errors {
 
 /** Webhook names are domains with at least three segments, so that they do not collide. */
 function validateName(path: string, name: string | undefined): Errors {
-  if (!isSaid(name)) return [required(path)];
+  if (!isNonEmpty(name)) return [required(path)];
   const problems = subdomainProblems(name);
   if (problems.length > 0) return invalidBecause(path, name, problems);
   return name.split('.').length >= 3
@@ -131,8 +131,8 @@ function validateUrl(path: string, text: string): Errors {
 function validateService(at: string, service: ServiceReference): Errors {
   const { name, namespace, port = 443, path = '' } = service;
   return [
-    ...(isSaid(name) ? [] : [required(`${at}.name`)]),
-    ...(isSaid(namespace) ? [] : [required(`${at}.namespace`)]),
+    ...(isNonEmpty(name) ? [] : [required(`${at}.name`)]),
+    ...(isNonEmpty(namespace) ? [] : [required(`${at}.namespace`)]),
     ...portProblems(port).map((why) => invalid(`${at}.port`, port, `port is not valid: ${why}`)),
     ...(path === '' || path === '/' ? [] : validatePath(`${at}.path`, path)),
   ];

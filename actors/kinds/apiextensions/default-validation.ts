@@ -8,9 +8,12 @@ import { uniquenessErrors } from '../custom/unique-items.ts';
 import { schemaErrors } from '../custom/value-checks.ts';
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import type { Place } from './schema-place.ts';
+import type { SchemaPosition } from './schema-place.ts';
 
-export function defaultErrors(schema: StructuralSchema, place: Place): readonly FieldError[] {
+export function defaultErrors(
+  schema: StructuralSchema,
+  place: SchemaPosition,
+): readonly FieldError[] {
   const { default: value = null } = schema;
   if (value === null || place.isNested) return [];
   const at = `${place.path}.default`;

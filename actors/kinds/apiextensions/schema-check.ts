@@ -10,7 +10,7 @@ import { placedSchemas } from './schema-place.ts';
 import { structuralErrors } from './structural-form.ts';
 
 /** With a status of its own, the schema of a status is used alone, so the root may not add to it. */
-const ROOT_WORDS: ReadonlySet<string> = new Set([
+const ROOT_KEYWORDS: ReadonlySet<string> = new Set([
   'description',
   'type',
   'format',
@@ -40,9 +40,9 @@ const ERRORS_LIMIT = 100;
 
 function rootErrors(schema: WrittenSchema, path: string, hasStatus: boolean) {
   const errors: FieldError[] = [];
-  const foreign = Object.keys(schema).find((word) => !ROOT_WORDS.has(word));
+  const foreign = Object.keys(schema).find((word) => !ROOT_KEYWORDS.has(word));
   if (hasStatus && foreign !== undefined) {
-    const why = `only ${[...ROOT_WORDS].join(' ')} fields are allowed at the root of the schema if the status subresource is enabled`;
+    const why = `only ${[...ROOT_KEYWORDS].join(' ')} fields are allowed at the root of the schema if the status subresource is enabled`;
     errors.push(invalid(path, foreign, why));
   }
   if (schema.nullable === true) {

@@ -5,7 +5,7 @@ import { findField } from '../custom/field-path.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { forbidden, invalid, notAmong, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import type { Place } from './schema-place.ts';
+import type { SchemaPosition } from './schema-place.ts';
 
 type Errors = readonly FieldError[];
 
@@ -21,7 +21,10 @@ const UNSUPPORTED = [
   '$ref',
 ] as const;
 
-function wordErrors(schema: WrittenSchema, { path, noDefault, ofIdentity }: Place): Errors {
+function keywordErrors(
+  schema: WrittenSchema,
+  { path, noDefault, ofIdentity }: SchemaPosition,
+): Errors {
   const errors: FieldError[] = [];
   const { type = '' } = schema;
   if (type !== '' && !TYPES.includes(type)) {
@@ -67,7 +70,7 @@ function needsType(path: string, type: string, wanted: string, word: string): Er
 const MAP_TYPES = ['atomic', 'granular'];
 const LIST_TYPES = ['atomic', 'set', 'map'];
 
-function mergeErrors(schema: WrittenSchema, { path }: Place): Errors {
+function mergeErrors(schema: WrittenSchema, { path }: SchemaPosition): Errors {
   const { type = '', items } = schema;
   const mapType = schema['x-kubernetes-map-type'];
   const listType = schema['x-kubernetes-list-type'];
@@ -194,8 +197,8 @@ function ruleFormErrors(schema: WrittenSchema, given: ValidationRule, path: stri
 }
 
 /** What is wrong with a schema itself, not with those inside of it. */
-export const schemaFormErrors = (schema: WrittenSchema, place: Place): Errors => [
-  ...wordErrors(schema, place),
+export const schemaFormErrors = (schema: WrittenSchema, place: SchemaPosition): Errors => [
+  ...keywordErrors(schema, place),
   ...mergeErrors(schema, place),
   ...(schema['x-kubernetes-validations'] ?? []).flatMap((rule, i) =>
     ruleFormErrors(schema, rule, `${place.path}.x-kubernetes-validations[${i}]`),

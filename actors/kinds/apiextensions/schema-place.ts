@@ -2,7 +2,7 @@
 
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 
-export interface Place {
+export interface SchemaPosition {
   /** Such as `spec.versions[0].schema.openAPIV3Schema.properties[spec]`. */
   readonly path: string;
   readonly isRoot: boolean;
@@ -22,7 +22,7 @@ export interface Place {
 
 export interface PlacedSchema {
   readonly schema: WrittenSchema;
-  readonly place: Place;
+  readonly place: SchemaPosition;
 }
 
 const IDENTITY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
@@ -30,11 +30,11 @@ const IDENTITY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']
 /** Definitions have thousands of schemas, so all positions have the same object shape, built in one step. */
 const below = (
   path: string,
-  around: Place,
+  around: SchemaPosition,
   ofIdentity: boolean,
   noDefault: string | undefined,
   isNested: boolean,
-): Place => ({
+): SchemaPosition => ({
   path,
   isRoot: false,
   ofIdentity,
@@ -46,13 +46,17 @@ const below = (
 });
 
 /** Within a list or map with at most so many values. */
-const repeated = (inner: Place, around: Place, most: number | undefined): Place => ({
+const repeated = (
+  inner: SchemaPosition,
+  around: SchemaPosition,
+  most: number | undefined,
+): SchemaPosition => ({
   ...inner,
   times: around.times === undefined || most === undefined ? undefined : around.times * most,
   unlimited: around.unlimited ?? (most === undefined ? around.path : undefined),
 });
 
-function addFields(all: PlacedSchema[], schema: WrittenSchema, place: Place): void {
+function addFields(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
   const isWhole = place.isRoot || schema['x-kubernetes-embedded-resource'] === true;
   for (const [name, field] of Object.entries(schema.properties ?? {})) {
     const isIdentity = isWhole && IDENTITY.has(name);
@@ -63,7 +67,7 @@ function addFields(all: PlacedSchema[], schema: WrittenSchema, place: Place): vo
   }
 }
 
-function addValues(all: PlacedSchema[], schema: WrittenSchema, place: Place): void {
+function addValues(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
   const { additionalProperties, items, maxProperties, maxItems } = schema;
   const { path, ofIdentity, noDefault, isNested } = place;
   if (typeof additionalProperties === 'object') {
@@ -78,7 +82,7 @@ function addValues(all: PlacedSchema[], schema: WrittenSchema, place: Place): vo
   add(all, items, { ...repeated(inner, place, maxItems), unorderedList });
 }
 
-function addConditions(all: PlacedSchema[], schema: WrittenSchema, place: Place): void {
+function addConditions(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
   const { path, ofIdentity, noDefault } = place;
   const addOne = (one: WrittenSchema, at: string): void =>
     add(all, one, below(at, place, ofIdentity, noDefault, true));
@@ -88,7 +92,7 @@ function addConditions(all: PlacedSchema[], schema: WrittenSchema, place: Place)
   schema.oneOf?.forEach((one, i) => addOne(one, `${path}.oneOf[${i}]`));
 }
 
-function add(all: PlacedSchema[], schema: WrittenSchema, place: Place): void {
+function add(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
   all.push({ schema, place });
   addFields(all, schema, place);
   addValues(all, schema, place);

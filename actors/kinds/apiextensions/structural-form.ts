@@ -6,16 +6,16 @@ import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { sameJson } from '../values/canonical-json.ts';
-import type { Place } from './schema-place.ts';
+import type { SchemaPosition } from './schema-place.ts';
 
 type Errors = readonly FieldError[];
 
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-const isWhole = (schema: WrittenSchema, { isRoot }: Place): boolean =>
+const isWhole = (schema: WrittenSchema, { isRoot }: SchemaPosition): boolean =>
   isRoot || schema['x-kubernetes-embedded-resource'] === true;
 
-function typeErrors(schema: WrittenSchema, place: Place): Errors {
+function typeErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
   const { path, isRoot } = place;
   const { type = '' } = schema;
   const at = `${path}.type`;
@@ -43,7 +43,7 @@ const isBareMetadata = ({ properties, type: _type, default: _default, ...rest }:
   Object.keys(rest).length === 0 &&
   Object.keys(properties ?? {}).every((name) => name === 'name' || name === 'generateName');
 
-function identityErrors(schema: WrittenSchema, place: Place): Errors {
+function identityErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
   const { metadata, ...fields } = schema.properties ?? {};
   const errors: FieldError[] = [];
   for (const name of ['apiVersion', 'kind']) {
@@ -65,7 +65,7 @@ function identityErrors(schema: WrittenSchema, place: Place): Errors {
   return errors;
 }
 
-function extensionErrors(schema: WrittenSchema, place: Place): Errors {
+function extensionErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
   const { path, isRoot } = place;
   const errors: FieldError[] = [];
   const isEmbedded = schema['x-kubernetes-embedded-resource'] === true;
@@ -187,7 +187,7 @@ function patternProblem({ pattern = '' }: WrittenSchema): string | undefined {
 }
 
 /** Why a schema is not structural. Nested schemas are checked separately. */
-export function structuralErrors(schema: WrittenSchema, place: Place): Errors {
+export function structuralErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
   const { path } = place;
   const isListOfNothing = schema.type === 'array' && schema.items === undefined;
   return [

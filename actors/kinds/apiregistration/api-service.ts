@@ -1,7 +1,7 @@
 // APIService: which server answers for a group and version of the API.
 
 import { ageColumn, column, nameColumn } from '../columns.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { findCondition } from '../meta/conditions.ts';
 import { oneOf } from '../rules/field-rules.ts';
@@ -50,7 +50,7 @@ export const apiServiceKind: KindDefinition<'APIService'> = {
     hasStatus: true,
     countsGenerations: false,
     needsRevision: true,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
   },
 };
 

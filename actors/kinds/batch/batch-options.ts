@@ -14,7 +14,7 @@ export const GANG = 'skein.dev/gang';
 /** With `"true"`, service pods of the same priority may preempt the Job's pods. */
 export const GIVES_WAY = 'skein.dev/gives-way';
 
-const WISHES = [GANG, GIVES_WAY];
+const BATCH_ANNOTATIONS = [GANG, GIVES_WAY];
 
 /** The Job that the pod belongs to. */
 export function jobOf(pod: Readonly<Pod>): OwnerReference | undefined {
@@ -29,20 +29,20 @@ export const isInGang = (pod: Readonly<Pod>): boolean => asks(pod, GANG);
 export const givesWay = (pod: Readonly<Pod>): boolean => asks(pod, GIVES_WAY);
 
 /** The annotations that a Job passes on to its pods, so that each pod can be evaluated by itself. */
-export const wishesOf = ({ metadata }: Readonly<Job>): Readonly<Record<string, string>> =>
+export const batchAnnotationsOf = ({ metadata }: Readonly<Job>): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    WISHES.flatMap((wish) => {
+    BATCH_ANNOTATIONS.flatMap((wish) => {
       const said = metadata?.annotations?.[wish];
       return said === undefined ? [] : [[wish, said]];
     }),
   );
 
 /** A value that would have no effect is refused. */
-export const validateWishes = (
+export const validateBatchAnnotations = (
   metadata: Readonly<ObjectMeta> | undefined,
   path: string,
 ): readonly FieldError[] =>
-  WISHES.flatMap((wish) => {
+  BATCH_ANNOTATIONS.flatMap((wish) => {
     const said = metadata?.annotations?.[wish];
     return said === undefined || said === 'true' || said === 'false'
       ? []
@@ -50,7 +50,7 @@ export const validateWishes = (
   });
 
 /** Whether the pod was preempted, as its Job had offered. That does not count as a failure of the Job. */
-export function hasMadeRoom(pod: Readonly<Pod>): boolean {
+export function hasYielded(pod: Readonly<Pod>): boolean {
   const condition = findCondition(pod.status?.conditions, 'DisruptionTarget');
   return condition?.reason === 'PreemptionByScheduler' && (givesWay(pod) || isInGang(pod));
 }

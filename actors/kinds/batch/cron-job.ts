@@ -15,7 +15,7 @@ import {
   selectorText,
   wideColumn,
 } from '../columns.ts';
-import { validateWishes } from './batch-options.ts';
+import { validateBatchAnnotations } from './batch-options.ts';
 import { parseCronSchedule } from './cron-schedule.ts';
 import { timeZoneProblem } from './cron-times.ts';
 import { setJobTemplateDefaults } from './job.ts';
@@ -92,7 +92,7 @@ function validateSpec(spec: Readonly<CronJobSpec>): readonly FieldError[] {
   return [
     ...validateSchedule(spec),
     ...counts.flatMap((field) => notNegative(`spec.${field}`, spec[field])),
-    ...validateWishes(spec.jobTemplate?.metadata, 'spec.jobTemplate.metadata'),
+    ...validateBatchAnnotations(spec.jobTemplate?.metadata, 'spec.jobTemplate.metadata'),
     ...oneOf('spec.concurrencyPolicy', spec.concurrencyPolicy, ['Allow', 'Forbid', 'Replace']),
     ...(job === undefined
       ? [required('spec.jobTemplate.spec')]

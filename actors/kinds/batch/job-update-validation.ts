@@ -25,7 +25,7 @@ export function validateJobUpdate(next: Readonly<Job>, old: Readonly<Job>): Erro
     ...IMMUTABLE.flatMap((field) => unchanged(`spec.${field}`, spec[field], was[field])),
     ...unchanged(
       'spec.template',
-      isWaiting(next, old) ? withOldWishes(spec.template, was.template) : spec.template,
+      isWaiting(next, old) ? withOldMutableFields(spec.template, was.template) : spec.template,
       was.template,
     ),
   ];
@@ -53,7 +53,7 @@ const isSuspended = ({ conditions = [] }: JobStatus): boolean =>
   conditions.some(({ type, status }) => type === 'Suspended' && status === 'True');
 
 /** The new template with the old resources, labels, annotations and scheduling settings. */
-function withOldWishes(next: PodTemplateSpec, old: PodTemplateSpec): PodTemplateSpec {
+function withOldMutableFields(next: PodTemplateSpec, old: PodTemplateSpec): PodTemplateSpec {
   const spec: PodSpec = { ...next.spec! };
   const [nodeAffinity, others] = [old.spec?.affinity?.nodeAffinity, { ...next.spec?.affinity }];
   delete others.nodeAffinity;

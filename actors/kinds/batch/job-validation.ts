@@ -12,7 +12,7 @@ import {
 } from '../rules/field-rules.ts';
 import { domainPathProblems, labelProblems } from '../../values/name-rules.ts';
 import { validatePodTemplate } from '../apps/workload-validation.ts';
-import { validateWishes } from './batch-options.ts';
+import { validateBatchAnnotations } from './batch-options.ts';
 import { validateGeneratedSelector } from './job-selector.ts';
 import { validatePodFailurePolicy } from './pod-failure-policy-validation.ts';
 import { validateSuccessPolicy } from './success-policy-validation.ts';
@@ -30,7 +30,7 @@ export function validateJob(job: Readonly<Job>): Errors {
   if (spec === undefined) return [required('spec')];
   return [
     ...validateGeneratedSelector(job),
-    ...validateWishes(metadata, 'metadata'),
+    ...validateBatchAnnotations(metadata, 'metadata'),
     ...validateJobSpec(spec, 'spec'),
     ...validateIndexedName(metadata?.name ?? '', spec),
   ];

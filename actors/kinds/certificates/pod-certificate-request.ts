@@ -2,7 +2,7 @@
 
 import { column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import { invalid, invalidWithout, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
@@ -63,7 +63,7 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
     validate: validateRequest,
     validateUpdate: (next, old) => unchanged('spec', next.spec, old.spec),
     validateStatus: validateAnswer,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
     hasStatus: true,
     countsGenerations: false,
   },

@@ -13,7 +13,7 @@ import {
   oneOf,
   optionalName,
   requiredName,
-  saidName,
+  nameIfSet,
 } from '../rules/field-rules.ts';
 import { isOldIpAddress, specialIpProblems, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
@@ -46,7 +46,7 @@ const validateAddress = (path: string, { ip, hostname, nodeName }: EndpointAddre
     ? invalidBecause(`${path}.ip`, ip, specialIpProblems(ip))
     : [invalid(`${path}.ip`, ip, IP_PROBLEM)]),
   ...optionalName(`${path}.hostname`, hostname, labelProblems),
-  ...saidName(`${path}.nodeName`, nodeName, subdomainProblems),
+  ...nameIfSet(`${path}.nodeName`, nodeName, subdomainProblems),
 ];
 
 /** Ports are distinguished by name, so only a single port may lack one. */
@@ -54,5 +54,5 @@ const validatePort = (path: string, port: EndpointPort, needsName: boolean): Err
   ...(needsName ? requiredName : optionalName)(`${path}.name`, port.name, labelProblems),
   ...invalidBecause(`${path}.port`, port.port, portProblems(port.port)),
   ...oneOf(`${path}.protocol`, port.protocol, ['SCTP', 'TCP', 'UDP']),
-  ...saidName(`${path}.appProtocol`, port.appProtocol, qualifiedNameProblems),
+  ...nameIfSet(`${path}.appProtocol`, port.appProtocol, qualifiedNameProblems),
 ];

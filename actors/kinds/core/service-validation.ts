@@ -9,7 +9,7 @@ import {
   oneOf,
   portNumberOrName,
   requiredName,
-  saidName,
+  nameIfSet,
   unchanged,
   validateLabels,
 } from '../rules/field-rules.ts';
@@ -136,7 +136,7 @@ function validatePort(
     ...invalidBecause(`${path}.port`, port.port, portProblems(port.port)),
     ...oneOf(`${path}.protocol`, port.protocol, PROTOCOLS),
     ...portNumberOrName(`${path}.targetPort`, port.targetPort),
-    ...saidName(`${path}.appProtocol`, port.appProtocol, qualifiedNameProblems),
+    ...nameIfSet(`${path}.appProtocol`, port.appProtocol, qualifiedNameProblems),
   ];
   if (port.nodePort === undefined || port.nodePort === 0) return errors;
   if (spec.type === 'ClusterIP') {

@@ -64,7 +64,7 @@ export const isEstablished = ({ status }: Definition): boolean =>
   isConditionTrue(status?.conditions, 'Established');
 
 /** The definition with its names, conditions and stored versions, among all definitions. `now` is in RFC 3339. */
-export function withStanding(
+export function withAcceptedNames(
   definition: Definition,
   all: readonly Definition[],
   now: string,

@@ -6,7 +6,7 @@ import type {
   CustomResourceSubresourceScale,
 } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { ObjectSchema, Strategy } from '../kind-definition.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { CustomKind, KindNames } from '../kinds.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import type { ScalePaths } from '../scale-paths.ts';
@@ -134,6 +134,6 @@ function strategyOf(
     hasStatus,
     countsGenerations: true,
     needsRevision: true,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
   };
 }

@@ -9,7 +9,7 @@ import { pruned } from './object-pruning.ts';
 import { compileRules, ruleErrors } from './object-rules.ts';
 import type { RuleTree } from './object-rules.ts';
 import { DEFAULTS_LIMIT, fillDefaults } from './schema-defaults.ts';
-import { withoutWords } from './structural-schema.ts';
+import { withoutDescriptions } from './structural-schema.ts';
 import { uniquenessErrors } from './unique-items.ts';
 import { schemaErrors } from './value-checks.ts';
 
@@ -54,7 +54,7 @@ const TOO_MANY_DEFAULTS = invalidWithout(
 const overfilled = new WeakSet<object>();
 
 export function compileSchema({ schema }: VersionSchema): CustomSchema {
-  const root = withoutWords(schema?.openAPIV3Schema ?? {});
+  const root = withoutDescriptions(schema?.openAPIV3Schema ?? {});
   let compiled: { readonly tree: RuleTree | undefined } | undefined;
   const rules = (): RuleTree | undefined => (compiled ??= { tree: compileRules(root, true) }).tree;
   return {

@@ -4,16 +4,12 @@
 import { sameJson } from '../values/canonical-json.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { schemaOfField } from './structural-schema.ts';
+import { isObject } from '../../values/json-object.ts';
 
 export interface Earlier {
   readonly value: unknown;
   readonly schema: StructuralSchema;
 }
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isObject = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export function earlierField(earlier: Earlier | undefined, name: string): Earlier | undefined {
   if (earlier === undefined || !isObject(earlier.value)) return undefined;

@@ -2,13 +2,12 @@
 //
 //   .spec.size   .metadata.annotations['a.b']   .items[0]   .items[*].name   .conditions[?(@.type=="Ready")].status
 
+import { isObject } from '../../values/json-object.ts';
+
 type Step = (value: unknown) => readonly unknown[];
 
 /** All values at the path. */
 export type JsonPath = (object: unknown) => readonly unknown[];
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const fieldStep =
   (name: string): Step =>

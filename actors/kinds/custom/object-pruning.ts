@@ -8,6 +8,7 @@ import type { SchemaVerdict } from '../schema/schema-validation.ts';
 import { isResource, schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { cloneJson } from '../values/canonical-json.ts';
+import { isObject } from '../../values/json-object.ts';
 
 interface Walk {
   readonly unknownFields: string[];
@@ -16,9 +17,6 @@ interface Walk {
 
 /** The most unknown and malformed fields that are reported. */
 const ERRORS_LIMIT = 100;
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 

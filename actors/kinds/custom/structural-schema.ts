@@ -3,6 +3,7 @@
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { ValueSchema } from '../../cel/schema-type.ts';
 import { setOwnField } from '../schema/own-field.ts';
+import { isObject } from '../../values/json-object.ts';
 
 /** A schema without its descriptions: they are half of most definitions, and only OpenAPI documents need them. */
 export interface StructuralSchema extends ValueSchema {
@@ -48,34 +49,33 @@ const WORDS: ReadonlySet<string> = new Set([
   'title',
 ]);
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-function partWithoutWords(name: string, part: unknown): unknown {
+function partWithoutDescriptions(name: string, part: unknown): unknown {
   switch (name) {
     case 'properties': {
       const fields: Record<string, unknown> = {};
       for (const [field, schema] of Object.entries(part as Record<string, WrittenSchema>)) {
-        setOwnField(fields, field, withoutWords(schema));
+        setOwnField(fields, field, withoutDescriptions(schema));
       }
       return fields;
     }
     case 'allOf':
     case 'anyOf':
     case 'oneOf':
-      return (part as readonly WrittenSchema[]).map(withoutWords);
+      return (part as readonly WrittenSchema[]).map(withoutDescriptions);
     case 'additionalProperties':
     case 'items':
     case 'not':
-      return isObject(part) ? withoutWords(part) : part;
+      return isObject(part) ? withoutDescriptions(part) : part;
     default:
       return part;
   }
 }
 
-export function withoutWords(schema: WrittenSchema): StructuralSchema {
+export function withoutDescriptions(schema: WrittenSchema): StructuralSchema {
   const parts = Object.entries(schema).filter(([name]) => !WORDS.has(name));
-  return Object.fromEntries(parts.map(([name, part]) => [name, partWithoutWords(name, part)]));
+  return Object.fromEntries(
+    parts.map(([name, part]) => [name, partWithoutDescriptions(name, part)]),
+  );
 }
 
 /** What a schema says of values whose fields it does not name: `additionalProperties: true`. */

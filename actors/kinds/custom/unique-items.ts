@@ -5,9 +5,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { canonicalJson } from '../values/canonical-json.ts';
 import { schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+import { isObject } from '../../values/json-object.ts';
 
 /** The index of the second of equal values; a third is not reported. */
 function repeated(values: readonly unknown[]): readonly number[] {

@@ -9,6 +9,7 @@ import { earlierField, earlierItems, isUnchanged } from './earlier-value.ts';
 import type { Earlier } from './earlier-value.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { fitsFormat, isKnownFormat } from './text-formats.ts';
+import { isObject } from '../../values/json-object.ts';
 
 /** Errors about the whole value, such as those of `oneOf`, name their path only in their message. */
 const NO_PATH = '<nil>';
@@ -19,7 +20,7 @@ interface Verdict {
   readonly matches: number;
 }
 
-type Judge = (schema: StructuralSchema) => Verdict;
+type CheckValue = (schema: StructuralSchema) => Verdict;
 
 /** No further items and fields of a value are validated after this many errors. */
 const ERRORS_LIMIT = 100;
@@ -36,9 +37,6 @@ interface Work {
 }
 
 class TooManySteps extends Error {}
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const said = (path: string, words: string): string => `${path} in body ${words}`;
 
@@ -184,7 +182,11 @@ const bestOf = (verdicts: readonly Verdict[]): readonly Verdict[] =>
     ? []
     : [verdicts.reduce((best, one) => (one.matches > best.matches ? one : best))];
 
-function anyVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: string): Verdict {
+function anyVerdict(
+  schemas: readonly StructuralSchema[],
+  judge: CheckValue,
+  path: string,
+): Verdict {
   const failed: Verdict[] = [];
   for (const schema of schemas) {
     const verdict = judge(schema);
@@ -195,7 +197,11 @@ function anyVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: st
   return merged(verdictOf([wrongAsWhole(words)]), ...bestOf(failed));
 }
 
-function oneVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: string): Verdict {
+function oneVerdict(
+  schemas: readonly StructuralSchema[],
+  judge: CheckValue,
+  path: string,
+): Verdict {
   const verdicts = schemas.map(judge);
   const valid = verdicts.filter(({ errors }) => errors.length === 0);
   if (valid.length === 1) return valid[0]!;
@@ -205,7 +211,11 @@ function oneVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: st
   return merged(verdictOf([wrongAsWhole(words)]), ...(valid.length === 0 ? bestOf(verdicts) : []));
 }
 
-function allVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: string): Verdict {
+function allVerdict(
+  schemas: readonly StructuralSchema[],
+  judge: CheckValue,
+  path: string,
+): Verdict {
   const verdicts = schemas.map(judge);
   const valid = verdicts.filter(({ errors }) => errors.length === 0).length;
   if (valid === verdicts.length) return merged(...verdicts);
@@ -213,7 +223,7 @@ function allVerdict(schemas: readonly StructuralSchema[], judge: Judge, path: st
   return merged(...verdicts, verdictOf([wrongAsWhole(words)]));
 }
 
-function combined(schema: StructuralSchema, judge: Judge, path: string): readonly Verdict[] {
+function combined(schema: StructuralSchema, judge: CheckValue, path: string): readonly Verdict[] {
   const { anyOf = [], oneOf = [], allOf = [], not } = schema;
   const verdicts: Verdict[] = [];
   if (anyOf.length > 0) verdicts.push(anyVerdict(anyOf, judge, path));
@@ -238,7 +248,11 @@ function listVerdicts(
   return [
     ...(items === undefined
       ? []
-      : [mergedOver(list, (item, i) => judged(items, item, `${path}[${i}]`, before(item), work))]),
+      : [
+          mergedOver(list, (item, i) =>
+            checkValue(items, item, `${path}[${i}]`, before(item), work),
+          ),
+        ]),
     verdictOf(sizeErrors(path, list.length, 'items', minItems, maxItems)),
   ];
 }
@@ -256,7 +270,7 @@ function fieldVerdicts(
     const field = Object.hasOwn(properties, name) ? properties[name] : additionalProperties;
     if (typeof field !== 'object') return { errors: [], matches: 0 };
     const at = path === '' ? name : `${path}.${name}`;
-    return judged(field, object[name], at, earlierField(earlier, name), work);
+    return checkValue(field, object[name], at, earlierField(earlier, name), work);
   });
   work.steps += (names.length + (schema.required?.length ?? 0)) / STEP_LENGTH;
   const missing = (schema.required ?? []).filter((name) => !Object.hasOwn(object, name));
@@ -278,7 +292,7 @@ function enumErrors(schema: StructuralSchema, value: unknown, path: string): rea
   return [notAmong(about(path), value, texts)];
 }
 
-function judged(
+function checkValue(
   schema: StructuralSchema,
   value: unknown,
   path: string,
@@ -293,7 +307,9 @@ function judged(
   const type = typeError(schema, value, path);
   const verdicts = [verdictOf(type === undefined ? [] : [type])];
   if (value !== null) {
-    verdicts.push(...combined(schema, (part) => judged(part, value, path, earlier, work), path));
+    verdicts.push(
+      ...combined(schema, (part) => checkValue(part, value, path, earlier, work), path),
+    );
   }
   if (typeof value === 'string') verdicts.push(verdictOf(textErrors(schema, value, path)));
   if (typeof value === 'number') verdicts.push(verdictOf(numberErrors(schema, value, path)));
@@ -312,7 +328,7 @@ function limitedErrors(
   skipsUnchanged = false,
 ): readonly FieldError[] {
   try {
-    return judged(schema, value, '', earlier, { steps: 0, skipsUnchanged }).errors;
+    return checkValue(schema, value, '', earlier, { steps: 0, skipsUnchanged }).errors;
   } catch (error) {
     if (!(error instanceof TooManySteps)) throw error;
     // A stored object stays writable, whatever it costs.

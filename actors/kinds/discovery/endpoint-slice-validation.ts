@@ -3,7 +3,7 @@
 import type { Endpoint, EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 import { duplicate, invalid, required, tooMany } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { invalidBecause, oneOf, optionalName, saidName, unchanged } from '../rules/field-rules.ts';
+import { invalidBecause, oneOf, optionalName, nameIfSet, unchanged } from '../rules/field-rules.ts';
 import { isIpv4, isIpv6, withoutLeadingZeros } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
@@ -31,7 +31,7 @@ export function validateEndpointSlice(slice: Readonly<EndpointSlice>): readonly 
     names.add(name);
     errors.push(...optionalName(`ports[${i}].name`, name, labelProblems));
     errors.push(...oneOf(`ports[${i}].protocol`, protocol, ['SCTP', 'TCP', 'UDP']));
-    errors.push(...saidName(`ports[${i}].appProtocol`, appProtocol, qualifiedNameProblems));
+    errors.push(...nameIfSet(`ports[${i}].appProtocol`, appProtocol, qualifiedNameProblems));
   }
   return errors;
 }
@@ -42,8 +42,8 @@ function validateEndpoint(
   addressType: string,
 ): readonly FieldError[] {
   const errors = [
-    ...saidName(`${path}.hostname`, hostname, labelProblems),
-    ...saidName(`${path}.nodeName`, nodeName, subdomainProblems),
+    ...nameIfSet(`${path}.hostname`, hostname, labelProblems),
+    ...nameIfSet(`${path}.nodeName`, nodeName, subdomainProblems),
   ];
   if (addresses.length === 0) {
     errors.push(required(`${path}.addresses`, 'must contain at least 1 address'));

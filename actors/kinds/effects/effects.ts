@@ -4,7 +4,7 @@
  * A folder below actors/. `kinds` is for fields that defaults and validation handle. `clients` stands for users and
  * their programs, which read what others write.
  */
-export type Room =
+export type Component =
   | 'admission'
   | 'api'
   | 'clients'
@@ -31,7 +31,7 @@ export interface Idle {
 }
 
 /** Which component acts on the fields of one schema definition. Field names are separated by spaces. */
-export type Effects = { readonly [R in Room]?: string } & {
+export type Effects = { readonly [R in Component]?: string } & {
   readonly nobody?: Readonly<Record<string, Idle>>;
 };
 

@@ -1,6 +1,6 @@
 // FlowSchema: which requests to the API belong to which priority level.
 
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
@@ -60,6 +60,6 @@ export const flowSchemaKind: KindDefinition<'FlowSchema'> = {
     validateStatus: ({ status }) => validateConditionTypes(status?.conditions),
     hasStatus: true,
     countsGenerations: true,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
   },
 };

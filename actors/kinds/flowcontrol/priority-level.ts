@@ -5,7 +5,7 @@ import type {
   PriorityLevelConfiguration,
   QueuingConfiguration,
 } from 'kubernetes-types/flowcontrol/v1.d.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
@@ -60,7 +60,7 @@ export const priorityLevelKind: KindDefinition<'PriorityLevelConfiguration'> = {
     validateStatus: ({ status }) => validateConditionTypes(status?.conditions),
     hasStatus: true,
     countsGenerations: true,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
   },
 };
 

@@ -6,7 +6,7 @@ import type {
 } from 'kubernetes-types/networking/v1.d.ts';
 import { forbidden, required, tooLong } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { oneOf, optionalName, requiredName, saidName, unchanged } from '../rules/field-rules.ts';
+import { oneOf, optionalName, requiredName, nameIfSet, unchanged } from '../rules/field-rules.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import {
   domainPathProblems,
@@ -81,7 +81,7 @@ function validateParameters(
   path: string,
 ): readonly FieldError[] {
   const errors = [
-    ...saidName(`${path}.apiGroup`, apiGroup, subdomainProblems),
+    ...nameIfSet(`${path}.apiGroup`, apiGroup, subdomainProblems),
     ...requiredName(`${path}.kind`, kind, pathSegmentProblems),
     ...requiredName(`${path}.name`, name, pathSegmentProblems),
     ...oneOf(`${path}.scope`, scope, ['Cluster', 'Namespace']),

@@ -9,7 +9,7 @@ import type {
 } from 'kubernetes-types/networking/v1.d.ts';
 import { invalid, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { invalidBecause, optionalName, requiredName, saidName } from '../rules/field-rules.ts';
+import { invalidBecause, optionalName, requiredName, nameIfSet } from '../rules/field-rules.ts';
 import { isIpAddress, isOldIpAddress, IP_PROBLEM } from '../../values/ip-addresses.ts';
 import {
   labelProblems,
@@ -43,7 +43,7 @@ export function validateIngress({ spec }: Readonly<Ingress>): Errors {
   return [
     ...errors,
     ...tls.flatMap((one, i) => validateTls(one, `spec.tls[${i}]`)),
-    ...saidName('spec.ingressClassName', ingressClassName, subdomainProblems),
+    ...nameIfSet('spec.ingressClassName', ingressClassName, subdomainProblems),
   ];
 }
 
@@ -101,7 +101,7 @@ function validateBackend(backend: IngressBackend | undefined, path: string): Err
   }
   const at = `${path}.resource`;
   return [
-    ...saidName(`${at}.apiGroup`, resource.apiGroup, subdomainProblems),
+    ...nameIfSet(`${at}.apiGroup`, resource.apiGroup, subdomainProblems),
     ...requiredName(`${at}.kind`, resource.kind, pathSegmentProblems),
     ...requiredName(`${at}.name`, resource.name, pathSegmentProblems),
   ];

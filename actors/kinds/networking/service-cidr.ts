@@ -4,7 +4,7 @@ import { CIDR_PROBLEM, formatCidr, parseCidr } from '../../values/cidr.ts';
 import { invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { unchanged } from '../rules/field-rules.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -36,7 +36,7 @@ export const serviceCidrKind: KindDefinition<'ServiceCIDR'> = {
     validateUpdate: (next, old) => unchanged('spec.cidrs', next.spec?.cidrs, old.spec?.cidrs),
     hasStatus: true,
     countsGenerations: false,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
     prepareCreate: (cidr) => {
       cidr.status = {};
     },

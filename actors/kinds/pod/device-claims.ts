@@ -3,7 +3,7 @@
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { duplicate, invalid, notFound, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { optionalName, requiredName, saidName } from '../rules/field-rules.ts';
+import { optionalName, requiredName, nameIfSet } from '../rules/field-rules.ts';
 import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import { firstIndex } from '../values/first-index.ts';
 
@@ -74,8 +74,8 @@ function validateClaim(claim: PodClaim, path: string): readonly FieldError[] {
   }
   return [
     ...errors,
-    ...saidName(`${path}.resourceClaimName`, resourceClaimName, subdomainProblems),
-    ...saidName(`${path}.resourceClaimTemplateName`, resourceClaimTemplateName, subdomainProblems),
+    ...nameIfSet(`${path}.resourceClaimName`, resourceClaimName, subdomainProblems),
+    ...nameIfSet(`${path}.resourceClaimTemplateName`, resourceClaimTemplateName, subdomainProblems),
   ];
 }
 

@@ -15,7 +15,7 @@ import {
   oneOf,
   optionalName,
   requiredName,
-  saidName,
+  nameIfSet,
   validateLabels,
   validateLabelSelector,
   within,
@@ -94,7 +94,7 @@ function validateNames(spec: Readonly<PodSpec>, path: string): Errors {
     ...optionalName(`${path}.hostname`, spec.hostname, labelProblems),
     ...optionalName(`${path}.subdomain`, spec.subdomain, labelProblems),
     ...optionalName(`${path}.priorityClassName`, spec.priorityClassName, subdomainProblems),
-    ...saidName(`${path}.runtimeClassName`, spec.runtimeClassName, subdomainProblems),
+    ...nameIfSet(`${path}.runtimeClassName`, spec.runtimeClassName, subdomainProblems),
     ...gates.flatMap((name, i) =>
       requiredName(`${path}.schedulingGates[${i}].name`, name, qualifiedNameProblems),
     ),

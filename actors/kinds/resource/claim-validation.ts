@@ -7,7 +7,7 @@ import { labelProblems, subdomainProblems } from '../../values/name-rules.ts';
 import type {
   DeviceConstraint,
   DeviceRequest,
-  DeviceWish,
+  DeviceRequestOption,
   ResourceClaimSpec,
 } from './device-kinds.ts';
 import type { Errors } from './device-rules.ts';
@@ -89,7 +89,8 @@ function validateRequest(
   if (exactly !== undefined && firstAvailable.length > 0) {
     return [...errors, invalid(path, null, `${ONE_FORM}, but multiple fields are set`)];
   }
-  if (exactly !== undefined) return [...errors, ...validateWish(exactly, `${path}.exactly`)];
+  if (exactly !== undefined)
+    return [...errors, ...validateRequestOption(exactly, `${path}.exactly`)];
   return [
     ...errors,
     ...validateSet(
@@ -97,12 +98,15 @@ function validateRequest(
       firstAvailable,
       ALTERNATIVES_LIMIT,
       (one) => one.name,
-      (one, at) => [...validateLabelName(`${at}.name`, one.name), ...validateWish(one, at)],
+      (one, at) => [
+        ...validateLabelName(`${at}.name`, one.name),
+        ...validateRequestOption(one, at),
+      ],
     ),
   ];
 }
 
-function validateWish(wish: DeviceWish, path: string): Errors {
+function validateRequestOption(wish: DeviceRequestOption, path: string): Errors {
   const { allocationMode = '', count = 0 } = wish;
   const errors: FieldError[] = [
     ...requiredName(`${path}.deviceClassName`, wish.deviceClassName, subdomainProblems),

@@ -16,7 +16,7 @@ export interface DeviceToleration {
 }
 
 /** What a request asks for, as its only option or as one of several alternatives. */
-export interface DeviceWish {
+export interface DeviceRequestOption {
   deviceClassName: string;
   selectors?: DeviceSelector[];
   allocationMode?: string;
@@ -25,11 +25,11 @@ export interface DeviceWish {
   capacity?: { requests?: Record<string, string> };
 }
 
-export interface ExactDeviceRequest extends DeviceWish {
+export interface ExactDeviceRequest extends DeviceRequestOption {
   adminAccess?: boolean;
 }
 
-export interface DeviceSubRequest extends DeviceWish {
+export interface DeviceSubRequest extends DeviceRequestOption {
   name: string;
 }
 

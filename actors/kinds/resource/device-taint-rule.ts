@@ -2,7 +2,7 @@
 
 import { ageColumn, ageSince, column, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import { duplicate, required } from '../rules/field-errors.ts';
 import { oneOf } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
@@ -50,7 +50,7 @@ export const deviceTaintRuleKind: KindDefinition<'DeviceTaintRule'> = {
     validate: validateRule,
     validateUpdate: () => [],
     validateStatus,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
     hasStatus: true,
     countsGenerations: true,
   },

@@ -1,6 +1,6 @@
 // ResourceClaim: devices that pods need, and those that the claim was given.
 
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { unchanged } from '../rules/field-rules.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
@@ -33,7 +33,7 @@ export const resourceClaimKind: KindDefinition<'ResourceClaim'> = {
     validateStatus: validateClaimStatus,
     hasStatus: true,
     countsGenerations: false,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
     prepareStatus: dropReturnedDevices,
   },
 };

@@ -32,7 +32,7 @@ export const optionalName = (
 ): Errors => (value === undefined || value === '' ? [] : invalidBecause(path, value, rule(value)));
 
 /** The field may be missing; otherwise it must match the rule, so an empty name is an error. */
-export const saidName = (
+export const nameIfSet = (
   path: string,
   value: string | undefined,
   rule: (value: string) => readonly string[],

@@ -8,6 +8,7 @@ import { schemaFields } from './schema.ts';
 import type { SchemaField } from './schema.ts';
 import { memoized } from '../../values/bounded-cache.ts';
 import { cloneJson } from '../values/canonical-json.ts';
+import { isObject } from '../../values/json-object.ts';
 
 export interface SchemaVerdict {
   /** A copy without unknown fields and nulls, with quantities and times in their canonical form. */
@@ -237,9 +238,6 @@ function copyBytes(walk: Walk, value: unknown, path: string): string | undefined
   report(walk.malformed, (): FieldError => ({ path, reason: 'FieldValueInvalid', message }));
   return undefined;
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 

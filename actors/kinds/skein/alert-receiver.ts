@@ -81,7 +81,7 @@ function validateSpec(spec: Readonly<AlertReceiverSpec>): readonly FieldError[] 
       ? [required('spec.url', 'or name a Secret that has it in the key `url`')]
       : []),
     ...(url === undefined ? [] : validateUrl(url, type)),
-    ...(type === 'email' ? validateLetter(spec) : []),
+    ...(type === 'email' ? validateEmail(spec) : []),
   ];
 }
 
@@ -108,7 +108,7 @@ export function receiverUrlProblem(
   return schemes.includes(protocol) && hostname !== '' ? undefined : wanted;
 }
 
-function validateLetter({ to = [], from }: Readonly<AlertReceiverSpec>): readonly FieldError[] {
+function validateEmail({ to = [], from }: Readonly<AlertReceiverSpec>): readonly FieldError[] {
   const wrong = (path: string, address: string): readonly FieldError[] =>
     ADDRESS.test(address)
       ? []

@@ -4,7 +4,7 @@ import type { VolumeAttachment } from 'kubernetes-types/storage/v1.d.ts';
 import { forbidden, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { requiredName, unchanged } from '../rules/field-rules.ts';
-import { SAID_METADATA } from '../kind-definition.ts';
+import { CLIENT_METADATA } from '../kind-definition.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn } from '../columns.ts';
@@ -40,7 +40,7 @@ export const volumeAttachmentKind: KindDefinition<'VolumeAttachment'> = {
     validateUpdate: (next, old) => unchanged('spec', next.spec, old.spec),
     hasStatus: true,
     countsGenerations: false,
-    keptByStatus: SAID_METADATA,
+    keptByStatus: CLIENT_METADATA,
     needsRevision: true,
     prepareCreate: (attachment) => {
       attachment.status = { attached: false };

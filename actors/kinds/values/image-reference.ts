@@ -29,7 +29,7 @@ export function parseImageReference(text: string): ImageReference | undefined {
   const colon = name.indexOf(':', name.lastIndexOf('/') + 1);
   const tag = colon === -1 ? undefined : name.slice(colon + 1);
   const path = colon === -1 ? name : name.slice(0, colon);
-  const { registry, repository } = placeOf(path);
+  const { registry, repository } = splitRegistry(path);
   const isGood =
     REGISTRY.test(registry) &&
     REPOSITORY.test(repository) &&
@@ -40,7 +40,7 @@ export function parseImageReference(text: string): ImageReference | undefined {
 }
 
 /** The first part is a registry if it has a dot or a port, or is `localhost`. */
-function placeOf(path: string): Pick<ImageReference, 'registry' | 'repository'> {
+function splitRegistry(path: string): Pick<ImageReference, 'registry' | 'repository'> {
   const slash = path.indexOf('/');
   const first = path.slice(0, Math.max(0, slash));
   const isRegistry = /[.:A-Z]/.test(first) || first === 'localhost';

@@ -74,7 +74,7 @@ function persistentVolumeWarnings({ metadata, spec }: Readonly<PersistentVolume>
 }
 
 /** `old` is undefined for a new object. */
-type Tell<T> = (object: Readonly<T>, old: Readonly<T> | undefined) => Warnings;
+type WarningRule<T> = (object: Readonly<T>, old: Readonly<T> | undefined) => Warnings;
 
 interface WithMetadata {
   readonly metadata?: ObjectMeta;
@@ -82,7 +82,7 @@ interface WithMetadata {
 
 /** Controllers update such objects often, so a warning is only repeated after a change of the spec. */
 const onSpecs =
-  <T extends WithMetadata>(tell: (object: Readonly<T>) => Warnings): Tell<T> =>
+  <T extends WithMetadata>(tell: (object: Readonly<T>) => Warnings): WarningRule<T> =>
   (object, old) =>
     old !== undefined && old.metadata?.generation === object.metadata?.generation
       ? []
@@ -90,7 +90,7 @@ const onSpecs =
 
 /** The name counts only once, because it cannot change. */
 const withName =
-  <T extends WithMetadata>(tell: Tell<T>, whose = PODS): Tell<T> =>
+  <T extends WithMetadata>(tell: WarningRule<T>, whose = PODS): WarningRule<T> =>
   (object, old) => [
     ...(old === undefined ? nameWarnings(object.metadata?.name, whose) : []),
     ...tell(object, old),
@@ -101,7 +101,7 @@ interface WithTemplate extends WithMetadata {
 }
 const ofTemplate = onSpecs<WithTemplate>(({ spec }) => podWarnings(spec?.template, SPEC_TEMPLATE));
 
-const KINDS: { readonly [K in KindName]?: Tell<ObjectTypes[K]> } = {
+const KINDS: { readonly [K in KindName]?: WarningRule<ObjectTypes[K]> } = {
   // Hardly anybody changes pods by hand, and their status changes all the time.
   Pod: withName((pod, old) => (old === undefined ? podWarnings(pod) : []), "the Pod's hostname"),
   PodTemplate: onSpecs(({ template }) => podWarnings(template, 'template.')),

@@ -7,8 +7,8 @@
 
 import { unreachable } from '../../../runtime/index.ts';
 import type { Actor, Result } from '../../../runtime/index.ts';
-import { allocationKey, hasRoom } from '../../objects/scheduling/allocation.ts';
-import { isOnlyKept } from '../../objects/finalizers.ts';
+import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
+import { isHeldByFinalizer } from '../../objects/finalizers.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
 import type { KindName, Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange } from '../../objects/objects.ts';
@@ -17,15 +17,21 @@ import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
 import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
-import { caughtUp, leave, left, orphanEnded, straysReleased } from './containers-departure.ts';
 import {
-  addNews,
+  caughtUp,
+  leave,
+  handlePodLeft,
+  orphanEnded,
+  straysReleased,
+} from './containers-departure.ts';
+import {
+  queueEvent,
   flush,
   flushEvents,
-  INSPECT_MS,
-  inspected,
+  INSPECT_INTERVAL_MS,
+  handleInspected,
   restoreReadiness,
-  written,
+  handleWritten,
 } from './containers-reporting.ts';
 import { flushSoon, hasEnded, isHere, RETRY_LIMIT_MS } from './containers-state.ts';
 import type {
@@ -34,8 +40,13 @@ import type {
   ContainersState,
   Doing,
 } from './containers-state.ts';
-import { offerRoom, resized, resizePod, resizePromised } from './containers-resizing.ts';
-import { freeRoom, roomFreed } from './containers-allocation.ts';
+import {
+  retryDeferredResizes,
+  handleResized,
+  resizePod,
+  resizePromised,
+} from './containers-resizing.ts';
+import { releaseAllocation, handleAllocationReleased } from './containers-allocation.ts';
 import {
   mirrorChanged,
   mirrored,
@@ -50,15 +61,19 @@ import { beginLife } from './pod/pod-adoption.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf, isRefused, isServing } from './pod/pod-state.ts';
 import type { Ending, PodLife } from './pod/pod-state.ts';
-import { createStartLine } from './pod/start-queue.ts';
+import { createStartQueue } from './pod/start-queue.ts';
 import { refersTo, startReferences } from './pod/pod-references.ts';
-import { asGiven, askedFor, givenBefore } from './resizing/given-resources.ts';
+import {
+  withActualResources,
+  desiredResources,
+  resourcesFromStatus,
+} from './resizing/given-resources.ts';
 import { EVICTED } from './pressure/eviction-message.ts';
 import type { Victim } from './pressure/reclaim.ts';
 import { BATCH_LIMIT } from './status-batch.ts';
 
 const POD_PREFIX = 'pod-';
-const BARRIER_MS = 5_000;
+const BARRIER_TIMEOUT_MS = 5_000;
 
 /** Objects that the start of a pod may wait for. */
 const AWAITED_KINDS: readonly KindName[] = [
@@ -74,7 +89,7 @@ const AWAITED_KINDS: readonly KindName[] = [
  * A pod that is about to end may still use the resources. The delay also limits how fast the replacements of a
  * rejected pod can follow each other.
  */
-const ROOM_WAIT_MS = 2_000;
+const CAPACITY_WAIT_MS = 2_000;
 
 /** A server needs a moment before it listens. */
 const INSPECT_SOON_MS = 2_000;
@@ -97,7 +112,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
     self.tell({ type: 'open' });
     return {
       ...args,
-      starts: createStartLine(ctx.clock, args.cpus),
+      starts: createStartQueue(ctx.clock, args.cpus),
       isOpen: false,
       found: new Map(),
       pods: new Map(),
@@ -140,7 +155,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
         (outcome) => ({ type: 'opened', outcome }),
       );
     case 'opened':
-      return opened(state, message.outcome, ctx);
+      return handleOpened(state, message.outcome, ctx);
     case 'pod-changed':
       return podChanged(state, message.change, ctx);
     case 'node-changed':
@@ -167,12 +182,12 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'evict':
       return evict(state, message.victim, ctx);
     case 'pod-news':
-      return addNews(state, message.uid, message.news, ctx);
+      return queueEvent(state, message.uid, message.news, ctx);
     case 'flush':
       flushEvents(state, ctx);
       return flush(state, ctx);
     case 'written':
-      return written(state, message.uids, message.outcome, ctx);
+      return handleWritten(state, message.uids, message.outcome, ctx);
     case 'events-written':
       state.isWritingEvents = false;
       if (!message.outcome.ok) {
@@ -183,14 +198,14 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'leave':
       return leave(state, message.uid, ctx);
     case 'left':
-      return left(state, message.uid, message.outcome, ctx);
+      return handlePodLeft(state, message.uid, message.outcome, ctx);
     case 'free-room':
-      return freeRoom(state, ctx);
+      return releaseAllocation(state, ctx);
     case 'room-freed':
-      return roomFreed(state, message.outcome, ctx);
+      return handleAllocationReleased(state, message.outcome, ctx);
     case 'seek-orphans':
       return ctx.run(
-        () => state.store.barrier(BARRIER_MS),
+        () => state.store.barrier(BARRIER_TIMEOUT_MS),
         (outcome) => ({ type: 'caught-up', outcome }),
       );
     case 'caught-up':
@@ -202,7 +217,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'read-statics':
       return readStatics(state, ctx);
     case 'statics-read':
-      return staticsRead(state, message.outcome, ctx, { adopt, gone });
+      return staticsRead(state, message.outcome, ctx, { adopt, gone: handlePodGone });
     case 'mirrored':
       return mirrored(state, message.outcome, ctx);
     case 'resize': {
@@ -213,20 +228,20 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'resize-promised':
       return resizePromised(state, message.uid, message.outcome, ctx);
     case 'resized':
-      return resized(state, message.uid, message.names, message.outcome, ctx);
+      return handleResized(state, message.uid, message.names, message.outcome, ctx);
     case 'inspect':
       return ctx.run(
         () => state.driver.wildcardListeners(),
         (outcome) => ({ type: 'inspected', outcome }),
       );
     case 'inspected':
-      return inspected(state, message.outcome, ctx);
+      return handleInspected(state, message.outcome, ctx);
     default:
       return unreachable(message);
   }
 }
 
-function opened(
+function handleOpened(
   state: ContainersState,
   outcome: Result<ReadonlyMap<string, FoundPod>>,
   ctx: Doing,
@@ -242,9 +257,9 @@ function opened(
     if (!state.pods.has(uid) && !isMirror(pod) && isHere(state, pod, uid)) adopt(state, pod, ctx);
   }
   readStatics(state, ctx);
-  freeRoom(state, ctx);
+  releaseAllocation(state, ctx);
   if (state.found.size > 0 || state.volumes !== undefined) ctx.self.tell({ type: 'seek-orphans' });
-  ctx.after('inspect', INSPECT_MS, { type: 'inspect' });
+  ctx.after('inspect', INSPECT_INTERVAL_MS, { type: 'inspect' });
 }
 
 const driverOf = ({ driver, objects }: ContainersState, pod: Stored<'Pod'>): ContainerDriver =>
@@ -265,18 +280,18 @@ function adopt(
   if (isOver && found === undefined && !isEnding) return;
   // This peer has released the pod, and only a finalizer still keeps it.
   const record = state.store.view.get(allocationKey(state.nodeName));
-  if (found === undefined && isOnlyKept(pod) && !hasRoom(record, uid)) return;
-  const refusal = found === undefined && !isEnding ? refusalHere(state, pod) : undefined;
+  if (found === undefined && isHeldByFinalizer(pod) && !hasAllocation(record, uid)) return;
+  const refusal = found === undefined && !isEnding ? admissionFailure(state, pod) : undefined;
   if (refusal !== undefined) {
     if (!hasWaited) {
-      return ctx.after(`room ${uid}`, ROOM_WAIT_MS, { type: 'room-awaited', uid });
+      return ctx.after(`room ${uid}`, CAPACITY_WAIT_MS, { type: 'room-awaited', uid });
     }
-    addNews(state, uid, { type: 'Warning', container: '', ...refusal }, ctx);
+    queueEvent(state, uid, { type: 'Warning', container: '', ...refusal }, ctx);
   }
   state.found.delete(uid);
-  const given = found === undefined ? askedFor(pod) : givenBefore(pod);
+  const given = found === undefined ? desiredResources(pod) : resourcesFromStatus(pod);
   const ref = ctx.spawn(`${POD_PREFIX}${uid}`, podActor, {
-    pod: asGiven(pod, given),
+    pod: withActualResources(pod, given),
     found: found ?? { sandbox: undefined, containers: [] },
     driver: driverOf(state, pod),
     prober: state.prober,
@@ -306,7 +321,7 @@ function adopt(
 }
 
 /** Node admission: why a new pod cannot run beside those on this node. Static pods always run. */
-function refusalHere(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
+function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
   const { nodeName, objects, store, pods, found } = state;
   const uid = pod.metadata?.uid ?? '';
   if (isStaticUid(uid)) return undefined;
@@ -318,7 +333,7 @@ function refusalHere(state: ContainersState, pod: Stored<'Pod'>): Ending['failur
       return known !== uid && isHere && isHolding && !isPodTerminal(other);
     });
   const node = objects.view.get('Node', '', nodeName);
-  const isPromised = hasRoom(store.view.get(allocationKey(nodeName)), uid);
+  const isPromised = hasAllocation(store.view.get(allocationKey(nodeName)), uid);
   return refusalOf({ pod, others, node, isPromised });
 }
 
@@ -329,15 +344,15 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: Doing): v
   const uidBefore = previous?.metadata?.uid;
   const uid = object?.metadata?.uid;
   if (previous !== undefined && uidBefore !== undefined && !isHere(state, object, uidBefore)) {
-    gone(state, previous, uidBefore, ctx);
+    handlePodGone(state, previous, uidBefore, ctx);
   }
   const isOver = object === undefined || isPodTerminal(object);
-  if (isOver && previous?.spec?.nodeName === state.nodeName) offerRoom(state, ctx);
+  if (isOver && previous?.spec?.nodeName === state.nodeName) retryDeferredResizes(state, ctx);
   if (object === undefined || uid === undefined || !isHere(state, object, uid)) return;
   const entry = state.pods.get(uid);
   if (entry === undefined) return adopt(state, object, ctx);
   restoreReadiness(state, [object], ctx);
-  entry.ref.tell({ type: 'pod-changed', pod: asGiven(object, entry.given) });
+  entry.ref.tell({ type: 'pod-changed', pod: withActualResources(object, entry.given) });
   resizePod(state, object, driverOf(state, object), ctx);
   if (object.metadata?.deletionTimestamp !== undefined) {
     const isServed = isPodServed(state.objects.view, uid);
@@ -358,10 +373,10 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
 }
 
 /** The pod was force-deleted or is bound elsewhere, so it must no longer run here. */
-function gone(state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing): void {
+function handlePodGone(state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing): void {
   const entry = state.pods.get(uid);
   if (entry === undefined)
-    return pod.spec?.nodeName === state.nodeName ? freeRoom(state, ctx) : undefined;
+    return pod.spec?.nodeName === state.nodeName ? releaseAllocation(state, ctx) : undefined;
   if (entry.isGone) return;
   entry.isGone = true;
   if (hasEnded(entry)) return ctx.self.tell({ type: 'leave', uid });
@@ -371,7 +386,7 @@ function gone(state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doin
 /** The pod fails here but stays in the store, and its controller replaces it. */
 function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: Doing): void {
   const news = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
-  addNews(state, uid, news, ctx);
+  queueEvent(state, uid, news, ctx);
   const failure = { reason: EVICTED, message };
   state.pods.get(uid)?.ref.tell({ type: 'happened', event: { type: 'end', graceMs, failure } });
 }

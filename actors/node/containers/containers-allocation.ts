@@ -12,7 +12,7 @@ import type { ContainersState, Doing } from './containers-state.ts';
  * One write at a time, for all such pods. It works from the allocation record, so it also finds what earlier runs left
  * there.
  */
-export function freeRoom(state: ContainersState, ctx: Doing): void {
+export function releaseAllocation(state: ContainersState, ctx: Doing): void {
   const { store, objects, nodeName, pods, found } = state;
   if (state.isFreeing) return;
   const gone = Object.keys(readAllocation(store.view.get(allocationKey(nodeName)))).filter(
@@ -27,9 +27,13 @@ export function freeRoom(state: ContainersState, ctx: Doing): void {
   );
 }
 
-export function roomFreed(state: ContainersState, outcome: Result<unknown>, ctx: Doing): void {
+export function handleAllocationReleased(
+  state: ContainersState,
+  outcome: Result<unknown>,
+  ctx: Doing,
+): void {
   state.isFreeing = false;
-  if (outcome.ok) return freeRoom(state, ctx);
+  if (outcome.ok) return releaseAllocation(state, ctx);
   ctx.log.debug('the room of deleted pods stays taken for now', { why: outcome.error.message });
   ctx.after('free-room', retryMs(state), { type: 'free-room' });
 }

@@ -6,11 +6,11 @@ import { allocationKey, releaseTransaction } from '../../objects/scheduling/allo
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
-import { freeRoom } from './containers-allocation.ts';
+import { releaseAllocation } from './containers-allocation.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
 
-const STRAYS_MS = 30_000;
+const ORPHAN_RETRY_MS = 30_000;
 
 export function leaveIfEnded(state: ContainersState, uid: string, ctx: Doing): void {
   const entry = state.pods.get(uid);
@@ -53,7 +53,7 @@ async function releaseFiles(
   return released.ok ? ((await files?.remove(uid)) ?? released) : released;
 }
 
-export function left(
+export function handlePodLeft(
   state: ContainersState,
   uid: string,
   outcome: Result<unknown>,
@@ -69,7 +69,7 @@ export function left(
   state.pods.delete(uid);
   state.dirty.delete(uid);
   ctx.stop(entry.ref);
-  freeRoom(state, ctx);
+  releaseAllocation(state, ctx);
 }
 
 /** Now this peer knows which of the pods that it found here no longer exist in the zone. */
@@ -91,15 +91,15 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
 export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
   if (outcome.ok) return;
   ctx.log.debug('what is left of earlier pods stays for now', { why: outcome.error.message });
-  ctx.after('strays', STRAYS_MS, { type: 'seek-orphans' });
+  ctx.after('strays', ORPHAN_RETRY_MS, { type: 'seek-orphans' });
 }
 
 /** Releases the volumes and devices of pods that have no sandbox. Returns one of the failures. */
 async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   let outcome: Result<void> = ok(undefined);
   for (const kept of [state.devices, state.volumes]) {
-    const left = await kept?.pods();
-    for (const uid of left?.ok === true ? left.value : []) {
+    const handlePodLeft = await kept?.pods();
+    for (const uid of handlePodLeft?.ok === true ? handlePodLeft.value : []) {
       if (isStaticUid(uid) && !state.statics.isRead) continue;
       const isKnown = state.pods.has(uid) || state.found.has(uid);
       if (isKnown || isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
@@ -129,7 +129,7 @@ export function orphanEnded(
 ): void {
   if (outcome.ok) {
     state.found.delete(uid);
-    freeRoom(state, ctx);
+    releaseAllocation(state, ctx);
     // A static pod with a changed manifest may be waiting for this end.
     if (isStaticUid(uid)) ctx.self.tell({ type: 'read-statics' });
     return;

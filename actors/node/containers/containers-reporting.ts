@@ -17,16 +17,16 @@ import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
-import type { PodNews } from './pod/event-messages.ts';
+import type { PodEventMessage } from './pod/event-messages.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
-import { asGiven } from './resizing/given-resources.ts';
+import { withActualResources } from './resizing/given-resources.ts';
 import { withResize } from './resizing/resize-decision.ts';
 import { BATCH_LIMIT, nextBatch } from './status-batch.ts';
 
-export const INSPECT_MS = 30_000;
+export const INSPECT_INTERVAL_MS = 30_000;
 
 /** The most Events that wait for the store; the oldest are dropped. */
-const NEWS_LIMIT = 256;
+const PENDING_EVENTS_LIMIT = 256;
 const EVENTS_PER_WRITE = 50;
 
 /** Writes changed statuses, one transaction at a time. */
@@ -94,7 +94,7 @@ function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: Doing): PodSt
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isGone || !isHere(state, pod, uid)) return undefined;
   const nowMs = ctx.clock.wallMs();
-  const status = derivePodStatus(asGiven(pod, entry.given), entry.life, {
+  const status = derivePodStatus(withActualResources(pod, entry.given), entry.life, {
     hostIP: state.hostIP,
     driver: state.driver.name,
     wildcardPorts: state.wildcards.get(uid) ?? [],
@@ -108,7 +108,7 @@ function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: Doing): PodSt
   );
 }
 
-export function written(
+export function handleWritten(
   state: ContainersState,
   uids: readonly string[],
   outcome: Result<unknown>,
@@ -133,12 +133,12 @@ export function written(
   ctx.after('flush', retryMs(state), { type: 'flush' });
 }
 
-export function inspected(
+export function handleInspected(
   state: ContainersState,
   outcome: Result<readonly WildcardListener[]>,
   ctx: Doing,
 ): void {
-  ctx.after('inspect', INSPECT_MS, { type: 'inspect' });
+  ctx.after('inspect', INSPECT_INTERVAL_MS, { type: 'inspect' });
   if (!outcome.ok) return;
   const found = new Map<string, number[]>();
   for (const { podUid, port } of outcome.value) {
@@ -158,7 +158,7 @@ export function inspected(
     flushSoon(ctx);
     if (is === '') continue;
     const message = `Port ${is} is open on all addresses of the machine: bind the address in SKEIN_POD_IP`;
-    addNews(
+    queueEvent(
       state,
       uid,
       { type: 'Warning', reason: 'ListensOnAllAddresses', message, container: '' },
@@ -168,9 +168,14 @@ export function inspected(
 }
 
 /** Queues an Event for the next flush. */
-export function addNews(state: ContainersState, uid: string, news: PodNews, ctx: Doing): void {
+export function queueEvent(
+  state: ContainersState,
+  uid: string,
+  news: PodEventMessage,
+  ctx: Doing,
+): void {
   state.news.push({ uid, news });
-  if (state.news.length > NEWS_LIMIT) state.news.shift();
+  if (state.news.length > PENDING_EVENTS_LIMIT) state.news.shift();
   flushSoon(ctx);
 }
 

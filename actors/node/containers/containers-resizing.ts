@@ -9,14 +9,19 @@ import {
   readAllocation,
   resizeTransaction,
 } from '../../objects/scheduling/allocation.ts';
-import { addNews } from './containers-reporting.ts';
+import { queueEvent } from './containers-reporting.ts';
 import { flushSoon, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing, PodEntry } from './containers-state.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
 import { podSharesOf, resourcesOf } from './manifest/container-resources.ts';
-import { asGiven, askedFor, needsRestart, resizedContainers } from './resizing/given-resources.ts';
-import type { Given } from './resizing/given-resources.ts';
-import { verdictOn, withResize } from './resizing/resize-decision.ts';
+import {
+  withActualResources,
+  desiredResources,
+  needsRestart,
+  resizedContainers,
+} from './resizing/given-resources.ts';
+import type { ActualResources } from './resizing/given-resources.ts';
+import { decideResize, withResize } from './resizing/resize-decision.ts';
 import type { Resize } from './resizing/resize-decision.ts';
 
 const RETRY_SOON_MS = 200;
@@ -30,7 +35,12 @@ function say(state: ContainersState, uid: string, resize: Resize, ctx: Doing): v
   flushSoon(ctx);
   if (resize?.type !== 'pending') return;
   const { reason, message } = resize;
-  addNews(state, uid, { type: 'Warning', reason: `Resize${reason}`, message, container: '' }, ctx);
+  queueEvent(
+    state,
+    uid,
+    { type: 'Warning', reason: `Resize${reason}`, message, container: '' },
+    ctx,
+  );
 }
 
 /** Reconciles a pod whose resources have changed, or for which capacity may now be free. */
@@ -48,7 +58,7 @@ export function resizePod(
   const node = state.objects.view.get('Node', '', state.nodeName);
   if (node === undefined) return;
   const record = state.store.view.get(allocationKey(state.nodeName));
-  const verdict = verdictOn(pod, node, readAllocation(record));
+  const verdict = decideResize(pod, node, readAllocation(record));
   if (typeof verdict !== 'string') return say(state, uid, { type: 'pending', ...verdict }, ctx);
   entry.isResizing = true;
   if (verdict === 'promised') return change(state, entry, pod, containers, driver, ctx);
@@ -100,7 +110,7 @@ function change(
         const done = await resizeContainer(state, pod, container, id, driver);
         if (!done.ok) return done;
       }
-      return ok(askedFor(pod));
+      return ok(desiredResources(pod));
     },
     (outcome) => {
       const restarted = running.filter((one) => !inPlace.includes(one));
@@ -130,11 +140,11 @@ async function resizeContainer(
   return driver.resizeContainer(id, resources, podSharesOf(pod));
 }
 
-export function resized(
+export function handleResized(
   state: ContainersState,
   uid: string,
   names: readonly string[],
-  outcome: Result<Given>,
+  outcome: Result<ActualResources>,
   ctx: Doing,
 ): void {
   const entry = state.pods.get(uid);
@@ -147,16 +157,17 @@ export function resized(
   }
   entry.given = outcome.value;
   const pod = state.objects.view.getByUid('Pod', uid);
-  if (pod !== undefined) entry.ref.tell({ type: 'pod-changed', pod: asGiven(pod, entry.given) });
+  if (pod !== undefined)
+    entry.ref.tell({ type: 'pod-changed', pod: withActualResources(pod, entry.given) });
   for (const name of names) entry.ref.tell({ type: 'happened', event: { type: 'outdated', name } });
   const news = { type: 'Normal', reason: 'ResizeCompleted', container: '' } as const;
-  addNews(state, uid, { ...news, message: 'Pod resize completed' }, ctx);
+  queueEvent(state, uid, { ...news, message: 'Pod resize completed' }, ctx);
   // The manifest may have changed again meanwhile.
   ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });
 }
 
 /** Retries deferred resizes after another pod has left the node. */
-export function offerRoom({ pods }: ContainersState, ctx: Doing): void {
+export function retryDeferredResizes({ pods }: ContainersState, ctx: Doing): void {
   for (const [uid, { resize }] of pods) {
     if (resize?.type === 'pending') ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });
   }

@@ -18,14 +18,14 @@ import type { DnsConfig } from './driver/pod-config.ts';
 import type { ClusterDns } from './manifest/pod-dns.ts';
 import type { PodFiles } from './manifest/pod-files.ts';
 import type { PodLife } from './pod/pod-state.ts';
-import type { PodNews } from './pod/event-messages.ts';
+import type { PodEventMessage } from './pod/event-messages.ts';
 import type { PodDevices } from './devices/pod-devices.ts';
 import type { PodVolumes } from './volumes/pod-volumes.ts';
-import type { Given } from './resizing/given-resources.ts';
+import type { ActualResources } from './resizing/given-resources.ts';
 import type { Resize } from './resizing/resize-decision.ts';
 import type { Victim } from './pressure/reclaim.ts';
 import type { Prober } from './pod/prober.ts';
-import type { StartLine } from './pod/start-queue.ts';
+import type { StartQueue } from './pod/start-queue.ts';
 import type { StaticPodSource } from './static/static-pod-source.ts';
 import type { StaticFile, UnreadFile } from './static/static-pod.ts';
 
@@ -71,7 +71,7 @@ export type ContainersMessage =
       readonly uid: string;
       /** The containers that must restart. */
       readonly names: readonly string[];
-      readonly outcome: Result<Given>;
+      readonly outcome: Result<ActualResources>;
     }
   | { readonly type: 'node-changed' }
   | { readonly type: 'inspect' }
@@ -118,14 +118,14 @@ export interface PodEntry {
   isGone: boolean;
   /** Whether the pod is being removed from this peer. */
   isLeaving: boolean;
-  given: Given;
+  given: ActualResources;
   resize?: Resize;
   /** Whether its node's allocation record or its containers are being changed. */
   isResizing?: boolean;
 }
 
 export interface ContainersState extends ContainersArgs {
-  readonly starts: StartLine;
+  readonly starts: StartQueue;
   isOpen: boolean;
   found: Map<string, FoundPod>;
   readonly pods: Map<string, PodEntry>;
@@ -136,7 +136,7 @@ export interface ContainersState extends ContainersArgs {
   isFreeing: boolean;
   batchLimit: number;
   failures: number;
-  readonly news: { readonly uid: string; readonly news: PodNews }[];
+  readonly news: { readonly uid: string; readonly news: PodEventMessage }[];
   isWritingEvents: boolean;
   wildcards: ReadonlyMap<string, readonly number[]>;
   readonly statics: Statics;

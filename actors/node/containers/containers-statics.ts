@@ -22,7 +22,7 @@ import { readStaticPods } from './static/static-pod.ts';
 import type { StaticFile, UnreadFile } from './static/static-pod.ts';
 
 /** How often the files are read. */
-const READ_MS = 5_000;
+const READ_INTERVAL_MS = 5_000;
 
 /** With `isRead`, there are no files to read. */
 export const noStatics = (isRead: boolean): Statics => ({
@@ -33,7 +33,7 @@ export const noStatics = (isRead: boolean): Statics => ({
 });
 
 /** The functions of the containers actor that also handle static pods. */
-export interface PodKeeping {
+export interface PodHandlers {
   readonly adopt: (state: ContainersState, pod: Stored<'Pod'>, ctx: Doing) => void;
   readonly gone: (state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing) => void;
 }
@@ -50,9 +50,10 @@ export function staticsRead(
   state: ContainersState,
   outcome: Result<readonly (StaticFile | UnreadFile)[]>,
   ctx: Doing,
-  keeping: PodKeeping,
+  keeping: PodHandlers,
 ): void {
-  if (state.staticPods !== undefined) ctx.after('statics', READ_MS, { type: 'read-statics' });
+  if (state.staticPods !== undefined)
+    ctx.after('statics', READ_INTERVAL_MS, { type: 'read-statics' });
   if (!outcome.ok) {
     ctx.log.warn('static pods cannot be read; those that run go on', {
       why: outcome.error.message,
@@ -107,7 +108,7 @@ function isAwaited({ pods, found }: ContainersState, { metadata }: Stored<'Pod'>
 }
 
 /** Ends the pods whose files were removed, even while the peer was down. */
-function endRemoved(state: ContainersState, ctx: Doing, { adopt, gone }: PodKeeping): void {
+function endRemoved(state: ContainersState, ctx: Doing, { adopt, gone }: PodHandlers): void {
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
     const uid = pod.metadata?.uid ?? '';
     if (!isMirror(pod) || state.statics.pods.has(uid)) continue;

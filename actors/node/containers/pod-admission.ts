@@ -3,7 +3,7 @@
 // If a scheduler bound the pod, its resources are reserved. If the manifest names the node itself, nobody has checked
 // them yet.
 
-import { lackOfRoom } from '../../objects/scheduling/allocation.ts';
+import { insufficientResources } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { hostPortsOf, isAnyTaken, PORTS_TAKEN } from '../../kinds/pod/host-ports.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
@@ -15,7 +15,7 @@ const REASONS: Readonly<Record<string, string>> = {
   [PORTS_TAKEN]: 'NodePorts',
 };
 
-export interface Newcomer {
+export interface AdmissionCandidate {
   readonly pod: Stored<'Pod'>;
   /**
    * The pods that already use resources of the node. Rarely needed, since a scheduler has reserved capacity for most
@@ -29,7 +29,12 @@ export interface Newcomer {
 }
 
 /** Why the pod fails. Undefined if it can run. */
-export function refusalOf({ pod, others, node, isPromised }: Newcomer): Ending['failure'] {
+export function refusalOf({
+  pod,
+  others,
+  node,
+  isPromised,
+}: AdmissionCandidate): Ending['failure'] {
   const wanted = hostPortsOf(pod.spec);
   const isTaken = (): boolean =>
     isAnyTaken(
@@ -41,7 +46,7 @@ export function refusalOf({ pod, others, node, isPromised }: Newcomer): Ending['
     const hasStarted = pod.status?.startTime !== undefined;
     if (isPromised || hasStarted || node === undefined) return [];
     const held = others().map((other) => [other.metadata?.uid ?? '', podRequests(other)] as const);
-    return lackOfRoom(node, Object.fromEntries(held), [podRequests(pod)]);
+    return insufficientResources(node, Object.fromEntries(held), [podRequests(pod)]);
   };
   const message = wanted.length > 0 && isTaken() ? PORTS_TAKEN : lacks()[0];
   if (message === undefined) return undefined;

@@ -5,8 +5,8 @@ import { backupCheck } from './checks/backup-check.ts';
 import { certificateCheck } from './checks/certificate-check.ts';
 import { clockCheck, timeServiceCheck } from './checks/clock-check.ts';
 import { datagramCheck } from './checks/datagram-check.ts';
-import { copiesCheck } from './checks/volume-replica-check.ts';
-import { controlGroupCheck } from './checks/cgroup-check.ts';
+import { volumeReplicaCheck } from './checks/volume-replica-check.ts';
+import { cgroupCheck } from './checks/cgroup-check.ts';
 import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
 import { engineCheck } from './checks/engine-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
@@ -14,17 +14,17 @@ import { ingressCheck } from './checks/ingress-check.ts';
 import { kernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
 import { logCheck } from './checks/log-check.ts';
-import { lossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
+import { zoneLossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
 import { metricsCheck } from './checks/metrics-check.ts';
 import { openFilesCheck } from './checks/open-files-check.ts';
 import { podNetworkCheck } from './checks/pod-network-check.ts';
-import { podWayCheck } from './checks/pod-path-check.ts';
+import { podPathCheck } from './checks/pod-path-check.ts';
 import { portCheck } from './checks/port-check.ts';
 import { probeCheck, sandboxCheck } from './checks/probe-check.ts';
 import { receiverCheck } from './checks/receiver-check.ts';
-import { roomCheck } from './checks/capacity-check.ts';
+import { capacityCheck } from './checks/capacity-check.ts';
 import { safeModeCheck } from './checks/safe-mode-check.ts';
-import { silenceCheck } from './checks/reachability-check.ts';
+import { reachabilityCheck } from './checks/reachability-check.ts';
 import { singleWriterCheck } from './checks/single-writer-check.ts';
 import { versionCheck } from './checks/version-check.ts';
 import { heldVolumeCheck, lostClaimCheck, volumeCheck } from './checks/volume-check.ts';
@@ -44,11 +44,11 @@ const machineChecks: readonly Check[] = [
   kernelCheck,
   engineCheck,
   podNetworkCheck,
-  controlGroupCheck,
+  cgroupCheck,
   portCheck,
   diskCheck,
   slowWriteCheck,
-  roomCheck,
+  capacityCheck,
   openFilesCheck,
   logCheck,
 ];
@@ -56,11 +56,11 @@ const machineChecks: readonly Check[] = [
 const checks: readonly Check[] = [
   safeModeCheck,
   zoneCheck,
-  silenceCheck,
+  reachabilityCheck,
   probeCheck,
   sandboxCheck,
   singleWriterCheck,
-  copiesCheck,
+  volumeReplicaCheck,
   webhookCheck,
   watchCheck,
   apiServiceCheck,
@@ -68,13 +68,13 @@ const checks: readonly Check[] = [
   backupCheck,
   receiverCheck,
   ingressCheck,
-  lossCheck,
+  zoneLossCheck,
   rollbackCheck,
   linkCheck,
   clockCheck,
   versionCheck,
   datagramCheck,
-  podWayCheck,
+  podPathCheck,
   volumeCheck,
   heldVolumeCheck,
   lostClaimCheck,

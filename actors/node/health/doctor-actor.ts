@@ -1,14 +1,14 @@
 // The actor that answers `skein doctor` requests from other peers with this peer's report.
 
-import { doorOf, question } from '../../../runtime/index.ts';
+import { receiverChecksOf, question } from '../../../runtime/index.ts';
 import type { Actor, ActorRef, Protocol } from '../../../runtime/index.ts';
 import type { MachineSurvey } from './machine-survey.ts';
-import { accountOf } from './peer-report.ts';
-import type { AccountSource, PeerAccount } from './peer-report.ts';
+import { peerReportOf } from './peer-report.ts';
+import type { PeerReportSource, PeerReport } from './peer-report.ts';
 
 export interface DoctorMessage {
   readonly type: 'account';
-  readonly replyTo: ActorRef<PeerAccount>;
+  readonly replyTo: ActorRef<PeerReport>;
 }
 
 export const doctorProtocol: Protocol<DoctorMessage> = {
@@ -21,12 +21,12 @@ export const doctorProtocol: Protocol<DoctorMessage> = {
 interface Surveyed {
   readonly type: 'surveyed';
   readonly machine: MachineSurvey | undefined;
-  readonly replyTo: ActorRef<PeerAccount>;
+  readonly replyTo: ActorRef<PeerReport>;
 }
 
-export const doctorActor: Actor<DoctorMessage | Surveyed, AccountSource, AccountSource> = {
+export const doctorActor: Actor<DoctorMessage | Surveyed, PeerReportSource, PeerReportSource> = {
   mailboxLimit: 1_000,
-  ...doorOf(doctorProtocol),
+  ...receiverChecksOf(doctorProtocol),
   start: (source) => source,
   receive: (source, message, ctx) => {
     const { replyTo } = message;
@@ -40,7 +40,7 @@ export const doctorActor: Actor<DoctorMessage | Surveyed, AccountSource, Account
       return source;
     }
     const machine = message.type === 'surveyed' ? message.machine : undefined;
-    replyTo.tell(accountOf(source, ctx.clock.wallMs(), ctx.clock.monotonicMs(), machine));
+    replyTo.tell(peerReportOf(source, ctx.clock.wallMs(), ctx.clock.monotonicMs(), machine));
     return source;
   },
 };

@@ -17,16 +17,16 @@ import type { ObjectView } from '../../objects/objects.ts';
 import { holdersOf, isCutOff, isForManyNodes } from '../../objects/storage/volume-holders.ts';
 import type { StoreStatus } from '../../../consensus/index.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN } from '../../kinds/pod/single-writer.ts';
-import { lonelyClaims, unfitForCopies } from '../../objects/storage/replicated-volumes.ts';
-import type { LonelyClaim, UnfitNode } from '../../objects/storage/replicated-volumes.ts';
+import { degradedClaims, unfitForReplicas } from '../../objects/storage/replicated-volumes.ts';
+import type { DegradedClaim, UnfitNode } from '../../objects/storage/replicated-volumes.ts';
 import { localClaims } from '../../objects/storage/lost-claims.ts';
 import type { LocalClaim } from '../../objects/storage/lost-claims.ts';
 import { doctorProtocol } from './doctor-actor.ts';
 import type { DoctorMessage } from './doctor-actor.ts';
 import { extensionServers } from './extension-servers.ts';
 import type { ExtensionServer } from './extension-servers.ts';
-import { readAccount } from './peer-report.ts';
-import type { PeerAccount } from './peer-report.ts';
+import { readPeerReport } from './peer-report.ts';
+import type { PeerReport } from './peer-report.ts';
 import { sandboxFailures } from './sandbox-failures.ts';
 import type { SandboxFailure } from './sandbox-failures.ts';
 
@@ -34,21 +34,21 @@ import type { SandboxFailure } from './sandbox-failures.ts';
 const PEER_ID = 'skein.dev/peer-id';
 
 /** The request timeout, which allows for a relay or a link that must first be opened. */
-export const ANSWER_LIMIT_MS = 3_000;
+export const REPORT_TIMEOUT_MS = 3_000;
 
-export interface Examined extends PeerAccount {
+export interface ExaminedPeer extends PeerReport {
   /** How far its clock is ahead of the asking peer's; the error is up to half the round trip. */
   readonly aheadMs: number;
   readonly inexactMs: number;
 }
 
-interface Silence {
+interface UnreachablePeer {
   readonly peer: PeerId;
   /** Why there was no answer. */
   readonly reason: string;
 }
 
-const isAnswer = (one: Examined | Silence): one is Examined => 'wallMs' in one;
+const isAnswer = (one: ExaminedPeer | UnreachablePeer): one is ExaminedPeer => 'wallMs' in one;
 
 /** A zone that waits for the user's decision before it follows a restored home zone. */
 interface PendingRollback {
@@ -60,9 +60,9 @@ interface PendingRollback {
 /** The data for all checks. */
 export interface Examination {
   /** The peers that answered, sorted by name. */
-  readonly peers: readonly Examined[];
+  readonly peers: readonly ExaminedPeer[];
   /** The living members that did not answer. */
-  readonly silent: readonly Silence[];
+  readonly silent: readonly UnreachablePeer[];
   /** The members that are considered dead. */
   readonly dead: readonly PeerId[];
   readonly nameOf: (peer: PeerId) => string;
@@ -72,7 +72,7 @@ export interface Examination {
   /** Users' webhooks and other extension servers. */
   readonly servers?: readonly ExtensionServer[];
   /** Zone failures for which another zone has too little capacity. */
-  readonly losses?: readonly HardLoss[] | undefined;
+  readonly losses?: readonly FailoverShortfall[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
@@ -88,7 +88,7 @@ export interface Examination {
   /** What machines must be able to mount, such as `nfs`. */
   readonly volumeTypes?: readonly string[];
   /** Claims whose data is on one machine, although it should be on two. */
-  readonly lonely?: readonly LonelyClaim[];
+  readonly lonely?: readonly DegradedClaim[];
   /** Alert receivers whose last delivery failed. */
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
   /** What machines lack to hold volume replicas, if any claim asks for replication. */
@@ -105,7 +105,7 @@ export interface Examination {
 }
 
 /** The other zone would need this many more millicores to run the replicas of `zone`. */
-export interface HardLoss {
+export interface FailoverShortfall {
   readonly zone: string;
   readonly other: string;
   readonly missingMillis: number;
@@ -131,19 +131,19 @@ export interface ZoneExamination {
 }
 
 /** The zone's Raft members, and its leader. */
-export interface ZoneRegister {
+export interface RaftMembership {
   readonly members: () => readonly { readonly peer: PeerId; readonly name: string }[];
   readonly status: () => Pick<StoreStatus, 'leader' | 'voters' | 'witnesses'>;
 }
 
-export interface ExaminationParts {
+export interface ExaminationDependencies {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly clock: Clock;
   readonly view: Pick<ObjectView, 'list' | 'listContaining'>;
-  readonly register?: ZoneRegister;
+  readonly register?: RaftMembership;
   readonly backup?: () => BackupTrouble | undefined;
-  readonly losses?: () => readonly HardLoss[];
+  readonly losses?: () => readonly FailoverShortfall[];
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
@@ -158,17 +158,17 @@ export async function examine({
   losses,
   rollbacks,
   proxy,
-}: ExaminationParts): Promise<Examination> {
-  const ask = async ({ peer }: Member): Promise<Examined | Silence> => {
+}: ExaminationDependencies): Promise<Examination> {
+  const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
     const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));
     const question = (replyTo: DoctorMessage['replyTo']): DoctorMessage => ({
       type: 'account',
       replyTo,
     });
-    const answer = await system.ask<DoctorMessage, PeerAccount>(ref, question, ANSWER_LIMIT_MS);
+    const answer = await system.ask<DoctorMessage, PeerReport>(ref, question, REPORT_TIMEOUT_MS);
     if (!answer.ok) return { peer, reason: answer.error.message };
-    const account = readAccount(answer.value);
+    const account = readPeerReport(answer.value);
     // A peer can report only for itself.
     if (account?.peer !== peer) return { peer, reason: 'its answer is not understood' };
     const answeredMs = clock.wallMs();
@@ -186,7 +186,7 @@ export async function examine({
   const names = new Set(listed.values());
   return {
     peers,
-    silent: answers.filter((answer): answer is Silence => !isAnswer(answer)),
+    silent: answers.filter((answer): answer is UnreachablePeer => !isAnswer(answer)),
     dead: members.filter(({ status }) => status === 'dead').map(({ peer }) => peer),
     nameOf: (peer) => mesh.member(peer)?.facts.name ?? listed.get(peer) ?? peer,
     zone: register && zoneOf(register, peers, mesh, view),
@@ -200,8 +200,8 @@ export async function examine({
     heldVolumes: heldVolumes(view),
     volumeTypes: mountedTypes(view),
     waiting: waitingWriters(view),
-    lonely: lonelyClaims(view),
-    unfit: unfitForCopies(view),
+    lonely: degradedClaims(view),
+    unfit: unfitForReplicas(view),
     unreached: unreached(view),
     localClaims: localClaims(view.list('PersistentVolume')).map((one) => ({
       ...one,
@@ -212,10 +212,10 @@ export async function examine({
 }
 
 function zoneOf(
-  register: ZoneRegister,
-  answered: readonly Examined[],
-  mesh: ExaminationParts['mesh'],
-  view: ExaminationParts['view'],
+  register: RaftMembership,
+  answered: readonly ExaminedPeer[],
+  mesh: ExaminationDependencies['mesh'],
+  view: ExaminationDependencies['view'],
 ): ZoneExamination {
   const { leader, voters, witnesses } = register.status();
   const members = register.members().map(({ peer }) => peer);

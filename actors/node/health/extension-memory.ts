@@ -3,16 +3,16 @@
 import { z } from 'zod';
 import type { Clock } from '../../../runtime/index.ts';
 import type { WebhookCall } from '../../admission/webhooks/webhook-call.ts';
-import type { HearConverter } from '../../objects/conversion/conversion.ts';
-import type { SawCertificate } from '../../objects/routing/services/certificate-validity.ts';
+import type { ConverterListener } from '../../objects/conversion/conversion.ts';
+import type { CertificateObserver } from '../../objects/routing/services/certificate-validity.ts';
 
 /** A webhook that has not failed for this time is forgotten. */
-const LATELY_MS = 10 * 60_000;
+const FAILURE_TTL_MS = 10 * 60_000;
 /** How many are remembered and reported. Beyond that, the least recently seen one is forgotten. */
 const WEBHOOKS_LIMIT = 64;
 const CERTIFICATES_LIMIT = 256;
 /** A certificate seen longer ago than this may have been renewed since. */
-const CERTIFICATE_SEEN_MS = 24 * 60 * 60_000;
+const CERTIFICATE_TTL_MS = 24 * 60 * 60_000;
 const WHY_LENGTH = 512;
 
 const count = z.number().int().nonnegative();
@@ -50,16 +50,16 @@ export const extensionSchema = z.object({
     .max(CERTIFICATES_LIMIT),
 });
 
-export type ExtensionAccount = z.infer<typeof extensionSchema>;
-type Trouble = ExtensionAccount['webhooks'][number];
-type Certificate = ExtensionAccount['certificates'][number];
+export type ExtensionReport = z.infer<typeof extensionSchema>;
+type Trouble = ExtensionReport['webhooks'][number];
+type Certificate = ExtensionReport['certificates'][number];
 
 export interface ExtensionMemory {
   readonly onCall: (call: WebhookCall) => void;
-  readonly onConversion: HearConverter;
-  readonly sawCertificate: SawCertificate;
+  readonly onConversion: ConverterListener;
+  readonly sawCertificate: CertificateObserver;
   /** Undefined if there is nothing to report. */
-  readonly tell: () => ExtensionAccount | undefined;
+  readonly tell: () => ExtensionReport | undefined;
 }
 
 export const converterId = (definition: string): string => `converter ${definition}`;
@@ -76,7 +76,7 @@ export function createExtensionMemory(clock: Clock): ExtensionMemory {
   const certificates = new Map<string, Certificate & { readonly seenMs: number }>();
   const recent = (id: string) => {
     const known = troubles.get(id);
-    return known === undefined || clock.monotonicMs() - known.lastMs > LATELY_MS
+    return known === undefined || clock.monotonicMs() - known.lastMs > FAILURE_TTL_MS
       ? undefined
       : known;
   };
@@ -95,13 +95,13 @@ export function createExtensionMemory(clock: Clock): ExtensionMemory {
     keep(troubles, id, trouble, WEBHOOKS_LIMIT);
   };
 
-  const sawCertificate: SawCertificate = (server, life) => {
+  const sawCertificate: CertificateObserver = (server, life) => {
     const seen = { server, ...(life !== undefined && { life }), seenMs: clock.monotonicMs() };
     keep(certificates, server, seen, CERTIFICATES_LIMIT);
   };
 
-  const tell = (): ExtensionAccount | undefined => {
-    const sinceMs = clock.monotonicMs() - CERTIFICATE_SEEN_MS;
+  const tell = (): ExtensionReport | undefined => {
+    const sinceMs = clock.monotonicMs() - CERTIFICATE_TTL_MS;
     const told = {
       webhooks: [...troubles.keys()].flatMap((id) => {
         const known = recent(id);

@@ -11,7 +11,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { converterId } from './extension-memory.ts';
 import { serverAt } from '../../objects/routing/services/certificate-validity.ts';
-import { placeOfServer } from '../../objects/routing/services/extension-server.ts';
+import { serviceOfServer } from '../../objects/routing/services/extension-server.ts';
 
 export interface ExtensionServer {
   /** The object that names the server, as kubectl takes it: `apiservice v1.example.com`. */
@@ -49,7 +49,7 @@ export function extensionServers(view: Pick<ObjectView, 'list'>): readonly Exten
     return client === undefined ? [] : [{ object, server: serverOf(client), webhook }];
   });
   const apis = view.list('APIService').flatMap((service) => {
-    const place = placeOfServer(service);
+    const place = serviceOfServer(service);
     const object = `apiservice ${service.metadata?.name}`;
     if (place === undefined) return [];
     const server = serverOf({ service: place });

@@ -15,10 +15,10 @@ import type { MachineSurvey } from './machine-survey.ts';
 
 const NETWORKS = '/etc/cni/net.d';
 const NETWORK_PROGRAMS = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
-const CONTROL_GROUPS = '/sys/fs/cgroup';
-const CONNECT_MS = 500;
+const CGROUPS = '/sys/fs/cgroup';
+const CONNECT_TIMEOUT_MS = 500;
 /** The timeout for each program that the survey runs. */
-const PROGRAM_MS = 900;
+const PROGRAM_TIMEOUT_MS = 900;
 const PROGRAM_LIMIT_BYTES = 16 << 20;
 const SYNCS = 5;
 /** No more syncs are measured after this total time. */
@@ -27,7 +27,7 @@ const SYNCS_MS = 500;
 const SYNC_TIMEOUT_MS = 2_000;
 
 /** What a peer knows of its machine. */
-export interface SurveyedPlace {
+export interface SurveyOptions {
   /** A directory on the disk of the Raft log. */
   readonly directory: string;
   /** Where container engines listen. */
@@ -40,7 +40,7 @@ export interface SurveyedPlace {
 /** Takes at most two seconds, and omits what cannot be read. `driver` names the driver, and is undefined at a witness. */
 export async function surveyMachine(
   driver: string | undefined,
-  { directory, sockets: usualSockets, ports, memoryBytes }: SurveyedPlace,
+  { directory, sockets: usualSockets, ports, memoryBytes }: SurveyOptions,
 ): Promise<MachineSurvey> {
   const [sockets, syncMs, freeBytes, isTimeSet, firewall] = await Promise.all([
     Promise.all(
@@ -64,9 +64,9 @@ export async function surveyMachine(
 }
 
 /** The output of a program; undefined if it is missing or fails. */
-async function said(program: string, ...words: readonly string[]): Promise<string | undefined> {
+async function outputOf(program: string, ...words: readonly string[]): Promise<string | undefined> {
   try {
-    const limits = { timeout: PROGRAM_MS, maxBuffer: PROGRAM_LIMIT_BYTES };
+    const limits = { timeout: PROGRAM_TIMEOUT_MS, maxBuffer: PROGRAM_LIMIT_BYTES };
     return (await promisify(execFile)(program, [...words], limits)).stdout;
   } catch {
     return undefined;
@@ -83,7 +83,7 @@ async function freeBytesOf(directory: string): Promise<number | undefined> {
 }
 
 async function askTimeService(): Promise<boolean | undefined> {
-  const answer = await said('timedatectl', 'show', '--property=NTPSynchronized', '--value');
+  const answer = await outputOf('timedatectl', 'show', '--property=NTPSynchronized', '--value');
   return answer === undefined ? undefined : answer.trim() === 'yes';
 }
 
@@ -92,8 +92,8 @@ async function readFirewall(
   ports: readonly number[],
 ): Promise<Pick<MachineSurvey, 'closedPorts' | 'refusesForwarding' | 'blockingChain'>> {
   const [ruleset = '', saved = ''] = await Promise.all([
-    said('nft', 'list', 'ruleset'),
-    said('iptables-save'),
+    outputOf('nft', 'list', 'ruleset'),
+    outputOf('iptables-save'),
   ]);
   const chains = baseChains(ruleset, saved);
   const [closed, blocking] = [closedPorts(chains, ports), blockingChain(chains)];
@@ -113,7 +113,7 @@ function answers(path: string): Promise<boolean> {
     };
     socket.once('connect', settle(true));
     socket.once('error', settle(false));
-    socket.setTimeout(CONNECT_MS, settle(false));
+    socket.setTimeout(CONNECT_TIMEOUT_MS, settle(false));
   });
 }
 
@@ -184,7 +184,7 @@ function readKernel(): Partial<MachineSurvey> {
   const withoutModule = Object.entries(VOLUME_PACKAGES).flatMap(([type, { module }]) =>
     hasModule(module) ? [] : [type],
   );
-  const unified = read(`${CONTROL_GROUPS}/cgroup.controllers`);
+  const unified = read(`${CGROUPS}/cgroup.controllers`);
   return {
     networks: {
       directory: NETWORKS,
@@ -194,7 +194,7 @@ function readKernel(): Partial<MachineSurvey> {
     // In cgroup v1 each controller has a hierarchy, and some share one: `cpu,cpuacct`.
     controllers:
       unified === undefined
-        ? list(CONTROL_GROUPS)
+        ? list(CGROUPS)
             .flatMap((name) => name.split(','))
             .slice(0, 32)
         : unified.split(' '),

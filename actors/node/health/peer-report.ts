@@ -9,7 +9,7 @@ import { machineSchema } from './machine-survey.ts';
 import type { MachineSurvey, SurveyMachine } from './machine-survey.ts';
 
 /** The most links without a direct path that are listed; further ones are only counted. */
-const TOLD_LIMIT = 64;
+const LISTED_LINKS_LIMIT = 64;
 
 /** A link that is younger than this says nothing about datagrams yet. */
 const SETTLED_MS = 15_000;
@@ -19,7 +19,7 @@ const TENANT_LENGTH = 256;
 const text = (length: number) => z.string().max(length);
 const count = z.number().int().nonnegative();
 
-const accountSchema = z.object({
+const peerReportSchema = z.object({
   peer: text(128),
   name: text(253),
   version: text(64),
@@ -41,12 +41,12 @@ const accountSchema = z.object({
         forMs: z.number(),
       }),
     )
-    .max(TOLD_LIMIT),
+    .max(LISTED_LINKS_LIMIT),
   /** How many more there are. */
   omitted: count,
   /** Direct links on which datagrams work, and those on which they do not. */
   datagrams: count,
-  noDatagrams: z.array(text(128)).max(TOLD_LIMIT),
+  noDatagrams: z.array(text(128)).max(LISTED_LINKS_LIMIT),
   machine: machineSchema.optional(),
   /** Slow writes to its Raft log. */
   slowDisk: z.object({ hangingMs: count, recent: count, longestMs: count }).optional(),
@@ -57,46 +57,48 @@ const accountSchema = z.object({
     .object({
       open: count,
       limit: count,
-      largest: z.array(z.object({ tenant: text(TENANT_LENGTH), watches: count })).max(TOLD_LIMIT),
+      largest: z
+        .array(z.object({ tenant: text(TENANT_LENGTH), watches: count }))
+        .max(LISTED_LINKS_LIMIT),
     })
     .optional(),
 });
 
-export type PeerAccount = z.infer<typeof accountSchema>;
+export type PeerReport = z.infer<typeof peerReportSchema>;
 
 /** Checks a report from another peer; undefined when it is invalid. */
-export function readAccount(value: unknown): PeerAccount | undefined {
-  const parsed = accountSchema.safeParse(value);
+export function readPeerReport(value: unknown): PeerReport | undefined {
+  const parsed = peerReportSchema.safeParse(value);
   return parsed.success ? parsed.data : undefined;
 }
 
-export interface AccountSource {
+export interface PeerReportSource {
   readonly name: string;
   readonly version: string;
   readonly mesh: Pick<Mesh, 'self' | 'links' | 'member'>;
   readonly store?: Pick<Store, 'status'>;
   readonly survey?: SurveyMachine;
   readonly extensions?: Pick<ExtensionMemory, 'tell'>;
-  readonly watches?: () => PeerAccount['watches'];
+  readonly watches?: () => PeerReport['watches'];
 }
 
 const isHere = (member: Member | undefined): boolean =>
   member?.status === 'alive' || member?.status === 'suspect';
 
 /** A missing link is fine if it is only opened on demand, and was not needed or always succeeded. */
-const isCrooked = ({ path, reason }: LinkReport): boolean =>
+const isIndirect = ({ path, reason }: LinkReport): boolean =>
   path === 'relayed' || (path === 'none' && reason !== undefined);
 
-export function accountOf(
-  { name, version, mesh, store, extensions: memory, watches }: AccountSource,
+export function peerReportOf(
+  { name, version, mesh, store, extensions: memory, watches }: PeerReportSource,
   wallMs: number,
   monotonicMs: number,
   machine?: MachineSurvey,
-): PeerAccount {
+): PeerReport {
   const links = mesh.links().filter(({ peer }) => isHere(mesh.member(peer)));
   const direct = links.filter(({ path }) => path === 'direct');
   const settled = direct.filter(({ sinceMs }) => monotonicMs - sinceMs >= SETTLED_MS);
-  const crooked = links.filter(isCrooked);
+  const crooked = links.filter(isIndirect);
   const extensions = memory?.tell();
   const slowDisk = store?.status().slowDisk;
   const slowestMs = Math.max(...direct.map(({ roundTripMs }) => roundTripMs ?? 0));
@@ -109,19 +111,19 @@ export function accountOf(
     direct: direct.length,
     relayed: links.filter(({ path }) => path === 'relayed').length,
     ...(slowestMs > 0 && { slowestMs }),
-    crooked: crooked.slice(0, TOLD_LIMIT).map(({ peer, path, via, reason, sinceMs }) => ({
+    crooked: crooked.slice(0, LISTED_LINKS_LIMIT).map(({ peer, path, via, reason, sinceMs }) => ({
       peer,
       path: path === 'relayed' ? 'relayed' : 'none',
       ...(via !== undefined && { via }),
       ...(reason !== undefined && { reason: reason.slice(0, 1_024) }),
       forMs: monotonicMs - sinceMs,
     })),
-    omitted: Math.max(0, crooked.length - TOLD_LIMIT),
+    omitted: Math.max(0, crooked.length - LISTED_LINKS_LIMIT),
     datagrams: direct.filter(({ hasDatagrams }) => hasDatagrams).length,
     noDatagrams: settled
       .filter(({ hasDatagrams }) => !hasDatagrams)
       .map(({ peer }): PeerId => peer)
-      .slice(0, TOLD_LIMIT),
+      .slice(0, LISTED_LINKS_LIMIT),
     ...(machine !== undefined && { machine }),
     ...(slowDisk !== undefined && { slowDisk }),
     ...(extensions !== undefined && { extensions }),

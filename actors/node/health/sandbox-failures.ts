@@ -12,7 +12,7 @@ export interface SandboxFailure {
 
 const REASON = 'FailedCreatePodSandBox';
 /** A single failure is normal while a node starts. */
-const LEAST_FAILURES = 3;
+const MIN_FAILURES = 3;
 
 /** One for each node. A container that started there since the first failure shows that only the pod is at fault. */
 export function sandboxFailures(
@@ -20,7 +20,7 @@ export function sandboxFailures(
 ): readonly SandboxFailure[] {
   const events = view
     .listContaining('Event', [REASON])
-    .filter(({ reason, count = 1 }) => reason === REASON && count >= LEAST_FAILURES);
+    .filter(({ reason, count = 1 }) => reason === REASON && count >= MIN_FAILURES);
   if (events.length === 0) return [];
   const pods = new Map(view.list('Pod').map((pod) => [pod.metadata?.uid, pod]));
   const lastStartMs = new Map<string, number>();

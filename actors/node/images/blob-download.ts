@@ -11,7 +11,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { BlobFile } from './blob-files.ts';
 
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 const HELD_BYTES = 64 * 1024;
 
 export interface BlobSource {
@@ -22,7 +22,7 @@ export interface BlobSource {
   readonly open: (offset: number) => Promise<Result<OpenBlob>>;
 }
 
-export interface BlobArrival {
+export interface BlobDownload {
   /** Waits until the size is known. Reading ends with `corrupt` if what was read turns out to be wrong. */
   readonly open: (offset: number) => Promise<Result<OpenBlob>>;
   readonly phase: () => 'arriving' | 'whole' | 'failed';
@@ -30,15 +30,15 @@ export interface BlobArrival {
   readonly asksFetcher: () => boolean;
 }
 
-export function beginArrival(
+export function startDownload(
   digest: string,
   file: BlobFile,
   sources: readonly BlobSource[],
-): BlobArrival {
+): BlobDownload {
   let hash = createHash('sha256');
   let hereBytes = 0;
   let sizeBytes: number | undefined;
-  let phase: ReturnType<BlobArrival['phase']> = 'arriving';
+  let phase: ReturnType<BlobDownload['phase']> = 'arriving';
   let failure = new SkeinError('not-found', `nobody has ${digest}`);
   /** Incremented when the received bytes turn out to be corrupt. Readers must then discard what they have read. */
   let attempt = 0;
@@ -53,7 +53,7 @@ export function beginArrival(
 
   const readAgain = async (): Promise<void> => {
     while (hereBytes < file.firstBytes) {
-      const most = Math.min(PIECE_BYTES, file.firstBytes - hereBytes);
+      const most = Math.min(CHUNK_BYTES, file.firstBytes - hereBytes);
       const piece = await file.read(hereBytes, most);
       if (piece.length === 0) return;
       hash.update(piece);
@@ -144,9 +144,9 @@ export function beginArrival(
       const readyBytes = isWhole ? sizeBytes! : Math.min(hereBytes, sizeBytes! - HELD_BYTES);
       if (phase === 'failed') throw failure;
       // Many small reads would cost much more than their lower latency is worth.
-      const leastBytes = isWhole ? 1 : PIECE_BYTES;
+      const leastBytes = isWhole ? 1 : CHUNK_BYTES;
       if (readyBytes - at >= leastBytes) {
-        const piece = await file.read(at, Math.min(PIECE_BYTES, readyBytes - at));
+        const piece = await file.read(at, Math.min(CHUNK_BYTES, readyBytes - at));
         if (attempt !== begun) continue;
         at += piece.length;
         yield piece;

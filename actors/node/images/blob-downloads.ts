@@ -3,36 +3,36 @@
 import { createSingleFlight } from '../../../runtime/index.ts';
 import type { Clock, Result, Timer } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { beginArrival } from './blob-download.ts';
-import type { BlobArrival, BlobSource } from './blob-download.ts';
+import { startDownload } from './blob-download.ts';
+import type { BlobDownload, BlobSource } from './blob-download.ts';
 import type { BlobFile, BlobFiles } from './blob-files.ts';
 
 /**
  * Machines that start the same pods ask within this time. After that the engines have the blob, and the file is
  * deleted.
  */
-const KEPT_MS = 60_000;
-const TIDY_MS = 15_000;
+const CACHE_TTL_MS = 60_000;
+const CLEANUP_INTERVAL_MS = 15_000;
 
 interface Held {
   readonly file: BlobFile;
-  readonly arrival: BlobArrival;
+  readonly arrival: BlobDownload;
   readers: number;
   usedMs: number;
 }
 
-export interface BlobArrivals {
+export interface BlobDownloads {
   /** Joins the existing download, or starts one from these sources. */
   readonly follow: (
     digest: string,
     sources: readonly BlobSource[],
     offset: number,
   ) => Promise<Result<OpenBlob>>;
-  readonly find: (digest: string) => BlobArrival | undefined;
+  readonly find: (digest: string) => BlobDownload | undefined;
   readonly close: () => void;
 }
 
-export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals {
+export function createBlobDownloads(files: BlobFiles, clock: Clock): BlobDownloads {
   const held = new Map<string, Held>();
   const beginning = createSingleFlight<Held>();
   let timer: Timer | undefined;
@@ -46,20 +46,20 @@ export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals
     // The new download resumes from the bytes already received.
     await known?.file.close();
     const file = await files.open(digest);
-    const arrival = beginArrival(digest, file, sources);
+    const arrival = startDownload(digest, file, sources);
     const made = { file, arrival, readers: 0, usedMs: clock.monotonicMs() };
     held.set(digest, made);
-    timer ??= clock.setTimer(TIDY_MS, tidy);
+    timer ??= clock.setTimer(CLEANUP_INTERVAL_MS, tidy);
     return made;
   };
   const tidy = (): void => {
     const nowMs = clock.monotonicMs();
     for (const [digest, { file, arrival, readers, usedMs }] of held) {
-      if (readers > 0 || arrival.phase() === 'arriving' || nowMs - usedMs < KEPT_MS) continue;
+      if (readers > 0 || arrival.phase() === 'arriving' || nowMs - usedMs < CACHE_TTL_MS) continue;
       held.delete(digest);
       void file.remove().catch(() => undefined);
     }
-    if (nowMs - startedMs >= KEPT_MS) {
+    if (nowMs - startedMs >= CACHE_TTL_MS) {
       for (const digest of left) {
         void files.open(digest).then(
           (file) => file.remove(),
@@ -69,7 +69,7 @@ export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals
       left.clear();
     }
     const isTidy = held.size === 0 && left.size === 0;
-    timer = isTidy ? undefined : clock.setTimer(TIDY_MS, tidy);
+    timer = isTidy ? undefined : clock.setTimer(CLEANUP_INTERVAL_MS, tidy);
   };
   const counted = async function* (one: Held, bytes: OpenBlob['bytes']) {
     one.readers += 1;
@@ -82,7 +82,7 @@ export function createBlobArrivals(files: BlobFiles, clock: Clock): BlobArrivals
   };
   const isReady = files.left().then((digests) => {
     for (const digest of digests) left.add(digest);
-    if (left.size > 0) timer ??= clock.setTimer(TIDY_MS, tidy);
+    if (left.size > 0) timer ??= clock.setTimer(CLEANUP_INTERVAL_MS, tidy);
   });
 
   return {

@@ -9,13 +9,13 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts'
 import type { Clock, ErrorCode, Result } from '../../../runtime/index.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { createYieldingWindow } from './congestion-window.ts';
+import { createCongestionWindow } from './congestion-window.ts';
 
 export const BLOB_PROTOCOL = '/skein/image-blob/1';
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 const LINE_LIMIT_BYTES = 4 * 1024;
 /** Longer than a slow link takes to carry what a peer sends at once. */
-const SILENCE_LIMIT_MS = 5 * 60_000;
+const IDLE_TIMEOUT_MS = 5 * 60_000;
 const END_OF_LINE = 10;
 
 const text = z.string().min(1).max(512);
@@ -32,23 +32,23 @@ const question = z.object({
     })
     .optional(),
 });
-export type BlobQuestion = z.infer<typeof question>;
+export type BlobRequest = z.infer<typeof question>;
 
 type Answer = { readonly sizeBytes: number } | { readonly code: ErrorCode; readonly why: string };
 type Chunks = Pick<AsyncIterator<Buffer>, 'next'>;
 
 /** Requests a blob from another peer. Errors: those of that peer, unavailable, and timeout if it stops sending. */
-export async function askForBlob(
+export async function requestBlob(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,
-  asked: BlobQuestion,
+  asked: BlobRequest,
   clock: Pick<Clock, 'setTimer'>,
 ): Promise<Result<OpenBlob>> {
   const opened = await mesh.openStream(peer, BLOB_PROTOCOL, asked);
   if (!opened.ok) return opened;
   const stream = opened.value;
   try {
-    const chunks = impatient(stream, clock);
+    const chunks = withIdleTimeout(stream, clock);
     const { line, rest } = await readLine(chunks);
     const answer = JSON.parse(line) as Answer;
     if ('sizeBytes' in answer) {
@@ -63,13 +63,13 @@ export async function askForBlob(
 }
 
 /** Adds an idle timeout: a peer may hang while its link is up, and the next source would never be tried. */
-function impatient(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
+function withIdleTimeout(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
   const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const giveUp = (): void =>
     void stream.destroy(new SkeinError('timeout', 'the other peer sends nothing any more'));
   return {
     next: async () => {
-      const timer = clock.setTimer(SILENCE_LIMIT_MS, giveUp);
+      const timer = clock.setTimer(IDLE_TIMEOUT_MS, giveUp);
       try {
         return await chunks.next();
       } finally {
@@ -99,8 +99,8 @@ async function* acknowledged(
   let untold = 0;
   const took = (bytes: number): void => {
     untold += bytes;
-    const pieces = Math.floor(untold / PIECE_BYTES);
-    untold -= pieces * PIECE_BYTES;
+    const pieces = Math.floor(untold / CHUNK_BYTES);
+    untold -= pieces * CHUNK_BYTES;
     if (pieces > 0 && stream.writable) stream.write(Buffer.alloc(pieces));
   };
   try {
@@ -118,10 +118,10 @@ async function* acknowledged(
 }
 
 /** Serves one blob request from another peer. */
-export async function giveBlob(
+export async function serveBlob(
   stream: Duplex,
   header: unknown,
-  find: (asked: BlobQuestion) => Promise<Result<OpenBlob>>,
+  find: (asked: BlobRequest) => Promise<Result<OpenBlob>>,
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<void> {
   const asked = question.safeParse(header);
@@ -138,19 +138,19 @@ export async function giveBlob(
   const { sizeBytes, bytes } = found.value;
   stream.write(`${JSON.stringify({ sizeBytes } satisfies Answer)}\n`);
   try {
-    await sendSparingly(stream, bytes, clock);
+    await sendWithinWindow(stream, bytes, clock);
     stream.end();
   } catch (error) {
     stream.destroy(asSkeinError(error));
   }
 }
 
-async function sendSparingly(
+async function sendWithinWindow(
   stream: Duplex,
   bytes: OpenBlob['bytes'],
   clock: Pick<Clock, 'monotonicMs'>,
 ): Promise<void> {
-  const window = createYieldingWindow();
+  const window = createCongestionWindow();
   const sentAtMs: number[] = [];
   let wake = (): void => undefined;
   stream.on('data', (taken: Buffer) => {
@@ -161,16 +161,16 @@ async function sendSparingly(
   stream.on('close', () => wake());
   let untold = 0;
   for await (const chunk of bytes) {
-    for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
+    for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
       while (sentAtMs.length >= window.pieces() && !stream.destroyed) {
         await new Promise<void>((resolve) => (wake = resolve));
       }
       if (stream.destroyed) return;
-      const piece = chunk.subarray(at, at + PIECE_BYTES);
+      const piece = chunk.subarray(at, at + CHUNK_BYTES);
       stream.write(piece);
       untold += piece.length;
-      if (untold < PIECE_BYTES) continue;
-      untold -= PIECE_BYTES;
+      if (untold < CHUNK_BYTES) continue;
+      untold -= CHUNK_BYTES;
       sentAtMs.push(clock.monotonicMs());
     }
   }

@@ -8,10 +8,10 @@ import { createHash } from 'node:crypto';
 /** A peer that has an image usually has all of its blobs. */
 const HOLDERS_LIMIT = 3;
 const FETCHERS_LIMIT = 2;
-const KEEPERS_LIMIT = 2;
+const LOADED_IMAGE_REPLICAS = 2;
 const OTHERS_LIMIT = 32;
 
-export interface BlobWish {
+export interface BlobSourceInputs {
   readonly digest: string;
   readonly self: string;
   /** All live peers that have a container engine, this one included. */
@@ -26,7 +26,7 @@ export type BlobStep =
   | { readonly type: 'registry' };
 
 /** Rendezvous hashing: all peers with the same member list compute the same order, which differs for each blob. */
-const inTurn = (digest: string, peers: readonly string[]): readonly string[] =>
+const rankPeers = (digest: string, peers: readonly string[]): readonly string[] =>
   peers
     .map((peer) => ({
       peer,
@@ -36,17 +36,17 @@ const inTurn = (digest: string, peers: readonly string[]): readonly string[] =>
     .map(({ peer }) => peer);
 
 /** The peers that store an image that a user has loaded. */
-export const keepersOf = (digest: string, peers: readonly string[]): readonly string[] =>
-  inTurn(digest, peers).slice(0, KEEPERS_LIMIT);
+export const loadedImageHolders = (digest: string, peers: readonly string[]): readonly string[] =>
+  rankPeers(digest, peers).slice(0, LOADED_IMAGE_REPLICAS);
 
-export function blobOrder(wish: BlobWish): readonly BlobStep[] {
+export function blobOrder(wish: BlobSourceInputs): readonly BlobStep[] {
   const { digest, self, peers, isRegistryAway } = wish;
   const living = new Set(peers);
   const holders = wish.holders
     .filter((peer) => peer !== self && living.has(peer))
     .slice(0, HOLDERS_LIMIT);
   const given = holders.map((peer) => ({ type: 'peer', peer, mayFetch: false }) as const);
-  const turns = inTurn(digest, peers);
+  const turns = rankPeers(digest, peers);
   if (isRegistryAway) {
     const others = turns.filter((peer) => peer !== self && !holders.includes(peer));
     return [

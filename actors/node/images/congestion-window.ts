@@ -4,18 +4,18 @@
 //   acknowledgements arrive as fast as ever --> grow a little        acknowledgements are late --> halve
 
 /** The queueing delay that a transfer may add to other traffic. */
-const DELAY_MS = 40;
-const PIECES_LIMIT = 64;
+const TARGET_DELAY_MS = 40;
+const CHUNKS_LIMIT = 64;
 /** A path can get slower, so its minimum round trip expires. */
-const FORGET_MS = 30_000;
+const MIN_RTT_TTL_MS = 30_000;
 
-export interface YieldingWindow {
+export interface CongestionWindow {
   readonly pieces: () => number;
   /** Records that a chunk was acknowledged `tookMs` after it was sent. */
   readonly taken: (tookMs: number, nowMs: number) => void;
 }
 
-export function createYieldingWindow(): YieldingWindow {
+export function createCongestionWindow(): CongestionWindow {
   let pieces = 2;
   let shortestMs = Infinity;
   let shortestAtMs = 0;
@@ -23,12 +23,12 @@ export function createYieldingWindow(): YieldingWindow {
   return {
     pieces: () => Math.floor(pieces),
     taken: (tookMs, nowMs) => {
-      if (tookMs <= shortestMs || nowMs - shortestAtMs > FORGET_MS) {
+      if (tookMs <= shortestMs || nowMs - shortestAtMs > MIN_RTT_TTL_MS) {
         shortestMs = tookMs;
         shortestAtMs = nowMs;
       }
-      if (tookMs - shortestMs <= DELAY_MS) {
-        pieces = Math.min(PIECES_LIMIT, pieces + 1);
+      if (tookMs - shortestMs <= TARGET_DELAY_MS) {
+        pieces = Math.min(CHUNKS_LIMIT, pieces + 1);
       } else if (nowMs - halvedAtMs > tookMs) {
         // Chunks already in flight will be late too, and carry no new signal.
         pieces = Math.max(1, pieces / 2);

@@ -5,12 +5,12 @@ import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
 
 const DAY_MS = 86_400_000;
 const PART = '.part';
 
-export function createDiskKeptBlobs(directory: string): KeptBlobs {
+export function createDiskLoadedBlobs(directory: string): LoadedBlobs {
   const wholeOf = (digest: string): string => join(directory, digest.replace(':', '-'));
   const partOf = (digest: string): string => `${wholeOf(digest)}${PART}`;
   const sizeOf = (path: string): Promise<number | undefined> =>

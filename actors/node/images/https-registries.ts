@@ -5,22 +5,22 @@
 import { createHash } from 'node:crypto';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { onePiece } from '../../objects/images/engine-content.ts';
+import { singleChunk } from '../../objects/images/engine-content.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import { MANIFEST_TYPES, readBody, readManifest } from './manifest.ts';
-import type { Registries, RegistryPlace } from './registry.ts';
+import type { Registries, RegistryLocation } from './registry.ts';
 
 /** A server that does not answer by then counts as unreachable. */
-const ANSWER_LIMIT_MS = 8_000;
+const RESPONSE_TIMEOUT_MS = 8_000;
 /** A server that sends nothing for this long counts as disconnected. */
-const SILENCE_LIMIT_MS = 30_000;
+const IDLE_TIMEOUT_MS = 30_000;
 /** For the response that contains a token. */
 const TOKEN_LIMIT_BYTES = 256 * 1024;
 const HUB = 'https://registry-1.docker.io';
 /** The range begins where the blob ends, or later. */
-const NOTHING_FOLLOWS = 416;
+const RANGE_NOT_SATISFIABLE = 416;
 
-interface Asked {
+interface RegistryRequest {
   readonly method: 'GET' | 'HEAD';
   /** Below `/v2/`. */
   readonly path: string;
@@ -28,7 +28,7 @@ interface Asked {
 }
 
 /** An answer whose body is still to be read. */
-interface Answered {
+interface RegistryResponse {
   readonly response: Response;
   /** Call this whenever bytes arrive, to reset the idle timeout. */
   readonly heard: () => void;
@@ -38,7 +38,7 @@ interface Answered {
 const isOwn = (url: string, registry: string): boolean =>
   new URL(url).host === registry.toLowerCase();
 
-function serversOf({ registry, mirrors }: RegistryPlace): readonly string[] {
+function serversOf({ registry, mirrors }: RegistryLocation): readonly string[] {
   const own = mirrors.find((url) => isOwn(url, registry));
   const last = own ?? (registry === 'docker.io' ? HUB : `https://${registry}`);
   return [...mirrors.filter((url) => url !== own), last];
@@ -46,7 +46,10 @@ function serversOf({ registry, mirrors }: RegistryPlace): readonly string[] {
 
 export function createHttpsRegistries(): Registries {
   /** Tries each server in turn until one has it. If none does, the error is the registry's own. */
-  const ask = async (place: RegistryPlace, asked: Asked): Promise<Result<Answered>> => {
+  const ask = async (
+    place: RegistryLocation,
+    asked: RegistryRequest,
+  ): Promise<Result<RegistryResponse>> => {
     let why: SkeinError | undefined;
     let isHeard = false;
     const servers = serversOf(place);
@@ -91,11 +94,11 @@ export function createHttpsRegistries(): Registries {
       const found = await ask(place, { method: 'GET', path, headers });
       if (!found.ok) return found;
       const { response } = found.value;
-      if (response.status === NOTHING_FOLLOWS) {
+      if (response.status === RANGE_NOT_SATISFIABLE) {
         await response.body?.cancel();
         // The caller already has that many bytes, and will verify them.
         const [, size] = /\/(\d+)$/.exec(response.headers.get('content-range') ?? '') ?? [];
-        return ok({ sizeBytes: Number(size ?? 0), bytes: onePiece(new Uint8Array()) });
+        return ok({ sizeBytes: Number(size ?? 0), bytes: singleChunk(new Uint8Array()) });
       }
       const length = Number(response.headers.get('content-length') ?? Number.NaN);
       // Some servers ignore the range and send all of it.
@@ -117,9 +120,9 @@ export function createHttpsRegistries(): Registries {
 
 async function askServer(
   server: string,
-  place: RegistryPlace,
-  asked: Asked,
-): Promise<Result<Answered>> {
+  place: RegistryLocation,
+  asked: RegistryRequest,
+): Promise<Result<RegistryResponse>> {
   const url = `${server.replace(/\/$/, '')}/v2/${asked.path}`;
   let answered = await send(url, asked.method, asked.headers);
   if (answered.response.status === 401) {
@@ -131,7 +134,7 @@ async function askServer(
     }
   }
   const { response } = answered;
-  if (response.ok || response.status === NOTHING_FOLLOWS) return ok(answered);
+  if (response.ok || response.status === RANGE_NOT_SATISFIABLE) return ok(answered);
   await response.body?.cancel();
   const why = `${server} answers ${response.status} to ${asked.method} ${asked.path}`;
   if (response.status === 401 || response.status === 403) {
@@ -142,12 +145,12 @@ async function askServer(
 
 async function send(
   url: string,
-  method: Asked['method'],
-  headers: Asked['headers'],
-): Promise<Answered> {
+  method: RegistryRequest['method'],
+  headers: RegistryRequest['headers'],
+): Promise<RegistryResponse> {
   const giveUp = new AbortController();
   const late = (): void => giveUp.abort(new SkeinError('timeout', 'no answer in time'));
-  const timer = setTimeout(late, ANSWER_LIMIT_MS);
+  const timer = setTimeout(late, RESPONSE_TIMEOUT_MS);
   timer.unref();
   const response = await fetch(url, {
     method,
@@ -158,7 +161,7 @@ async function send(
   let silence: NodeJS.Timeout | undefined;
   const heard = (): void => {
     clearTimeout(silence);
-    silence = setTimeout(late, SILENCE_LIMIT_MS);
+    silence = setTimeout(late, IDLE_TIMEOUT_MS);
     silence.unref();
   };
   return { response, heard };
@@ -167,7 +170,7 @@ async function send(
 /** The Authorization header for a second attempt; undefined if there is nothing better to send. */
 async function authorize(
   server: string,
-  { credentials, repository }: RegistryPlace,
+  { credentials, repository }: RegistryLocation,
   challenge: string,
 ): Promise<string | undefined> {
   const basic =
@@ -203,7 +206,7 @@ async function authorize(
   return token === undefined ? undefined : `Bearer ${token}`;
 }
 
-async function* bodyOf({ response, heard }: Answered): AsyncGenerator<Uint8Array> {
+async function* bodyOf({ response, heard }: RegistryResponse): AsyncGenerator<Uint8Array> {
   heard();
   for await (const bytes of response.body ?? []) {
     heard();
@@ -212,12 +215,12 @@ async function* bodyOf({ response, heard }: Answered): AsyncGenerator<Uint8Array
 }
 
 /** Some registries do not say how long a manifest is. */
-async function readWhole(answered: Answered, offset: number): Promise<Result<OpenBlob>> {
+async function readWhole(answered: RegistryResponse, offset: number): Promise<Result<OpenBlob>> {
   try {
     const whole = await readManifest(bodyOf(answered));
     const rest = answered.response.status === 206 ? whole : whole.subarray(offset);
     const sizeBytes = answered.response.status === 206 ? offset + whole.length : whole.length;
-    return ok({ sizeBytes, bytes: onePiece(rest) });
+    return ok({ sizeBytes, bytes: singleChunk(rest) });
   } catch (error) {
     return failed(asSkeinError(error));
   }

@@ -7,7 +7,7 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts'
 import type { Result } from '../../../runtime/index.ts';
 import type { ImageStore } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
 
 export const LIST_PROTOCOL = '/skein/image-list/1';
 const LIST_LIMIT_BYTES = 4 << 20;
@@ -24,7 +24,7 @@ export type ImageList = Readonly<z.infer<typeof list>>;
 
 export async function listImages(
   images: ImageStore,
-  kept: Pick<KeptBlobs, 'size'>,
+  kept: Pick<LoadedBlobs, 'size'>,
   all: readonly LoadedImage[],
 ): Promise<Result<ImageList>> {
   const [held, used] = await Promise.all([images.list(), images.usage()]);
@@ -45,13 +45,13 @@ export async function listImages(
   });
 }
 
-export function tellImages(stream: Duplex, told: Result<ImageList>): void {
+export function serveImageList(stream: Duplex, told: Result<ImageList>): void {
   stream.resume();
   if (told.ok) stream.end(JSON.stringify(told.value));
   else stream.destroy(told.error);
 }
 
-export async function askForImages(
+export async function requestImageList(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,
 ): Promise<Result<ImageList>> {

@@ -3,14 +3,14 @@
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
 import type { Part } from './manifest.ts';
 
 /** In all manifests of an image together. Each costs a disk access. */
 const DESCRIPTORS_LIMIT = 20_000;
 
-export interface ImagePiece {
+export interface ImageChunk {
   readonly digest: string;
   /** Of the whole blob. */
   readonly sizeBytes: number;
@@ -19,7 +19,7 @@ export interface ImagePiece {
 }
 
 /** Returns how much of the blob is here. An empty chunk only queries that. */
-export async function takePiece(kept: KeptBlobs, piece: ImagePiece): Promise<Result<number>> {
+export async function receiveChunk(kept: LoadedBlobs, piece: ImageChunk): Promise<Result<number>> {
   const { digest, sizeBytes, offset, bytes } = piece;
   const whole = await kept.size(digest);
   if (whole !== undefined) return ok(whole);
@@ -35,7 +35,7 @@ export async function takePiece(kept: KeptBlobs, piece: ImagePiece): Promise<Res
   return finished.ok ? added : finished;
 }
 
-async function manifestOf(kept: KeptBlobs, digest: string): Promise<readonly Part[] | undefined> {
+async function manifestOf(kept: LoadedBlobs, digest: string): Promise<readonly Part[] | undefined> {
   const opened = await kept.open(digest, 0);
   if (!opened.ok || opened.value.sizeBytes > MANIFEST_LIMIT_BYTES) return undefined;
   return partsOf((await readManifest(opened.value.bytes)).toString());
@@ -46,7 +46,7 @@ async function manifestOf(kept: KeptBlobs, digest: string): Promise<readonly Par
  * Errors: invalid, which names what is missing; too-large.
  */
 export async function blobsOf(
-  kept: KeptBlobs,
+  kept: LoadedBlobs,
   root: string,
 ): Promise<Result<LoadedImage['blobs']>> {
   const found = new Map<string, number>();

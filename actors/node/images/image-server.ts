@@ -1,14 +1,14 @@
 // The port for the local registry server from which this machine's container engine pulls images.
 
-import type { DoorRequest } from './registry-request.ts';
+import type { ImageServerRequest } from './registry-request.ts';
 
-export interface DoorAnswer {
+export interface ImageServerResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly bytes?: AsyncIterable<Uint8Array> | undefined;
 }
 
-export interface ImageDoor {
+export interface ImageServer {
   /** Such as `127.0.0.1:7478`. */
   readonly address: string;
   readonly close: () => void;
@@ -18,6 +18,6 @@ export interface ImageDoor {
  * Only this machine can reach the server. If a body fails midway the connection is aborted, so that it is not taken as
  * complete.
  */
-export type OpenImageDoor = (
-  answer: (request: DoorRequest) => Promise<DoorAnswer>,
-) => Promise<ImageDoor>;
+export type OpenImageServer = (
+  answer: (request: ImageServerRequest) => Promise<ImageServerResponse>,
+) => Promise<ImageServer>;

@@ -3,7 +3,7 @@
 import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 
-export interface KeptBlobs {
+export interface LoadedBlobs {
   /** Undefined unless the blob is complete. */
   readonly size: (digest: string) => Promise<number | undefined>;
   /** The bytes received so far of an incomplete blob. */

@@ -7,17 +7,17 @@ import { asSkeinError, unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import { keepersOf } from './blob-sources.ts';
-import { takePiece } from './image-loading.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
+import { loadedImageHolders } from './blob-sources.ts';
+import { receiveChunk } from './image-loading.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
 
-const LOOK_MS = 60_000;
+const RECONCILE_INTERVAL_MS = 60_000;
 /** A machine that is down remains a holder for this long, to allow for restarts. */
-const ABSENCE_MS = 10 * 60_000;
+const HOLDER_TIMEOUT_MS = 10 * 60_000;
 
-export interface KeptImagesOptions {
+export interface LoadedImagesOptions {
   readonly self: string;
-  readonly kept: KeptBlobs;
+  readonly kept: LoadedBlobs;
   readonly loaded: () => readonly LoadedImage[];
   /** All peers with a container engine that have not left, and whether they live. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
@@ -26,11 +26,11 @@ export interface KeptImagesOptions {
   readonly watch: (changed: () => void) => () => void;
 }
 
-type KeptImagesMessage =
+type LoadedImagesMessage =
   | { readonly type: 'look' }
   | { readonly type: 'looked'; readonly outcome: Result<void> };
 
-interface KeptImagesState extends KeptImagesOptions {
+interface LoadedImagesState extends LoadedImagesOptions {
   /** Since when each peer has been down. */
   readonly goneMs: Map<string, number>;
   isBusy: boolean;
@@ -39,51 +39,52 @@ interface KeptImagesState extends KeptImagesOptions {
   readonly stop: () => void;
 }
 
-export const keptImagesActor: Actor<KeptImagesMessage, KeptImagesState, KeptImagesOptions> = {
-  start: (options, ctx) => {
-    ctx.self.tell({ type: 'look' });
-    const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
-    return { ...options, goneMs: new Map(), isBusy: false, told: undefined, stop };
-  },
-  receive: (state, message, ctx) => {
-    switch (message.type) {
-      case 'look':
-        look(state, ctx);
-        return state;
-      case 'looked':
-        state.isBusy = false;
-        tellOnce(state, message.outcome, ctx);
-        return state;
-      default:
-        return unreachable(message);
-    }
-  },
-  stopped: ({ stop }) => stop(),
-};
+export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, LoadedImagesOptions> =
+  {
+    start: (options, ctx) => {
+      ctx.self.tell({ type: 'look' });
+      const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
+      return { ...options, goneMs: new Map(), isBusy: false, told: undefined, stop };
+    },
+    receive: (state, message, ctx) => {
+      switch (message.type) {
+        case 'look':
+          reconcile(state, ctx);
+          return state;
+        case 'looked':
+          state.isBusy = false;
+          logOnce(state, message.outcome, ctx);
+          return state;
+        default:
+          return unreachable(message);
+      }
+    },
+    stopped: ({ stop }) => stop(),
+  };
 
 /** In a zone restored from a backup, an image may be missing until a user loads it again. */
-function tellOnce(
-  state: KeptImagesState,
+function logOnce(
+  state: LoadedImagesState,
   outcome: Result<void>,
-  { log }: Context<KeptImagesMessage>,
+  { log }: Context<LoadedImagesMessage>,
 ): void {
   const why = outcome.ok ? undefined : outcome.error.message;
   if (why !== undefined && why !== state.told) log.warn('a loaded image is not here yet', { why });
   state.told = why;
 }
 
-function look(state: KeptImagesState, ctx: Context<KeptImagesMessage>): void {
-  ctx.after('look', LOOK_MS, { type: 'look' });
+function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>): void {
+  ctx.after('look', RECONCILE_INTERVAL_MS, { type: 'look' });
   if (state.isBusy) return;
   const { kept, self, goneMs } = state;
   const nowMs = ctx.clock.monotonicMs();
   const present = state.peers().flatMap(({ peer, isAlive }) => {
     if (isAlive) goneMs.delete(peer);
     else if (!goneMs.has(peer)) goneMs.set(peer, nowMs);
-    return isAlive || nowMs - goneMs.get(peer)! < ABSENCE_MS ? [peer] : [];
+    return isAlive || nowMs - goneMs.get(peer)! < HOLDER_TIMEOUT_MS ? [peer] : [];
   });
   const all = state.loaded();
-  const own = all.filter(({ digest }) => keepersOf(digest, present).includes(self));
+  const own = all.filter(({ digest }) => loadedImageHolders(digest, present).includes(self));
   state.isBusy = true;
   ctx.run(
     async () => {
@@ -97,7 +98,7 @@ function look(state: KeptImagesState, ctx: Context<KeptImagesMessage>): void {
 }
 
 /** An image that no peer has any more does not block the others. Throws the first error. */
-async function completeAll(state: KeptImagesState, own: readonly LoadedImage[]): Promise<void> {
+async function completeAll(state: LoadedImagesState, own: readonly LoadedImage[]): Promise<void> {
   const missing: SkeinError[] = [];
   for (const image of own) {
     try {
@@ -110,16 +111,21 @@ async function completeAll(state: KeptImagesState, own: readonly LoadedImage[]):
 }
 
 /** Throws the reason why it is not complete. */
-async function complete({ kept, ask }: KeptImagesState, image: LoadedImage): Promise<void> {
+async function complete({ kept, ask }: LoadedImagesState, image: LoadedImage): Promise<void> {
   for (const { digest, sizeBytes } of image.blobs) {
-    const begun = await takePiece(kept, { digest, sizeBytes, offset: 0, bytes: new Uint8Array() });
+    const begun = await receiveChunk(kept, {
+      digest,
+      sizeBytes,
+      offset: 0,
+      bytes: new Uint8Array(),
+    });
     if (!begun.ok) throw begun.error;
     let offset = begun.value;
     if (offset === sizeBytes) continue;
     const opened = await ask(digest, offset);
     if (!opened.ok) throw opened.error;
     for await (const bytes of opened.value.bytes) {
-      const taken = await takePiece(kept, { digest, sizeBytes, offset, bytes });
+      const taken = await receiveChunk(kept, { digest, sizeBytes, offset, bytes });
       if (!taken.ok) throw taken.error;
       offset = taken.value;
     }

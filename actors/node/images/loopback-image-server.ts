@@ -5,13 +5,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { DoorAnswer, OpenImageDoor } from './image-server.ts';
+import type { ImageServerResponse, OpenImageServer } from './image-server.ts';
 
 const HOST = '127.0.0.1';
 /** A fixed port if it is free, so that administrators can recognise it. */
-const USUAL_PORT = 7478;
+const DEFAULT_PORT = 7478;
 
-export const openLoopbackDoor: OpenImageDoor = async (answer) => {
+export const openLoopbackImageServer: OpenImageServer = async (answer) => {
   const server = createServer((request, response) => {
     const { authorization, range } = request.headers;
     const { method = '', url = '' } = request;
@@ -28,7 +28,7 @@ export const openLoopbackDoor: OpenImageDoor = async (answer) => {
       });
     });
   // Another peer on this machine may have it.
-  await listen(USUAL_PORT).catch(() => listen(0));
+  await listen(DEFAULT_PORT).catch(() => listen(0));
   server.on('error', () => undefined);
   server.unref();
   return {
@@ -43,7 +43,7 @@ export const openLoopbackDoor: OpenImageDoor = async (answer) => {
 async function send(
   { method }: IncomingMessage,
   response: ServerResponse,
-  { status, headers, bytes }: DoorAnswer,
+  { status, headers, bytes }: ImageServerResponse,
 ): Promise<void> {
   response.writeHead(status, headers);
   if (bytes === undefined || method === 'HEAD') response.end();

@@ -16,25 +16,25 @@ import { loadedImage, loadedImages } from '../../objects/images/loaded-images.ts
 import { credentialsIn } from '../../objects/images/registry-secrets.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { BlobFiles } from './blob-files.ts';
-import { createBlobArrivals } from './blob-downloads.ts';
-import { askForBlob } from './blob-protocol.ts';
-import { LIST_PROTOCOL, listImages, tellImages } from './image-lists.ts';
+import { createBlobDownloads } from './blob-downloads.ts';
+import { requestBlob } from './blob-protocol.ts';
+import { LIST_PROTOCOL, listImages, serveImageList } from './image-lists.ts';
 import type { ImageList } from './image-lists.ts';
-import { blobOrder, keepersOf } from './blob-sources.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
-import type { OpenImageDoor } from './image-server.ts';
-import { openPullDesk } from './pull-server.ts';
+import { blobOrder, loadedImageHolders } from './blob-sources.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
+import type { OpenImageServer } from './image-server.ts';
+import { openPullServer } from './pull-server.ts';
 import type { Registries } from './registry.ts';
 import { createSharedImages } from './shared-images.ts';
 
 export interface ImagePorts {
   readonly files: BlobFiles;
-  readonly kept: KeptBlobs;
-  readonly openDoor: OpenImageDoor;
+  readonly kept: LoadedBlobs;
+  readonly openDoor: OpenImageServer;
   readonly registries: Registries;
 }
 
-export interface SharedImagesParts extends ImagePorts {
+export interface SharedImagesDependencies extends ImagePorts {
   /** The engine's image store, with access to its content. */
   readonly engine: ImageStore;
   readonly mesh: Pick<
@@ -53,13 +53,13 @@ export interface SharedImages {
   /** What this peer has. */
   readonly list: () => Promise<Result<ImageList>>;
   /** The blobs of loaded images. */
-  readonly kept: KeptBlobs;
+  readonly kept: LoadedBlobs;
   /** Asks other peers for a blob of a loaded image. */
   readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   readonly close: () => void;
 }
 
-export async function openImages(parts: SharedImagesParts): Promise<SharedImages> {
+export async function openImages(parts: SharedImagesDependencies): Promise<SharedImages> {
   const { engine, mesh, store, view, clock, log } = parts;
   const settings = (): ReturnType<typeof imageSettings> => imageSettings(store.view);
   const peers = (): readonly string[] =>
@@ -75,7 +75,7 @@ export async function openImages(parts: SharedImagesParts): Promise<SharedImages
   /** Nodes name their largest images, as in Kubernetes. */
   const holders = (digest: string): readonly string[] => [
     ...(loadedImages(store.view).some((one) => one.digest === digest)
-      ? keepersOf(digest, peers())
+      ? loadedImageHolders(digest, peers())
       : []),
     ...view.list('Node').flatMap(({ metadata, status }) => {
       const isHere = status?.images?.some(({ names }) =>
@@ -85,10 +85,10 @@ export async function openImages(parts: SharedImagesParts): Promise<SharedImages
       return peer ?? [];
     }),
   ];
-  const desk = await openPullDesk({
+  const desk = await openPullServer({
     ...parts,
     content: engine.content!,
-    arrivals: createBlobArrivals(parts.files, clock),
+    arrivals: createBlobDownloads(parts.files, clock),
     peers,
     holders,
     mirrors: (registry) => settings().mirrors[registry] ?? [],
@@ -125,7 +125,7 @@ export async function openImages(parts: SharedImagesParts): Promise<SharedImages
   });
   const list: SharedImages['list'] = () => listImages(engine, parts.kept, loadedImages(store.view));
   const stopTelling = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
-    void list().then((told) => tellImages(stream, told));
+    void list().then((told) => serveImageList(stream, told));
   });
   return {
     images,
@@ -136,7 +136,7 @@ export async function openImages(parts: SharedImagesParts): Promise<SharedImages
       let given: Result<OpenBlob> = failed(new SkeinError('not-found', `nobody has ${digest}`));
       for (const step of blobOrder({ ...around, digest })) {
         if (given.ok || step.type !== 'peer') break;
-        given = await askForBlob(mesh, step.peer, { digest, offset }, clock);
+        given = await requestBlob(mesh, step.peer, { digest, offset }, clock);
       }
       return given;
     },

@@ -10,30 +10,30 @@ import {
 } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { onePiece } from '../../objects/images/engine-content.ts';
+import { singleChunk } from '../../objects/images/engine-content.ts';
 import type { EngineContent, OpenBlob } from '../../objects/images/engine-content.ts';
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
 import type { BlobSource } from './blob-download.ts';
-import type { BlobArrivals } from './blob-downloads.ts';
+import type { BlobDownloads } from './blob-downloads.ts';
 import { blobOrder } from './blob-sources.ts';
 import type { BlobStep } from './blob-sources.ts';
-import { askForBlob, BLOB_PROTOCOL, giveBlob } from './blob-protocol.ts';
-import type { BlobQuestion } from './blob-protocol.ts';
-import { askedBlob, doorName, passwordOf } from './registry-request.ts';
-import type { AskedBlob, DoorRequest } from './registry-request.ts';
-import type { DoorAnswer, OpenImageDoor } from './image-server.ts';
-import type { KeptBlobs } from './loaded-blobs.ts';
+import { requestBlob, BLOB_PROTOCOL, serveBlob } from './blob-protocol.ts';
+import type { BlobRequest } from './blob-protocol.ts';
+import { parseBlobRequest, localImageName, passwordOf } from './registry-request.ts';
+import type { RequestedBlob, ImageServerRequest } from './registry-request.ts';
+import type { ImageServerResponse, OpenImageServer } from './image-server.ts';
+import type { LoadedBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, manifestType, readManifest } from './manifest.ts';
-import type { Registries, RegistryPlace } from './registry.ts';
+import type { Registries, RegistryLocation } from './registry.ts';
 
 const PASSWORD_BYTES = 16;
-const HEARD_LIMIT_MS = 2_000;
-const LOOK_AGAIN_MS = 50;
+const POD_SYNC_TIMEOUT_MS = 2_000;
+const POD_POLL_INTERVAL_MS = 50;
 
-export interface PullWish {
+export interface PullRequest {
   /** Of the image's first manifest. */
   readonly digest: string;
-  readonly place: RegistryPlace;
+  readonly place: RegistryLocation;
   readonly isRegistryAway: boolean;
 }
 
@@ -45,15 +45,15 @@ interface OpenPull {
   readonly close: () => readonly string[];
 }
 
-export interface PullDesk {
-  readonly open: (wish: PullWish) => OpenPull;
+export interface PullServer {
+  readonly open: (wish: PullRequest) => OpenPull;
   readonly close: () => void;
 }
 
-export interface PullDeskOptions {
+export interface PullServerOptions {
   readonly content: EngineContent;
-  readonly kept: Pick<KeptBlobs, 'open'>;
-  readonly arrivals: BlobArrivals;
+  readonly kept: Pick<LoadedBlobs, 'open'>;
+  readonly arrivals: BlobDownloads;
   readonly registries: Registries;
   readonly mesh: Pick<Mesh, 'self' | 'openStream' | 'handleStream'>;
   /** All peers that live and may have images, this one included. */
@@ -65,23 +65,23 @@ export interface PullDeskOptions {
    * Whether a pod of that peer uses an image from this repository. A peer cannot make others fetch arbitrary content.
    */
   readonly isUsedBy: (peer: string, registry: string, repository: string) => boolean;
-  readonly openDoor: OpenImageDoor;
+  readonly openDoor: OpenImageServer;
   readonly clock: Clock;
   readonly random: Random;
 }
 
-interface Pull extends PullWish {
+interface Pull extends PullRequest {
   readonly holders: readonly string[];
   readonly damaged: Set<string>;
   /** The peer that served the last blob probably has the next one. */
   giver?: string;
 }
 
-export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> {
+export async function openPullServer(options: PullServerOptions): Promise<PullServer> {
   const { content, kept, arrivals, registries, mesh, clock, random } = options;
   const pulls = new Map<string, Pull>();
 
-  const sourceOf = (pull: Pull, { kind, digest }: AskedBlob, step: BlobStep): BlobSource => {
+  const sourceOf = (pull: Pull, { kind, digest }: RequestedBlob, step: BlobStep): BlobSource => {
     const { place } = pull;
     if (step.type === 'registry') return registrySource(registries, place, kind, digest);
     const { registry, repository, credentials } = place;
@@ -91,13 +91,13 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
       isFetcher: step.mayFetch,
       open: async (offset) => {
         const question = { digest, offset, ...(step.mayFetch && { from }) };
-        const given = await askForBlob(mesh, step.peer, question, clock);
+        const given = await requestBlob(mesh, step.peer, question, clock);
         if (given.ok && !step.mayFetch) pull.giver = step.peer;
         return given;
       },
     };
   };
-  const find = (pull: Pull, asked: AskedBlob): Promise<Result<OpenBlob>> => {
+  const find = (pull: Pull, asked: RequestedBlob): Promise<Result<OpenBlob>> => {
     const { giver, isRegistryAway } = pull;
     const others = pull.holders.filter((peer) => peer !== giver);
     const holders = giver === undefined ? others : [giver, ...others];
@@ -112,26 +112,26 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
     return here.ok ? here : kept.open(digest, offset);
   };
 
-  const answer = async (request: DoorRequest): Promise<DoorAnswer> => {
+  const answer = async (request: ImageServerRequest): Promise<ImageServerResponse> => {
     const pull = pulls.get(passwordOf(request));
     // Other programs of this machine must not read private images here.
     if (pull === undefined) {
       return { status: 401, headers: { 'www-authenticate': 'Basic realm="skein"' } };
     }
-    const asked = askedBlob(request);
+    const asked = parseBlobRequest(request);
     if (asked === undefined) return { status: request.url === '/v2/' ? 200 : 404, headers: {} };
     if (pull.damaged.has(asked.digest)) return { status: 503, headers: {} };
     const here = await openHere(asked.digest, asked.offset);
     const found = here.ok ? here : await find(pull, asked);
     if (!found.ok) return { status: 404, headers: {} };
     return asked.kind === 'manifests'
-      ? manifestAnswer(asked, found.value)
-      : blobAnswer(asked, found.value, () => pull.damaged.add(asked.digest));
+      ? manifestResponse(asked, found.value)
+      : blobResponse(asked, found.value, () => pull.damaged.add(asked.digest));
   };
 
   const give = async (
     peer: string,
-    { digest, offset, from }: BlobQuestion,
+    { digest, offset, from }: BlobRequest,
   ): Promise<Result<OpenBlob>> => {
     const here = await openHere(digest, offset);
     if (here.ok) return here;
@@ -148,18 +148,18 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
   };
 
   /** This peer may see a new pod slightly later than the peer that runs it. */
-  const usesSoon = async (peer: string, image: NonNullable<BlobQuestion['from']>) => {
-    const untilMs = clock.monotonicMs() + HEARD_LIMIT_MS;
+  const usesSoon = async (peer: string, image: NonNullable<BlobRequest['from']>) => {
+    const untilMs = clock.monotonicMs() + POD_SYNC_TIMEOUT_MS;
     while (!options.isUsedBy(peer, image.registry, image.repository)) {
       if (clock.monotonicMs() > untilMs) return false;
-      await wait(clock, LOOK_AGAIN_MS);
+      await wait(clock, POD_POLL_INTERVAL_MS);
     }
     return true;
   };
 
   const door = await options.openDoor(answer);
   const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
-    void giveBlob(stream, header, (asked) => give(peer, asked), clock);
+    void serveBlob(stream, header, (asked) => give(peer, asked), clock);
   });
   return {
     open: (wish) => {
@@ -170,7 +170,7 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
       pulls.set(password, pull);
       const { registry, repository } = wish.place;
       return {
-        name: `${door.address}/${doorName(registry, repository)}@${wish.digest}`,
+        name: `${door.address}/${localImageName(registry, repository)}@${wish.digest}`,
         credentials: { username: 'skein', password, server: `http://${door.address}` },
         close: () => {
           pulls.delete(password);
@@ -188,8 +188,8 @@ export async function openPullDesk(options: PullDeskOptions): Promise<PullDesk> 
 
 const registrySource = (
   registries: Registries,
-  place: RegistryPlace,
-  kind: AskedBlob['kind'],
+  place: RegistryLocation,
+  kind: RequestedBlob['kind'],
   digest: string,
 ): BlobSource => ({
   name: place.registry,
@@ -197,7 +197,10 @@ const registrySource = (
   open: (offset) => registries.open(place, kind, digest, offset),
 });
 
-async function manifestAnswer({ digest }: AskedBlob, blob: OpenBlob): Promise<DoorAnswer> {
+async function manifestResponse(
+  { digest }: RequestedBlob,
+  blob: OpenBlob,
+): Promise<ImageServerResponse> {
   if (blob.sizeBytes > MANIFEST_LIMIT_BYTES) return { status: 413, headers: {} };
   const text = await readManifest(blob.bytes);
   const headers = {
@@ -205,14 +208,14 @@ async function manifestAnswer({ digest }: AskedBlob, blob: OpenBlob): Promise<Do
     'content-length': String(text.length),
     'docker-content-digest': digest,
   };
-  return { status: 200, headers, bytes: onePiece(text) };
+  return { status: 200, headers, bytes: singleChunk(text) };
 }
 
-function blobAnswer(
-  { digest, offset }: AskedBlob,
+function blobResponse(
+  { digest, offset }: RequestedBlob,
   { sizeBytes, bytes }: OpenBlob,
   damaged: () => void,
-): DoorAnswer {
+): ImageServerResponse {
   const range = `bytes ${offset}-${sizeBytes - 1}/${sizeBytes}`;
   const headers = {
     'content-type': 'application/octet-stream',

@@ -4,7 +4,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
 import type { RegistryCredentials } from '../../objects/images/image-store.ts';
 
-export interface RegistryPlace {
+export interface RegistryLocation {
   readonly registry: string;
   readonly repository: string;
   /** URLs of servers to ask first. */
@@ -18,9 +18,9 @@ export interface RegistryPlace {
  */
 export interface Registries {
   /** The digest that this tag or digest currently resolves to. */
-  readonly resolve: (place: RegistryPlace, reference: string) => Promise<Result<string>>;
+  readonly resolve: (place: RegistryLocation, reference: string) => Promise<Result<string>>;
   readonly open: (
-    place: RegistryPlace,
+    place: RegistryLocation,
     kind: 'manifests' | 'blobs',
     digest: string,
     offset: number,

@@ -23,22 +23,22 @@ import type {
   RegistryCredentials,
 } from '../../objects/images/image-store.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
-import type { PullDesk } from './pull-server.ts';
-import type { Registries, RegistryPlace } from './registry.ts';
+import type { PullServer } from './pull-server.ts';
+import type { Registries, RegistryLocation } from './registry.ts';
 
 /** The engine may reach a registry that this peer cannot, through its own proxy or mirrors. */
 const ENGINE_FIRST_MS = 3_000;
 /** If one peer sent corrupt bytes, another is tried. */
 const TRIES = 3;
 /** How long an unreachable registry is skipped. Otherwise every image and pod would wait for the same timeout. */
-const AWAY_MS = 20_000;
+const REGISTRY_RETRY_MS = 20_000;
 /** containerd's error for a blob of which it has kept corrupt bytes, for example from before a power failure. */
 const WRONG_BLOB =
   /on ref "[a-z]+-(sha256:[0-9a-f]{64})": .*(?:unexpected commit digest|failed size validation)/;
 
 export interface SharedImagesOptions {
   readonly engine: ImageStore;
-  readonly desk: PullDesk;
+  readonly desk: PullServer;
   readonly registries: Registries;
   readonly settings: () => ImageSettings;
   /** Whether there are others to share with. */
@@ -68,7 +68,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   /** Registries that did not answer, by the time at which they are asked again. */
   const away = new Map<string, { readonly untilMs: number; readonly error: SkeinError }>();
   const noticed = new Set<string>();
-  const resolve = async (place: RegistryPlace, reference: string): Promise<Result<string>> => {
+  const resolve = async (place: RegistryLocation, reference: string): Promise<Result<string>> => {
     const last = away.get(place.registry);
     if (last !== undefined && clock.monotonicMs() < last.untilMs) return failed(last.error);
     const asked = await registries.resolve(place, reference);
@@ -80,7 +80,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       asked.error.code === 'unavailable' &&
       asked.error.details['isHeard'] !== true
     ) {
-      away.set(place.registry, { untilMs: clock.monotonicMs() + AWAY_MS, error: asked.error });
+      away.set(place.registry, {
+        untilMs: clock.monotonicMs() + REGISTRY_RETRY_MS,
+        error: asked.error,
+      });
     }
     return asked;
   };
@@ -99,7 +102,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     const reference = parseImageReference(image);
     if (reference === undefined || (await isEngineOnly(reference.registry))) return;
     const { digest, tag = 'latest' } = reference;
-    const asked = await resolve(placeOf(reference, settings(), undefined), digest ?? tag);
+    const asked = await resolve(
+      registryLocationOf(reference, settings(), undefined),
+      digest ?? tag,
+    );
     if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
   };
   let told = '';
@@ -113,7 +119,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   const pullOnce = async (
     image: string,
     digest: string,
-    place: RegistryPlace,
+    place: RegistryLocation,
     isRegistryAway: boolean,
   ): Promise<Result<PulledImage>> => {
     const seen = await content.open(digest, 0);
@@ -154,7 +160,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
 
   const pullWhileAway = async (
     image: string,
-    place: RegistryPlace,
+    place: RegistryLocation,
     shown: RegistryCredentials | undefined,
     mustBeNew: boolean,
     why: string,
@@ -182,7 +188,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   const rememberFor = async (
     image: string,
     digest: string,
-    place: RegistryPlace,
+    place: RegistryLocation,
     shown: RegistryCredentials | undefined,
   ): Promise<void> => {
     const last = known(image);
@@ -204,7 +210,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       const shown = own ?? options.lent(image);
       const reference = parseImageReference(image);
       if (reference === undefined) return engine.pull(image, shown);
-      const place = placeOf(reference, settings(), shown);
+      const place = registryLocationOf(reference, settings(), shown);
       const brought = options.loaded(image);
       if (brought !== undefined) {
         const before = await engine.find(image);
@@ -250,11 +256,11 @@ const notHere = (image: string, { code, message }: SkeinError): Result<never> =>
   return failed(new SkeinError(code, sentence));
 };
 
-const placeOf = (
+const registryLocationOf = (
   { registry, repository }: ImageReference,
   { mirrors }: ImageSettings,
   shown: RegistryCredentials | undefined,
-): RegistryPlace => ({
+): RegistryLocation => ({
   registry,
   repository,
   mirrors: mirrors[registry] ?? [],

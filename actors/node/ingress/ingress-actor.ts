@@ -7,7 +7,7 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import { unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result, SkeinError } from '../../../runtime/index.ts';
-import { CHALLENGES_SECRET, challengeAnswers } from '../../objects/ingress/acme-challenges.ts';
+import { CHALLENGES_SECRET, challengeResponses } from '../../objects/ingress/acme-challenges.ts';
 import { readClaimRecords } from '../../objects/ingress/claims.ts';
 import { formatRejections } from '../../objects/ingress/rejections.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
@@ -15,19 +15,23 @@ import { watchRouteInputs } from '../../objects/ingress/route-watch.ts';
 import type { ClaimStore } from '../../objects/ingress/route-watch.ts';
 import { httpRoutes } from '../../objects/ingress/route-table.ts';
 import type { HttpBackend, HttpRoutes } from '../../objects/ingress/http-routes.ts';
-import { standingWithout } from '../../objects/ingress/ingress-readiness.ts';
-import type { IngressStanding } from '../../objects/ingress/ingress-readiness.ts';
+import { readinessWithout } from '../../objects/ingress/ingress-readiness.ts';
+import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { servicesOfChange } from '../../objects/routing/service-slices.ts';
-import { changesStanding, createKeptOutlook, standingOf } from '../routing/endpoint-health.ts';
-import type { KeptOutlook } from '../routing/endpoint-health.ts';
-import type { PodWays } from '../routing/pod-network/pod-paths.ts';
+import {
+  changesNodeHealth,
+  createEndpointHealthTracker,
+  nodeHealthOf,
+} from '../routing/endpoint-health.ts';
+import type { EndpointHealthTracker } from '../routing/endpoint-health.ts';
+import type { PodPaths } from '../routing/pod-network/pod-paths.ts';
 import type { HttpProxy } from './http-proxy.ts';
 import { serversOf } from './proxy-servers.ts';
-import type { ServerPlaces } from './proxy-servers.ts';
-import { doorMark, doorOf, siteOf } from './proxy-site.ts';
+import type { ServerReachability } from './proxy-servers.ts';
+import { portMark, portOfMark, siteOf } from './proxy-site.ts';
 import type { ProxyServer } from './proxy-site.ts';
 
 /** Changes within this time are handled together. */
@@ -35,20 +39,20 @@ const SETTLE_MS = 50;
 /** The delay before a failure is retried. */
 const RETRY_MS = 10_000;
 /** A running proxy that rejects an update keeps its old configuration. The update gets this many quick retries. */
-const SOON_LIMIT = 5;
-const SOON_MS = 1_000;
+const QUICK_RETRIES_LIMIT = 5;
+const QUICK_RETRY_MS = 1_000;
 /** This machine's addresses may change without notification, so they are polled. */
-const LOOK_MS = 60_000;
+const ADDRESS_POLL_INTERVAL_MS = 60_000;
 
-export interface IngressOptions extends Pick<ServerPlaces, 'frontOf'> {
+export interface IngressOptions extends Pick<ServerReachability, 'frontOf'> {
   readonly nodeName: string;
   readonly view: ObjectView;
   readonly store: ClaimStore;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
-  readonly ways?: PodWays | undefined;
+  readonly ways?: PodPaths | undefined;
   readonly proxy: HttpProxy;
   /** `standing` is undefined if there is nothing to serve. */
-  readonly report: (standing: IngressStanding | undefined) => void;
+  readonly report: (standing: IngressReadiness | undefined) => void;
 }
 
 export type IngressMessage =
@@ -59,8 +63,8 @@ export type IngressMessage =
   | { readonly type: 'served'; readonly outcome: Result<void> };
 
 interface IngressState extends IngressOptions {
-  readonly outlook: KeptOutlook;
-  readonly news: News;
+  readonly outlook: EndpointHealthTracker;
+  readonly news: PendingChanges;
   /** By NAMESPACE/NAME of a Service, then by its port. */
   readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
   /** The marks of the parts that the proxy rejected, for as long as an object still asks for them. */
@@ -91,7 +95,7 @@ interface IngressState extends IngressOptions {
 /** The topology zone of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-interface News {
+interface PendingChanges {
   ofRoutes: boolean;
   ofMembers: boolean;
   /** NAMESPACE/NAME. */
@@ -102,14 +106,14 @@ type Ctx = Context<IngressMessage>;
 
 export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> = {
   start: (options, ctx) => {
-    const news: News = { ofRoutes: true, ofMembers: false, services: new Set() };
+    const news: PendingChanges = { ofRoutes: true, ofMembers: false, services: new Set() };
     const noted = (): void => ctx.self.tell({ type: 'changed' });
     const state: IngressState = {
       ...options,
       news,
-      outlook: createKeptOutlook(
+      outlook: createEndpointHealthTracker(
         { node: options.nodeName },
-        (node) => standingOf(options, node),
+        (node) => nodeHealthOf(options, node),
         () => options.view.get('Node', '', options.nodeName)?.metadata?.labels?.[ZONE_LABEL],
       ),
       servers: new Map(),
@@ -118,7 +122,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       rejections: [],
       logged: '',
       stops: [
-        ...follow(options, news, noted),
+        ...watchChanges(options, news, noted),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
       ],
       routes: undefined,
@@ -142,21 +146,21 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         break;
       case 'settled':
         state.isSettling = false;
-        look(state, ctx);
+        reconcile(state, ctx);
         break;
       case 'look':
         // Another program may have released its port since.
-        for (const port of state.taken.keys()) state.refused.delete(doorMark(port));
+        for (const port of state.taken.keys()) state.refused.delete(portMark(port));
         state.taken.clear();
-        look(state, ctx);
+        reconcile(state, ctx);
         break;
       case 'ended':
-        ended(state, ctx);
+        handleProxyExit(state, ctx);
         break;
       case 'served':
         state.isServing = false;
-        served(state, message.outcome, ctx);
-        if (state.isStale) look(state, ctx);
+        handleServed(state, message.outcome, ctx);
+        if (state.isStale) reconcile(state, ctx);
         break;
       default:
         unreachable(message);
@@ -167,9 +171,9 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
-function follow(
+function watchChanges(
   { nodeName, view, store, mesh, ways }: IngressOptions,
-  news: News,
+  news: PendingChanges,
   noted: () => void,
 ): readonly (() => void)[] {
   const ofRoutes = (): void => {
@@ -197,7 +201,7 @@ function follow(
       if (key.name === CHALLENGES_SECRET) noted();
     }),
     mesh.onMember((event) => {
-      if (changesStanding(event)) ofMembers();
+      if (changesNodeHealth(event)) ofMembers();
     }),
     ...(ways === undefined ? [] : [ways.onChange(ofMembers)]),
   ];
@@ -206,17 +210,17 @@ function follow(
 /**
  * Without a delay, a proxy that exits soon after starting would be restarted in a tight loop and flood the peer log.
  */
-function ended(state: IngressState, ctx: Ctx): void {
+function handleProxyExit(state: IngressState, ctx: Ctx): void {
   const nowMs = ctx.clock.monotonicMs();
-  const isAgain = nowMs - state.endedAtMs < LOOK_MS;
+  const isAgain = nowMs - state.endedAtMs < ADDRESS_POLL_INTERVAL_MS;
   state.endedAtMs = nowMs;
   state.isAnswering = false;
   if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'look' });
   if (state.mayRun) ctx.log.warn('the proxy has ended, and is started again');
-  look(state, ctx);
+  reconcile(state, ctx);
 }
 
-function look(state: IngressState, ctx: Ctx): void {
+function reconcile(state: IngressState, ctx: Ctx): void {
   if (state.isServing) state.isStale = true;
   else serve(state, ctx);
 }
@@ -232,10 +236,10 @@ function serve(state: IngressState, ctx: Ctx): void {
   Object.assign(news, { ofRoutes: false, ofMembers: false });
   news.services.clear();
   state.isStale = false;
-  if (state.routes.doors.length === 0) return rest(state, ctx);
-  const answers = challengeAnswers(view);
+  if (state.routes.doors.length === 0) return stopProxy(state, ctx);
+  const answers = challengeResponses(view);
   const rejections: Rejection[] = [];
-  state.refused = new Set([...state.taken.keys()].map(doorMark));
+  state.refused = new Set([...state.taken.keys()].map(portMark));
   const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);
   const site = siteOf(state.routes, serversFor, answers, refused, (mark, rejection) => {
     state.refused.add(mark);
@@ -263,7 +267,7 @@ function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[
 }
 
 /** There is nothing to serve: stops the proxy, which frees its ports for other programs. */
-function rest(state: IngressState, ctx: Ctx): void {
+function stopProxy(state: IngressState, ctx: Ctx): void {
   if (!state.mayRun) return;
   state.mayRun = false;
   state.isServing = true;
@@ -273,17 +277,17 @@ function rest(state: IngressState, ctx: Ctx): void {
   );
 }
 
-function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
+function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
   if (outcome.ok) {
     state.failures = 0;
-    tell(state, state.mayRun ? standingNow(state) : undefined);
-    if (state.mayRun) ctx.after('look', LOOK_MS, { type: 'look' });
+    reportStatus(state, state.mayRun ? currentStatus(state) : undefined);
+    if (state.mayRun) ctx.after('look', ADDRESS_POLL_INTERVAL_MS, { type: 'look' });
     return;
   }
   const { error } = outcome;
   const { refused } = error.details;
   const marks = typeof refused === 'string' ? refused.split('\n') : [];
-  for (const port of marks.flatMap((mark) => doorOf(mark) ?? [])) {
+  for (const port of marks.flatMap((mark) => portOfMark(mark) ?? [])) {
     state.taken.set(port, error.message);
   }
   if (marks.some((mark) => !state.refused.has(mark))) {
@@ -297,26 +301,26 @@ function served(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
     return;
   }
   state.failures += 1;
-  if (error.code === 'unavailable' && state.isAnswering && state.failures < SOON_LIMIT) {
-    ctx.after('look', SOON_MS, { type: 'look' });
+  if (error.code === 'unavailable' && state.isAnswering && state.failures < QUICK_RETRIES_LIMIT) {
+    ctx.after('look', QUICK_RETRY_MS, { type: 'look' });
     return;
   }
   if (error.code === 'invalid' && state.isAnswering) {
     // No other node would do better: all proxies get the same configuration and reject it.
-    if (tell(state, standingWithOld(error))) {
+    if (reportStatus(state, statusWithOldConfiguration(error))) {
       ctx.log.warn('the proxy goes on with what it had', { why: error.message });
     }
     ctx.after('look', RETRY_MS, { type: 'look' });
     return;
   }
-  if (tell(state, standingAfter(error))) {
+  if (reportStatus(state, statusAfterError(error))) {
     ctx.log.warn('this machine does not answer for Ingresses', { why: error.message });
   }
   ctx.after('look', RETRY_MS, { type: 'look' });
 }
 
 /** Reports the status, and returns whether it has changed. */
-function tell(state: IngressState, standing: IngressStanding | undefined): boolean {
+function reportStatus(state: IngressState, standing: IngressReadiness | undefined): boolean {
   state.isAnswering = standing?.isReady === true;
   const text = JSON.stringify(standing) ?? 'none';
   if (text === state.told) return false;
@@ -325,32 +329,32 @@ function tell(state: IngressState, standing: IngressStanding | undefined): boole
   return true;
 }
 
-const ANSWERS: IngressStanding = {
+const ANSWERS: IngressReadiness = {
   isReady: true,
   reason: 'Answers',
   message: 'this machine answers for Ingresses',
 };
 
-function standingNow({ taken, rejections, view, nodeName }: IngressState): IngressStanding {
-  const standing = taken.size === 0 ? ANSWERS : standingWithout(taken);
+function currentStatus({ taken, rejections, view, nodeName }: IngressState): IngressReadiness {
+  const standing = taken.size === 0 ? ANSWERS : readinessWithout(taken);
   if (rejections.length === 0) return standing;
   const message = `${standing.message}; ${formatRejections(rejections, view, nodeName)}`;
   return { ...standing, message };
 }
 
-const standingWithOld = ({ message }: SkeinError): IngressStanding => ({
+const statusWithOldConfiguration = ({ message }: SkeinError): IngressReadiness => ({
   isReady: true,
   reason: 'AnswersInPart',
   message: `this machine answers for Ingresses as they were before: ${message}`,
 });
 
-const REASONS: Readonly<Partial<Record<SkeinError['code'], IngressStanding['reason']>>> = {
+const REASONS: Readonly<Partial<Record<SkeinError['code'], IngressReadiness['reason']>>> = {
   'not-found': 'ProxyMissing',
   conflict: 'PortTaken',
   forbidden: 'PortForbidden',
 };
 
-const standingAfter = ({ code, message }: SkeinError): IngressStanding => ({
+const statusAfterError = ({ code, message }: SkeinError): IngressReadiness => ({
   isReady: false,
   reason: REASONS[code] ?? 'ProxyFails',
   message,

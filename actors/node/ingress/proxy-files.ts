@@ -1,14 +1,14 @@
 // Generates HAProxy's files: its configuration, and the maps and certificates that it refers to. Pure.
 
-import type { Door } from '../../objects/ingress/http-routes.ts';
+import type { ListenPort } from '../../objects/ingress/http-routes.ts';
 import { mapFile, quoted } from './proxy-lines.ts';
-import { certificateFile, placeIn } from './proxy-site.ts';
-import { isStreamDoor, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
+import { certificateFile, parseSiteName } from './proxy-site.ts';
+import { isStreamListener, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
 import { hasExact, MAPS, slotName } from './proxy-update.ts';
 import type { LoadedSection, LoadedSite } from './proxy-update.ts';
 
 /** Where a proxy listens and keeps its files. */
-export interface ProxyPlace {
+export interface ProxyEnvironment {
   readonly directory: string;
   readonly addresses: readonly string[];
   /** The ports that the proxy binds in place of the ports that clients use. */
@@ -27,17 +27,17 @@ export const CONFIGURATION = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
 const certificateList = (port: number): string => `certificates-${port}.list`;
 /** The default certificate, served for hosts that have none. */
-export const OWN_CERTIFICATE = 'own.pem';
+export const DEFAULT_CERTIFICATE = 'own.pem';
 
 /** After a reload, old workers and their connections are stopped after this time at the latest. */
-const OLD_LIFE = '1h';
-const LONGEST_SILENCE_SECONDS = 60;
+const HARD_STOP_AFTER = '1h';
+const IDLE_TIMEOUT_LIMIT_SECONDS = 60;
 
 /** A line of a certificate list has room for 64 kB and 2,048 words. */
 const HOSTS_PER_LINE = 200;
 
 /** The content of each file, by name. */
-export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string, string> {
+export function filesOf(site: LoadedSite, place: ProxyEnvironment): ReadonlyMap<string, string> {
   const { maps, certificates, doors } = site;
   // The first certificate is the default for hosts that no other matches.
   const listAt = (port: number): string => {
@@ -50,7 +50,7 @@ export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string
         return `${certificateFile(secret)} ${some.join(' ')}`;
       });
     });
-    const first = usual === undefined ? OWN_CERTIFICATE : certificateFile(usual.secret);
+    const first = usual === undefined ? DEFAULT_CERTIFICATE : certificateFile(usual.secret);
     return [`${first} !*`, ...lines, ''].join('\n');
   };
   // One Secret may be for several Ingresses.
@@ -73,11 +73,11 @@ export function filesOf(site: LoadedSite, place: ProxyPlace): ReadonlyMap<string
   ]);
 }
 
-function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
+function configuration(site: LoadedSite, place: ProxyEnvironment): readonly string[] {
   const { user } = place;
   const longest = site.sections.reduce(
-    (most, section) => Math.max(most, silenceOf(section)),
-    LONGEST_SILENCE_SECONDS,
+    (most, section) => Math.max(most, idleTimeoutOf(section)),
+    IDLE_TIMEOUT_LIMIT_SECONDS,
   );
   return [
     'global',
@@ -88,7 +88,7 @@ function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
     '  noreuseport',
     // HAProxy's HTTP client is unused, and this saves loading the machine's CA certificates.
     '  httpclient.ssl.verify none',
-    `  hard-stop-after ${OLD_LIFE}`,
+    `  hard-stop-after ${HARD_STOP_AFTER}`,
     '  ssl-default-bind-options ssl-min-ver TLSv1.2 no-tls-tickets',
     '  tune.ssl.default-dh-param 2048',
     'defaults',
@@ -101,7 +101,7 @@ function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
     '  timeout http-request 30s',
     '  timeout http-keep-alive 30s',
     `  timeout client ${Math.ceil(longest)}s`,
-    `  timeout server ${LONGEST_SILENCE_SECONDS}s`,
+    `  timeout server ${IDLE_TIMEOUT_LIMIT_SECONDS}s`,
     '  timeout tunnel 1h',
     ...(site.doors.some(isWeb) ? frontend(site, place) : []).map((line, i) =>
       i === 0 ? line : `  ${line}`,
@@ -112,7 +112,7 @@ function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
     ...STREAM_DEFAULTS,
     ...streamParts({
       ...site,
-      hosts: Object.keys(site.maps.hosts).map(placeIn),
+      hosts: Object.keys(site.maps.hosts).map(parseSiteName),
       listen: (port) => place.addresses.map((address) => bound(address, port, place.ports)),
       own: ownSocket(place),
       certificates: certificateList,
@@ -122,40 +122,44 @@ function configuration(site: LoadedSite, place: ProxyPlace): readonly string[] {
   ];
 }
 
-const silenceOf = ({ lines }: LoadedSection): number =>
+const idleTimeoutOf = ({ lines }: LoadedSection): number =>
   Math.max(
     0,
     ...lines.map((line) => Number(/^timeout server (\d+)ms$/.exec(line)?.[1] ?? 0) / 1_000),
   );
 
-const isWeb = (door: Door): boolean => !isStreamDoor(door);
+const isWeb = (door: ListenPort): boolean => !isStreamListener(door);
 
 /** The `bind` is named after the listener's port. */
-function bound(address: string, port: number, ports: ProxyPlace['ports']): string {
+function bound(address: string, port: number, ports: ProxyEnvironment['ports']): string {
   const at = `${address.includes(':') ? `[${address}]` : address}:${ports[port] ?? port}`;
   return `bind ${at} name ${port}`;
 }
 
 /** Options for the proxy's internal sockets, which belong to the workers' user. */
-const ownSocket = ({ user }: ProxyPlace): string =>
+const ownSocket = ({ user }: ProxyEnvironment): string =>
   user === undefined ? 'mode 600' : `mode 600 user ${user.name}`;
 
-function webDoor({ port, type }: Door, site: LoadedSite, place: ProxyPlace): readonly string[] {
+function httpListener(
+  { port, type }: ListenPort,
+  site: LoadedSite,
+  place: ProxyEnvironment,
+): readonly string[] {
   const tls = type === 'https' ? ` ssl crt-list ${certificateList(port)} alpn h2,http/1.1` : '';
-  const isShared = site.doors.some((door) => door.port === port && isStreamDoor(door));
+  const isShared = site.doors.some((door) => door.port === port && isStreamListener(door));
   return isShared
     ? [`bind ${webSocket(port)} accept-proxy ${ownSocket(place)} name ${port}${tls}`]
     : place.addresses.map((address) => `${bound(address, port, place.ports)}${tls}`);
 }
 
 /** The port suffix in a URL for a listener. Default ports are omitted. */
-function portWords({ port, shown, type }: Door, ports: ProxyPlace['ports']): string {
+function portSuffix({ port, shown, type }: ListenPort, ports: ProxyEnvironment['ports']): string {
   const isUsual = shown === (type === 'https' ? 443 : 80) && ports[port] === undefined;
   return isUsual ? '' : `:${ports[port] ?? shown}`;
 }
 
 /** Only sections that redirect need to know the ports. */
-function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string[] {
+function portVariables(site: LoadedSite, { ports }: ProxyEnvironment): readonly string[] {
   const lines = site.sections.flatMap((section) => section.lines);
   const isAsked = (name: string): boolean => lines.some((line) => line.includes(`var(${name})`));
   const doors = site.doors.filter(isWeb);
@@ -164,14 +168,14 @@ function portVariables(site: LoadedSite, { ports }: ProxyPlace): readonly string
   // HAProxy would treat an empty string as a missing argument, and exit.
   return [
     ...doors
-      .filter((door) => isPortAsked && portWords(door, ports) !== '')
+      .filter((door) => isPortAsked && portSuffix(door, ports) !== '')
       .map(
         (door) =>
-          `http-request set-var-fmt(txn.port) "${portWords(door, ports)}" if { so_name ${door.port} }`,
+          `http-request set-var-fmt(txn.port) "${portSuffix(door, ports)}" if { so_name ${door.port} }`,
       ),
-    ...(tls === undefined || !isAsked('txn.tls') || portWords(tls, ports) === ''
+    ...(tls === undefined || !isAsked('txn.tls') || portSuffix(tls, ports) === ''
       ? []
-      : [`http-request set-var-fmt(txn.tls) "${portWords(tls, ports)}"`]),
+      : [`http-request set-var-fmt(txn.tls) "${portSuffix(tls, ports)}"`]),
   ];
 }
 
@@ -225,12 +229,12 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
   ];
 }
 
-function frontend(site: LoadedSite, place: ProxyPlace): readonly string[] {
+function frontend(site: LoadedSite, place: ProxyEnvironment): readonly string[] {
   const doors = site.doors.filter(isWeb);
   const challenge = `path,map_str(${mapFile('challenges')})`;
   return [
     'frontend web',
-    ...doors.flatMap((door) => webDoor(door, site, place)),
+    ...doors.flatMap((door) => httpListener(door, site, place)),
     // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
     // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.

@@ -113,7 +113,7 @@ export function sectionLines(settings: RouteSettings): readonly string[] {
       ? []
       : [`cookie ${cookie} insert indirect nocache httponly dynamic`, 'dynamic-cookie-key skein']),
     ...(connectSeconds === undefined ? [] : [`timeout connect ${connectSeconds}s`]),
-    ...(answerSeconds === undefined ? [] : silenceLines(Math.ceil(answerSeconds * 1_000))),
+    ...(answerSeconds === undefined ? [] : timeoutLines(Math.ceil(answerSeconds * 1_000))),
     ...(answer === undefined ? [] : [`http-request return status ${answer}`]),
     ...sourceLines('allowed', sources),
     ...(sources.length === 0 ? [] : ['http-request deny if !allowed']),
@@ -167,10 +167,10 @@ function limitLines(limits: ClientLimits): readonly string[] {
 }
 
 /** HAProxy rejects a configuration with a timeout of more than 24.8 days. */
-const SILENCE_LIMIT_MS = 24 * 86_400_000;
+const TIMEOUT_LIMIT_MS = 24 * 86_400_000;
 
-const silenceLines = (ms: number): readonly string[] =>
-  ['server', 'tunnel'].map((what) => `timeout ${what} ${Math.min(ms, SILENCE_LIMIT_MS)}ms`);
+const timeoutLines = (ms: number): readonly string[] =>
+  ['server', 'tunnel'].map((what) => `timeout ${what} ${Math.min(ms, TIMEOUT_LIMIT_MS)}ms`);
 
 /** A line of the proxy has room for 64 words. Of several lines with one name, any may match. */
 const RANGES_LIMIT = 50;

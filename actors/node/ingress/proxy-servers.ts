@@ -6,12 +6,12 @@ import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import { routesOf } from '../routing/route-table.ts';
-import type { Endpoint, Outlook } from '../routing/route-table.ts';
+import type { Endpoint, EndpointHealth } from '../routing/route-table.ts';
 import type { ProxyServer } from './proxy-site.ts';
 
-export interface ServerPlaces {
+export interface ServerReachability {
   readonly view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>;
-  readonly outlook: Outlook;
+  readonly outlook: EndpointHealth;
   /** Whether this machine reaches a pod of another one by its address. */
   readonly isDirect: (node: string, address: string) => boolean;
   /** Where this machine serves a port of a Service; undefined while it does not. */
@@ -23,7 +23,10 @@ export interface ServerPlaces {
 
 const PORT_LIMIT = 65_535;
 
-export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly ProxyServer[] {
+export function serversOf(
+  backend: HttpBackend,
+  places: ServerReachability,
+): readonly ProxyServer[] {
   const { namespace, service: name, port } = backend;
   const { view, outlook } = places;
   const service = view.get('Service', namespace, name);
@@ -35,7 +38,7 @@ export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly 
     (one) => one.port === port && one.protocol === 'TCP',
   );
   const endpoints = route?.endpoints ?? [];
-  const direct = endpoints.flatMap((endpoint) => placeOf(endpoint, places));
+  const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, places));
   const servers = direct.map((place) => ({ ...place, weight: 1 }));
   const left = endpoints.length - direct.length;
   const front = left === 0 || clusterIP === 'None' ? undefined : places.frontOf(backend, clusterIP);
@@ -43,9 +46,9 @@ export function serversOf(backend: HttpBackend, places: ServerPlaces): readonly 
   return front === undefined ? servers : [...servers, { ...front, weight: Math.min(left, 256) }];
 }
 
-function placeOf(
+function serverAddressOf(
   endpoint: Endpoint,
-  { view, outlook, isDirect }: ServerPlaces,
+  { view, outlook, isDirect }: ServerReachability,
 ): readonly Omit<ProxyServer, 'weight'>[] {
   // Users may write any number into an EndpointSlice, and HAProxy rejects a configuration with an invalid port.
   if (endpoint.port < 1 || endpoint.port > PORT_LIMIT) return [];

@@ -7,8 +7,8 @@
 import { fairShare } from '../../kinds/values/fair-share.ts';
 import type {
   Certificate,
-  Door,
-  HostPlace,
+  ListenPort,
+  HostPort,
   HostRoutes,
   HttpBackend,
   HttpRoute,
@@ -62,7 +62,7 @@ export interface ProxySite {
   /** The default backend, for unmatched requests at the standard ports; undefined for 404. */
   readonly fallback: string | undefined;
   readonly streams: readonly ProxyStream[];
-  readonly doors: readonly Door[];
+  readonly doors: readonly ListenPort[];
   readonly certificates: readonly Certificate[];
 }
 
@@ -71,9 +71,9 @@ export const certificateMark = (secret: string, pem: string): string => `${secre
 /** The same for a regular expression. */
 export const patternMark = (pattern: string): string => `pattern ${digest(pattern)}`;
 /** The same for a port that the proxy cannot bind. */
-export const doorMark = (port: number): string => `port ${port}`;
+export const portMark = (port: number): string => `port ${port}`;
 /** The port of a mark; undefined for other kinds of mark. */
-export function doorOf(mark: string): number | undefined {
+export function portOfMark(mark: string): number | undefined {
   const port = /^port (\d+)$/.exec(mark)?.[1];
   return port === undefined ? undefined : Number(port);
 }
@@ -162,7 +162,7 @@ export function siteOf(
       ({ owner, secret, pem }) =>
         refused.size === 0 || !isRefused(certificateMark(secret, pem), owner, 'certificate'),
     ),
-    doors: doors.filter(({ port }) => !refused.has(doorMark(port))),
+    doors: doors.filter(({ port }) => !refused.has(portMark(port))),
     sections: withServers([...sections.values()], serversOf),
   };
 }
@@ -181,7 +181,7 @@ function withServers(
   const caps = new Map([...counts].map(([name, own]) => [name, fairShare(own, share) || 1]));
   return sections.map(({ namespace, backends, ...section }) => ({
     ...section,
-    servers: shared(
+    servers: weightServers(
       backends.map((one) => [one.weight, serversOf(one).slice(0, caps.get(namespace))]),
     ),
   }));
@@ -202,7 +202,7 @@ const siteName = ({ port, host }: Pick<HostRoutes, 'port' | 'host'>): string =>
   `${port}:${host === '' ? '-' : host}`;
 
 /** Parses a name made by `siteName`. */
-export function placeIn(name: string): HostPlace {
+export function parseSiteName(name: string): HostPort {
   const [port, host] = name.split(/:(.*)/s) as [string, string];
   return { port: Number(port), host: host === '-' ? '' : host };
 }
@@ -223,7 +223,7 @@ function sectionName({ backends, settings }: Pick<HttpRoute, 'backends' | 'setti
 const WEIGHT_LIMIT = 256;
 
 /** Scales weights so that each Service gets its share of traffic, however many servers it has. */
-function shared(
+function weightServers(
   parts: readonly (readonly [number, readonly ProxyServer[]])[],
 ): readonly ProxyServer[] {
   const filled = parts.filter(([weight, servers]) => weight > 0 && servers.length > 0);

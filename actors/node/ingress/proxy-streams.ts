@@ -4,21 +4,21 @@
 //     |---terminated--> internal socket that terminates TLS --> pod
 //     '---all others--> internal socket of the HTTP frontend      if the port also serves HTTPS
 
-import type { Door, HostPlace, StreamRoute } from '../../objects/ingress/http-routes.ts';
+import type { ListenPort, HostPort, StreamRoute } from '../../objects/ingress/http-routes.ts';
 import { quoted } from './proxy-lines.ts';
 
 /** Which section a stream goes to. */
-export interface ProxyStream extends HostPlace {
+export interface ProxyStream extends HostPort {
   readonly type: StreamRoute['type'];
   readonly section: string;
 }
 
 /** What the lines depend on. */
-export interface StreamParts {
+export interface StreamInputs {
   readonly streams: readonly ProxyStream[];
-  readonly doors: readonly Door[];
+  readonly doors: readonly ListenPort[];
   /** The hosts that the HTTP frontend serves. */
-  readonly hosts: readonly HostPlace[];
+  readonly hosts: readonly HostPort[];
   /** The `bind` lines for an external port. */
   readonly listen: (port: number) => readonly string[];
   /** The options of an internal socket, which restrict it to the proxy's own processes. */
@@ -28,11 +28,11 @@ export interface StreamParts {
 }
 
 /** Clients that send no TLS ClientHello are disconnected after this time. */
-const HELLO_LIMIT = '5s';
+const CLIENT_HELLO_TIMEOUT = '5s';
 /** Streams may be idle for a long time. */
-const SILENCE_LIMIT = '1h';
+const IDLE_TIMEOUT = '1h';
 
-export const isStreamDoor = ({ type }: Door): boolean => type === 'tls' || type === 'tcp';
+export const isStreamListener = ({ type }: ListenPort): boolean => type === 'tls' || type === 'tcp';
 
 /** Where the HTTP frontend listens if it shares its port with streams. */
 export const webSocket = (port: number): string => `unix@web-${port}.sock`;
@@ -44,12 +44,12 @@ export const STREAM_DEFAULTS: readonly string[] = [
   '  mode tcp',
   '  option redispatch 1',
   '  timeout connect 5s',
-  `  timeout client ${SILENCE_LIMIT}`,
-  `  timeout server ${SILENCE_LIMIT}`,
+  `  timeout client ${IDLE_TIMEOUT}`,
+  `  timeout server ${IDLE_TIMEOUT}`,
 ];
 
-export function streamParts(parts: StreamParts): readonly string[] {
-  const doors = parts.doors.filter(isStreamDoor);
+export function streamParts(parts: StreamInputs): readonly string[] {
+  const doors = parts.doors.filter(isStreamListener);
   if (doors.length === 0) return [];
   return [
     'backend closed',
@@ -60,7 +60,7 @@ export function streamParts(parts: StreamParts): readonly string[] {
   ];
 }
 
-function plainPart({ port }: Door, { streams, listen }: StreamParts): readonly string[] {
+function plainPart({ port }: ListenPort, { streams, listen }: StreamInputs): readonly string[] {
   const section = streams.find((one) => one.port === port && one.type === 'plain')?.section;
   return [
     `frontend streams-${port}`,
@@ -69,7 +69,7 @@ function plainPart({ port }: Door, { streams, listen }: StreamParts): readonly s
   ];
 }
 
-function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
+function tlsPart({ port }: ListenPort, parts: StreamInputs): readonly string[] {
   const { doors, hosts, listen, own, certificates } = parts;
   const streams = parts.streams.filter((one) => one.port === port);
   const opened = streams.filter(({ type }) => type === 'opened');
@@ -89,7 +89,7 @@ function tlsPart({ port }: Door, parts: StreamParts): readonly string[] {
     `frontend streams-${port}`,
     ...[
       ...listen(port),
-      `tcp-request inspect-delay ${HELLO_LIMIT}`,
+      `tcp-request inspect-delay ${CLIENT_HELLO_TIMEOUT}`,
       'tcp-request content accept if { req.ssl_hello_type 1 }',
       ...choices('req.ssl_sni', [...targets, ...(isNeeded ? web : [])]),
       `default_backend ${hasWeb ? `web-${port}` : 'closed'}`,

@@ -37,11 +37,11 @@ export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges'] as con
 const COMMANDS_LIMIT = 2_000;
 /** A command with a payload must fit into one HAProxy buffer. */
 const TEXT_LIMIT_BYTES = 15_000;
-const SLOTS_LEAST = 4;
+const MIN_SLOTS = 4;
 
 export function updateOf(running: LoadedSite | undefined, site: ProxySite): ProxyUpdate {
   const fresh: ProxyUpdate = {
-    next: { ...site, sections: site.sections.map(withRoom) },
+    next: { ...site, sections: site.sections.map(withSpareSlots) },
     commands: undefined,
   };
   if (running === undefined || !isSame(frameOf(running), frameOf(site))) return fresh;
@@ -53,7 +53,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   const ends: ProxyCommand[] = [];
   for (const section of running.sections) {
     // An unused section stays, without servers, until the next reload.
-    const slots = reslotted(section.slots, wanted.get(section.name)?.servers ?? []);
+    const slots = assignSlots(section.slots, wanted.get(section.name)?.servers ?? []);
     if (slots === undefined) return fresh;
     sections.push({ ...section, slots });
     for (const one of slotCommands(section, slots)) (isEnd(one) ? ends : commands).push(one);
@@ -99,13 +99,13 @@ export const hasExact = ({ exact }: Pick<ProxySite['maps'], 'exact'>): boolean =
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 /** Twice as many slots as servers, so that few changes need more. */
-function withRoom({ servers, ...section }: ProxySection): LoadedSection {
-  const room = Math.max(SLOTS_LEAST, 2 ** Math.ceil(Math.log2(servers.length + 1)));
+function withSpareSlots({ servers, ...section }: ProxySection): LoadedSection {
+  const room = Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(servers.length + 1)));
   return { ...section, slots: Array.from({ length: room }, (_, i) => servers[i]) };
 }
 
 /** Servers stay in their slots, and new ones take free ones. Undefined when there are too few. */
-function reslotted(
+function assignSlots(
   slots: LoadedSection['slots'],
   servers: readonly ProxyServer[],
 ): LoadedSection['slots'] | undefined {

@@ -9,20 +9,20 @@ import { unreachable } from '../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import type { PackReport } from './archive-tasks.ts';
-import { keepersOf } from './event-holders.ts';
+import type { CompressReport } from './archive-tasks.ts';
+import { eventHoldersOf } from './event-holders.ts';
 import type { LogArchive } from './log-archive.ts';
 import { recordOfEvents, recordOfPod } from './pod-record.ts';
 
 /** The size of two log files. For less, starting a log worker would cost more than the compression itself. */
-const MUCH_BYTES = 16 * 1024 * 1024;
-const PACK_MS = 10 * 60_000;
+const COMPRESS_NOW_BYTES = 16 * 1024 * 1024;
+const COMPRESS_DELAY_MS = 10 * 60_000;
 /** Logs that arrive in between wait for the next check. */
-const LOOK_MS = 2_000;
+const CHECK_INTERVAL_MS = 2_000;
 /** A failed write is retried after this time. */
-const AGAIN_MS = 60_000;
+const WRITE_RETRY_MS = 60_000;
 /** How often to check for expired logs, if there is an age limit. */
-const AGE_MS = 3_600_000;
+const EXPIRY_INTERVAL_MS = 3_600_000;
 
 export interface ArchiveOptions {
   readonly node: string;
@@ -38,7 +38,7 @@ type ArchiveMessage =
   | { readonly type: 'arrived' }
   | { readonly type: 'looked'; readonly waiting: Result<number> }
   | { readonly type: 'pack' }
-  | { readonly type: 'packed'; readonly report: Result<PackReport> }
+  | { readonly type: 'packed'; readonly report: Result<CompressReport> }
   | { readonly type: 'aged' }
   /** A pod's record or an Event has been written. */
   | { readonly type: 'written'; readonly pod?: string; readonly outcome: Result<void> }
@@ -105,27 +105,27 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
         known.delete(message.uid);
         if (!state.archive.isKept) forget(state, message.uid, ctx);
         // The pod's logs have arrived by now, even if no file watch has reported them.
-        return look({ ...state, known }, ctx);
+        return checkInbox({ ...state, known }, ctx);
       }
       case 'event':
-        keepEvent(state, message.event, ctx);
+        archiveEvent(state, message.event, ctx);
         return state;
       case 'written':
-        return written(state, message.outcome, message.pod, ctx);
+        return handleWritten(state, message.outcome, message.pod, ctx);
       case 'again':
         return state.view
           .podsOnNode(state.node)
           .reduce((next, pod) => remember(next, pod, ctx), state);
       case 'arrived':
-        return look(state, ctx);
+        return checkInbox(state, ctx);
       case 'looked':
-        return looked(state, message.waiting, ctx);
+        return handleChecked(state, message.waiting, ctx);
       case 'pack':
         return pack({ ...state, hasTimer: false }, ctx);
       case 'packed':
-        return packed(state, message.report, ctx);
+        return handleCompressed(state, message.report, ctx);
       case 'aged':
-        ctx.after('age', AGE_MS, { type: 'aged' });
+        ctx.after('age', EXPIRY_INTERVAL_MS, { type: 'aged' });
         return pack(state, ctx);
       default:
         return unreachable(message);
@@ -153,7 +153,7 @@ function forget({ archive }: ArchiveState, uid: string, ctx: Doing): void {
 }
 
 /** A full disk is logged once, not for each pod and Event. */
-function written(
+function handleWritten(
   state: ArchiveState,
   outcome: Result<void>,
   pod: string | undefined,
@@ -165,17 +165,17 @@ function written(
   }
   const known = new Map(state.known);
   if (pod !== undefined) known.delete(pod);
-  ctx.after('again', AGAIN_MS, { type: 'again' });
+  ctx.after('again', WRITE_RETRY_MS, { type: 'again' });
   return { ...state, known, isFull: true };
 }
 
-function keepEvent(
+function archiveEvent(
   { view, mesh, archive }: ArchiveState,
   event: Stored<'Event'>,
   ctx: Doing,
 ): void {
   const { uid = '', namespace = '', managedFields: _, ...metadata } = event.metadata ?? {};
-  if (!archive.isKept || !keepersOf(uid, mesh.members()).includes(mesh.self)) return;
+  if (!archive.isKept || !eventHoldersOf(uid, mesh.members()).includes(mesh.self)) return;
   const record = recordOfEvents(namespace, view);
   const text = JSON.stringify({ ...event, metadata: { ...metadata, uid, namespace } });
   const nowMs = ctx.clock.wallMs();
@@ -188,7 +188,7 @@ function keepEvent(
   );
 }
 
-function look(state: ArchiveState, ctx: Doing): ArchiveState {
+function checkInbox(state: ArchiveState, ctx: Doing): ArchiveState {
   if (!state.archive.isKept) return state;
   if (state.work !== 'none') return { ...state, isDue: true };
   ctx.run(
@@ -198,23 +198,23 @@ function look(state: ArchiveState, ctx: Doing): ArchiveState {
   return { ...state, work: 'looking', isDue: false };
 }
 
-function looked(state: ArchiveState, waiting: Result<number>, ctx: Doing): ArchiveState {
+function handleChecked(state: ArchiveState, waiting: Result<number>, ctx: Doing): ArchiveState {
   const free: ArchiveState = { ...state, work: 'none' };
   const bytes = waiting.ok ? waiting.value : 0;
-  if (bytes >= MUCH_BYTES && !state.isStuck) return pack(free, ctx);
-  const next = bytes > 0 ? packLater(free, ctx) : free;
-  if (next.isDue) ctx.after('look', LOOK_MS, { type: 'arrived' });
+  if (bytes >= COMPRESS_NOW_BYTES && !state.isStuck) return pack(free, ctx);
+  const next = bytes > 0 ? compressLater(free, ctx) : free;
+  if (next.isDue) ctx.after('look', CHECK_INTERVAL_MS, { type: 'arrived' });
   return next;
 }
 
 /** A running timer is not reset, or a busy peer would postpone compression forever. */
-function packLater(state: ArchiveState, ctx: Doing): ArchiveState {
-  if (!state.hasTimer) ctx.after('pack', PACK_MS, { type: 'pack' });
+function compressLater(state: ArchiveState, ctx: Doing): ArchiveState {
+  if (!state.hasTimer) ctx.after('pack', COMPRESS_DELAY_MS, { type: 'pack' });
   return { ...state, hasTimer: true };
 }
 
 function pack(state: ArchiveState, ctx: Doing): ArchiveState {
-  if (state.work !== 'none') return packLater(state, ctx);
+  if (state.work !== 'none') return compressLater(state, ctx);
   const living = [...state.known.keys()];
   ctx.run(
     () => state.archive.pack(living),
@@ -223,12 +223,16 @@ function pack(state: ArchiveState, ctx: Doing): ArchiveState {
   return { ...state, work: 'packing', isDue: false };
 }
 
-function packed(state: ArchiveState, report: Result<PackReport>, ctx: Doing): ArchiveState {
+function handleCompressed(
+  state: ArchiveState,
+  report: Result<CompressReport>,
+  ctx: Doing,
+): ArchiveState {
   const free: ArchiveState = { ...state, work: 'none', isStuck: false };
   const why = report.ok ? report.value.trouble : report.error.message;
   if (why !== undefined) {
     ctx.log.warn('logs cannot be packed: they wait', { why });
-    return packLater({ ...free, isStuck: true }, ctx);
+    return compressLater({ ...free, isStuck: true }, ctx);
   }
-  return state.isDue ? look(free, ctx) : free;
+  return state.isDue ? checkInbox(free, ctx) : free;
 }

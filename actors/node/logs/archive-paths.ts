@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 
-export interface ArchivePlaces {
+export interface ArchivePaths {
   /** Where log files are moved when their pods no longer need them. */
   readonly inbox: string;
   readonly packed: string;
@@ -12,7 +12,7 @@ export interface ArchivePlaces {
   readonly events: string;
 }
 
-export const archivePlaces = (directory: string): ArchivePlaces => ({
+export const archivePaths = (directory: string): ArchivePaths => ({
   inbox: join(directory, 'inbox'),
   packed: join(directory, 'packed'),
   pods: join(directory, 'pods'),
@@ -20,12 +20,12 @@ export const archivePlaces = (directory: string): ArchivePlaces => ({
 });
 
 /** Log replicas: one archive for each other peer whose logs are replicated here. */
-export const copiesIn = (directory: string): string => join(directory, 'copies');
+export const replicasIn = (directory: string): string => join(directory, 'copies');
 
 /** In such an archive, the received part of files that the other peer is still writing. */
 export const growingIn = (archive: string): string => join(archive, 'growing');
 
-export interface CopyPlaces extends ArchivePlaces {
+export interface LogReplicaPaths extends ArchivePaths {
   readonly peer: string;
   readonly place: string;
   readonly growing: string;
@@ -33,10 +33,10 @@ export interface CopyPlaces extends ArchivePlaces {
   readonly about: string;
 }
 
-export const copyPlaces = (directory: string, peer: string): CopyPlaces => {
-  const place = join(copiesIn(directory), peer);
+export const logReplicaPaths = (directory: string, peer: string): LogReplicaPaths => {
+  const place = join(replicasIn(directory), peer);
   return {
-    ...archivePlaces(place),
+    ...archivePaths(place),
     peer,
     place,
     growing: growingIn(place),

@@ -2,20 +2,20 @@
 
 import type { LiveLog } from './archive-paths.ts';
 import type { NamespaceBytes } from './budget.ts';
-import type { LogQuestion } from './peer-query.ts';
+import type { PeerLogQuery } from './peer-query.ts';
 
-/** Answered with lines, newest first, and an AnswerEnd. */
+/** Answered with lines, newest first, and an ResultEnd. */
 export interface SearchTask {
   readonly type: 'search';
   readonly directory: string;
   readonly live: readonly LiveLog[];
-  readonly question: LogQuestion;
+  readonly question: PeerLogQuery;
   /** After this time the worker returns partial results. */
   readonly withinMs: number;
 }
 
-/** Compresses the inbox, and deletes logs that are too old or over the budget. Answered with a `PackReport`. */
-export interface PackTask {
+/** Compresses the inbox, and deletes logs that are too old or over the budget. Answered with a `CompressReport`. */
+export interface CompressTask {
   readonly type: 'pack';
   readonly directory: string;
   readonly budgetBytes: number;
@@ -25,7 +25,7 @@ export interface PackTask {
   readonly living: readonly string[];
 }
 
-export interface PackReport {
+export interface CompressReport {
   readonly packed: number;
   /** The bytes that were deleted for the budget or their age. */
   readonly deletedBytes: number;
@@ -51,7 +51,7 @@ export interface ShrinkReport {
   readonly deletedToMs?: number | undefined;
 }
 
-export type ArchiveTask = SearchTask | PackTask | ShrinkTask;
+export type ArchiveTask = SearchTask | CompressTask | ShrinkTask;
 
 /** The document that ends the response to each task. */
 export type TaskEnd = { readonly done: true } | { readonly failed: string };

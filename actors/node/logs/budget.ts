@@ -3,7 +3,7 @@
 // Eviction starts with the largest namespace, its largest workload, and that workload's oldest file. So neither a noisy
 // workload nor a namespace with many workloads can push out the history of others.
 
-export interface HeldPiece {
+export interface StoredSegment {
   readonly path: string;
   readonly namespace: string;
   /** The workload. */
@@ -24,7 +24,7 @@ const NAMED_LIMIT = 3;
 const FILES_LIMIT = 50_000;
 
 /** The most space that a peer gives to replicas of other peers' logs. */
-export const copiesShare = (
+export const replicaBudget = (
   budgetBytes: number,
 ): { readonly bytes: number; readonly files: number } => ({
   bytes: budgetBytes / 3,
@@ -32,17 +32,17 @@ export const copiesShare = (
 });
 
 export function beyondBudget(
-  pieces: readonly HeldPiece[],
+  pieces: readonly StoredSegment[],
   budgetBytes: number,
   filesLimit = FILES_LIMIT,
-): readonly HeldPiece[] {
+): readonly StoredSegment[] {
   const tooLarge = new Set(beyond(pieces, budgetBytes, ({ bytes }) => bytes));
   const left = pieces.filter((piece) => !tooLarge.has(piece));
   return [...tooLarge, ...beyond(left, filesLimit, () => 1)];
 }
 
 /** The namespaces that take most of the disk, the largest first. */
-export function largestNamespaces(pieces: readonly HeldPiece[]): readonly NamespaceBytes[] {
+export function largestNamespaces(pieces: readonly StoredSegment[]): readonly NamespaceBytes[] {
   const totals = new Map<string, number>();
   for (const { namespace, bytes } of pieces)
     totals.set(namespace, (totals.get(namespace) ?? 0) + bytes);
@@ -54,10 +54,10 @@ export function largestNamespaces(pieces: readonly HeldPiece[]): readonly Namesp
 
 /** Orders segments so that each next one is from the group that is then the largest. Keeps the order within a group. */
 function largestFirst(
-  pieces: readonly HeldPiece[],
-  groupOf: (piece: HeldPiece) => string,
-  sizeOf: (piece: HeldPiece) => number,
-): readonly HeldPiece[] {
+  pieces: readonly StoredSegment[],
+  groupOf: (piece: StoredSegment) => string,
+  sizeOf: (piece: StoredSegment) => number,
+): readonly StoredSegment[] {
   const sizes = new Map<string, number>();
   return pieces
     .toReversed()
@@ -73,15 +73,15 @@ function largestFirst(
 }
 
 function beyond(
-  pieces: readonly HeldPiece[],
+  pieces: readonly StoredSegment[],
   most: number,
-  sizeOf: (piece: HeldPiece) => number,
-): readonly HeldPiece[] {
+  sizeOf: (piece: StoredSegment) => number,
+): readonly StoredSegment[] {
   let total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
   if (total <= most) return [];
   const oldestFirst = pieces.toSorted((a, b) => a.endedMs - b.endedMs);
   const byWorkload = largestFirst(oldestFirst, ({ holder }) => holder, sizeOf);
-  const gone: HeldPiece[] = [];
+  const gone: StoredSegment[] = [];
   for (const piece of largestFirst(byWorkload, ({ namespace }) => namespace, sizeOf)) {
     if (total <= most) break;
     total -= sizeOf(piece);

@@ -15,27 +15,27 @@ import { join } from 'node:path';
 import type { Logger } from '../../../runtime/index.ts';
 import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
 import { countInbox } from '../../objects/logs/inbox-space.ts';
-import { isLossNote, letGoTo } from '../../objects/logs/log-inbox.ts';
+import { isLossNote, handOverTo } from '../../objects/logs/log-inbox.ts';
 import type { LogInbox } from '../../objects/logs/log-inbox.ts';
-import { moveAside } from '../../objects/logs/rotated-files.ts';
-import { archivePlaces, copiesIn, EVENTS_CONTAINER } from './archive-paths.ts';
+import { rotateFiles } from '../../objects/logs/rotated-files.ts';
+import { archivePaths, replicasIn, EVENTS_CONTAINER } from './archive-paths.ts';
 import type { LiveLog } from './archive-paths.ts';
-import type { PackReport, ShrinkReport } from './archive-tasks.ts';
-import { allCopies } from './worker/replica-metadata.ts';
-import { createArchivists } from './log-workers.ts';
-import { createDiskHeldCopies } from './replicas/disk/disk-held-replicas.ts';
+import type { CompressReport, ShrinkReport } from './archive-tasks.ts';
+import { allLogReplicas } from './worker/replica-metadata.ts';
+import { createLogWorkers } from './log-workers.ts';
+import { createDiskHeldReplicas } from './replicas/disk/disk-held-replicas.ts';
 import { createDiskOwnLogs } from './replicas/disk/disk-own-logs.ts';
 import { createLokiTarget } from './exports/loki-target.ts';
 import type { LogArchive } from './log-archive.ts';
-import type { LogQuestion } from './peer-query.ts';
-import { lastingRecord, podRecord } from './pod-record.ts';
+import type { PeerLogQuery } from './peer-query.ts';
+import { mergeRecords, podRecord } from './pod-record.ts';
 import type { PodRecord } from './pod-record.ts';
 
 /** A file of Events is moved to the inbox at this size. */
 const EVENTS_FILE_BYTES = 1024 * 1024;
 /** Concurrent searches; further ones wait. */
 const SEARCHES_LIMIT = 2;
-const SEARCH_WITHIN_MS = 12_000;
+const SEARCH_TIMEOUT_MS = 12_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
@@ -56,11 +56,11 @@ export interface DiskLogArchiveOptions {
 export const inboxOf = (directory: string, budgetBytes: number): LogInbox | undefined =>
   budgetBytes === 0
     ? undefined
-    : { path: archivePlaces(directory).inbox, limitBytes: budgetBytes / 4 };
+    : { path: archivePaths(directory).inbox, limitBytes: budgetBytes / 4 };
 
 export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   const { directory, budgetBytes, keptMs, log, hasCopies = true, exportFile } = options;
-  const places = archivePlaces(directory);
+  const places = archivePaths(directory);
   const inbox = inboxOf(directory, budgetBytes);
   let isPrepared = false;
   const prepare = (): void => {
@@ -73,7 +73,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   try {
     const unwanted = [
       ...(inbox === undefined ? Object.values(places) : []),
-      ...(inbox === undefined || !hasCopies ? [copiesIn(directory)] : []),
+      ...(inbox === undefined || !hasCopies ? [replicasIn(directory)] : []),
     ];
     for (const path of unwanted) rmSync(path, { recursive: true, force: true });
     prepare();
@@ -81,17 +81,17 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     // A peer starts even if its disk is full, and tries again with the next record.
     log.warn('logs of pods that are gone cannot be kept yet', { why: (error as Error).message });
   }
-  const searchers = createArchivists(SEARCHES_LIMIT, false);
-  const packer = createArchivists(1, true);
+  const searchers = createLogWorkers(SEARCHES_LIMIT, false);
+  const packer = createLogWorkers(1, true);
   // A separate worker, because a disk that is filling up cannot wait for other tasks.
-  const shrinker = createArchivists(1, false);
-  const searchIn = (place: string, question: LogQuestion, live: readonly LiveLog[] = []) =>
+  const shrinker = createLogWorkers(1, false);
+  const searchIn = (place: string, question: PeerLogQuery, live: readonly LiveLog[] = []) =>
     searchers.ask({
       type: 'search',
       directory: place,
       live,
       question,
-      withinMs: SEARCH_WITHIN_MS,
+      withinMs: SEARCH_TIMEOUT_MS,
     });
   const watchers = new Set<() => void>();
   const arrived = (): void => {
@@ -99,12 +99,12 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   };
   /** When logs were last evicted for space, and the time of their newest lines. */
   let deleted:
-    | ({ readonly atMs: number; readonly toMs: number } & Pick<PackReport, 'largest'>)
+    | ({ readonly atMs: number; readonly toMs: number } & Pick<CompressReport, 'largest'>)
     | undefined;
   const noteDeleted = ({
     deletedToMs: toMs,
     largest,
-  }: Pick<PackReport, 'deletedToMs' | 'largest'>): void => {
+  }: Pick<CompressReport, 'deletedToMs' | 'largest'>): void => {
     if (toMs !== undefined) deleted = { atMs: Date.now(), toMs, ...(largest && { largest }) };
   };
 
@@ -115,7 +115,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       prepare();
       const path = join(places.pods, `${record.uid}.json`);
       const before = recordAt(path);
-      const text = JSON.stringify(before === undefined ? record : lastingRecord(before, record));
+      const text = JSON.stringify(before === undefined ? record : mergeRecords(before, record));
       if (text === JSON.stringify(before)) return;
       // Synchronous, because the same record may be written again before this write is done.
       const part = `${path}.part`;
@@ -127,14 +127,14 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       const path = join(places.events, `${uid}.log`);
       const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
       if (size > EVENTS_FILE_BYTES) {
-        moveAside(path, 2, letGoTo(inbox, `${uid}_${EVENTS_CONTAINER}_0`));
+        rotateFiles(path, 2, handOverTo(inbox, `${uid}_${EVENTS_CONTAINER}_0`));
       }
       const line = formatCriLine(criTime(atMs), 'stdout', 'F', Buffer.from(text));
       appendFileSync(path, line, { mode: 0o600 });
     },
     waitingBytes: async () => {
       let bytes = 0;
-      for (const { inbox: waiting } of [places, ...allCopies(directory)]) {
+      for (const { inbox: waiting } of [places, ...allLogReplicas(directory)]) {
         bytes += await countInbox(waiting).catch(() => 0);
       }
       return bytes;
@@ -161,8 +161,8 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     pack: async (living) => {
       const keptSinceMs = keptMs === undefined ? undefined : Date.now() - keptMs;
       const task = { type: 'pack', directory, budgetBytes, keptSinceMs, living } as const;
-      let report: PackReport = { packed: 0, deletedBytes: 0, bytes: 0 };
-      for await (const told of packer.ask(task)) report = told as PackReport;
+      let report: CompressReport = { packed: 0, deletedBytes: 0, bytes: 0 };
+      for await (const told of packer.ask(task)) report = told as CompressReport;
       noteDeleted(report);
       return report;
     },
@@ -193,7 +193,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       inbox === undefined || !hasCopies
         ? undefined
         : {
-            held: createDiskHeldCopies({ directory, budgetBytes, arrived, searchIn }),
+            held: createDiskHeldReplicas({ directory, budgetBytes, arrived, searchIn }),
             keptMs,
           },
     close: () => {

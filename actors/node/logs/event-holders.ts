@@ -4,13 +4,13 @@ import type { Member } from '../../../mesh/index.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 
 /** Two, so that one may be lost. */
-const KEEPERS = 2;
+const HOLDERS = 2;
 
-export function keepersOf(uid: string, members: readonly Member[]): readonly string[] {
+export function eventHoldersOf(uid: string, members: readonly Member[]): readonly string[] {
   return members
     .filter(({ status, facts }) => status === 'alive' && facts.isWitness !== true)
     .map(({ peer }) => ({ peer, rank: hash32(`${uid}/${peer}`) }))
     .sort((a, b) => a.rank - b.rank || (a.peer < b.peer ? -1 : 1))
-    .slice(0, KEEPERS)
+    .slice(0, HOLDERS)
     .map(({ peer }) => peer);
 }

@@ -22,19 +22,19 @@ export const foundLine = z.object({
 export type FoundLine = Readonly<z.infer<typeof foundLine>>;
 
 /** The last document of a peer's response. */
-export const answerEnd = z.object({
+export const resultEnd = z.object({
   end: z.literal(true),
   /** The limit was reached, and there are older matching lines. */
   isCut: z.boolean(),
   /** The search timed out: only lines newer than this were searched. */
   searchedToMs: z.number().optional(),
 });
-export type AnswerEnd = Readonly<z.infer<typeof answerEnd>>;
+export type ResultEnd = Readonly<z.infer<typeof resultEnd>>;
 
 /** The first document in the response from a log replica: the time up to which the replica has lines. */
-export const copyHead = z.object({ writtenToMs: z.number() });
+export const replicaHead = z.object({ writtenToMs: z.number() });
 
-export const answerPart = z.union([answerEnd, foundLine]);
+export const resultPart = z.union([resultEnd, foundLine]);
 
 export interface LineTime {
   readonly time: string;

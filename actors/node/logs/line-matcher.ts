@@ -3,11 +3,11 @@
 // The block is scanned for the longest text first, and only the lines that contain it are tested in full.
 
 import { userPattern } from '../../values/user-pattern.ts';
-import type { LogQuestion } from './peer-query.ts';
+import type { PeerLogQuery } from './peer-query.ts';
 import { literalIn } from './pattern-literal.ts';
 
 /** The byte offsets of a line in its block. */
-export interface LinePlace {
+export interface LinePosition {
   readonly start: number;
   /** Where its text begins, after the timestamp, stream and tag. */
   readonly text: number;
@@ -19,7 +19,7 @@ export interface LineTest {
   /** Literals that a block must contain, ignoring case, to have a matching line. */
   readonly literals: readonly Uint8Array[];
   /** Oldest first. */
-  readonly find: (block: Buffer) => Generator<LinePlace>;
+  readonly find: (block: Buffer) => Generator<LinePosition>;
 }
 
 interface Literal {
@@ -39,7 +39,7 @@ const literalOf = (text: string, anyCase: boolean): Literal => ({
 const textTest = (text: string): ((line: string) => boolean) =>
   isAnyCase(text) ? (line) => line.toLowerCase().includes(text) : (line) => line.includes(text);
 
-type Texts = Pick<LogQuestion, 'contains' | 'not' | 'regexp'>;
+type Texts = Pick<PeerLogQuery, 'contains' | 'not' | 'regexp'>;
 
 /** The expressions must be valid, which `userPattern` checks beforehand. */
 export function lineTest({ contains, not, regexp }: Texts): LineTest {
@@ -73,7 +73,7 @@ export function lineTest({ contains, not, regexp }: Texts): LineTest {
   };
 }
 
-function* allLines(block: Buffer): Generator<LinePlace> {
+function* allLines(block: Buffer): Generator<LinePosition> {
   const lines = block.toString('latin1');
   for (let start = 0; start < lines.length;) {
     const place = lineAt(lines, start);
@@ -82,7 +82,10 @@ function* allLines(block: Buffer): Generator<LinePlace> {
   }
 }
 
-function* linesWith(block: Buffer, { bytes, isAnyCase: anyCase }: Literal): Generator<LinePlace> {
+function* linesWith(
+  block: Buffer,
+  { bytes, isAnyCase: anyCase }: Literal,
+): Generator<LinePosition> {
   const lines = block.toString('latin1');
   // Lower-casing never changes the length of these characters.
   const searched = anyCase ? lines.toLowerCase() : lines;
@@ -96,7 +99,7 @@ function* linesWith(block: Buffer, { bytes, isAnyCase: anyCase }: Literal): Gene
   }
 }
 
-function lineAt(lines: string, start: number): LinePlace {
+function lineAt(lines: string, start: number): LinePosition {
   const found = lines.indexOf('\n', start);
   const end = found === -1 ? lines.length : found;
   let text = start;

@@ -1,11 +1,11 @@
 // The port for the pod log archive on this machine's disk: stores logs that outlive their pods, and searches all logs.
 
 import type { LiveLog } from './archive-paths.ts';
-import type { PackReport } from './archive-tasks.ts';
-import type { HeldCopies } from './replicas/held-replicas.ts';
+import type { CompressReport } from './archive-tasks.ts';
+import type { HeldLogReplicas } from './replicas/held-replicas.ts';
 import type { OwnLogs } from './replicas/own-logs.ts';
 import type { LogTarget } from './exports/log-target.ts';
-import type { LogQuestion } from './peer-query.ts';
+import type { PeerLogQuery } from './peer-query.ts';
 import type { PodRecord } from './pod-record.ts';
 import type { NamespaceBytes } from './budget.ts';
 
@@ -20,8 +20,8 @@ export interface LogLosses {
 }
 
 /** Log replication between peers. */
-export interface LogCopies {
-  readonly held: HeldCopies;
+export interface LogReplication {
+  readonly held: HeldLogReplicas;
   /** The retention time on this peer, if there is an age limit. */
   readonly keptMs: number | undefined;
 }
@@ -43,20 +43,20 @@ export interface LogArchive {
    */
   readonly watch: (arrived: (name?: string) => void) => () => void;
   /** Compresses the inbox and enforces retention. `living` are the uids of pods that are still on this node. */
-  readonly pack: (living: readonly string[]) => Promise<PackReport>;
+  readonly pack: (living: readonly string[]) => Promise<CompressReport>;
   /**
    * Deletes half of the archive, in eviction order, to relieve disk pressure. Resolves with the bytes freed: 0 if the
    * archive is too small for that to help.
    */
   readonly shrink: () => Promise<number>;
   /** Lines and the end of an answer, as in `found-line.ts`. */
-  readonly search: (question: LogQuestion, live: readonly LiveLog[]) => AsyncIterable<unknown>;
+  readonly search: (question: PeerLogQuery, live: readonly LiveLog[]) => AsyncIterable<unknown>;
   readonly losses: () => Promise<LogLosses>;
   /** The source for replication and export. Absent if logs are not archived. */
   readonly own?: OwnLogs | undefined;
   /** An external sink that also gets the logs. */
   readonly target?: LogTarget | undefined;
   /** Absent if this machine neither sends nor holds log replicas. */
-  readonly copies?: LogCopies | undefined;
+  readonly copies?: LogReplication | undefined;
   readonly close: () => void;
 }

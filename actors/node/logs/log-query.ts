@@ -7,11 +7,11 @@ import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import { patternSize } from '../../values/pattern-size.ts';
 import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../../promql/label-pattern.ts';
 import { readLineTime } from './found-line.ts';
-import type { LogQuestion } from './peer-query.ts';
+import type { PeerLogQuery } from './peer-query.ts';
 
 export interface LogQuery {
   /** The query, without the caller's authorisation scope. */
-  readonly question: Omit<LogQuestion, 'scope'>;
+  readonly question: Omit<PeerLogQuery, 'scope'>;
   /** Only this node is asked. */
   readonly node: string | undefined;
 }
@@ -42,7 +42,7 @@ const PARAMETERS = [
   'events',
 ];
 /** Parameters that any API request may have. */
-const USUAL = ['timeout', 'pretty'];
+const COMMON_PARAMETERS = ['timeout', 'pretty'];
 
 const UNITS: Readonly<Record<string, number>> = {
   s: 1_000,
@@ -54,7 +54,7 @@ const UNITS: Readonly<Record<string, number>> = {
 const refuse = (sentence: string): Result<never> => failed(new SkeinError('invalid', sentence));
 
 /** `90s`, `2h`, `1h30m` before now, or a time in RFC 3339. */
-function readMoment(name: string, text: string | null, nowMs: number): Result<number | undefined> {
+function readTime(name: string, text: string | null, nowMs: number): Result<number | undefined> {
   if (text === null || text === '') return ok(undefined);
   const at = readLineTime(text);
   if (at !== undefined) return ok(at.atMs);
@@ -81,7 +81,9 @@ const when = <T>(key: string, value: T | null | undefined): Record<string, T> =>
   value === undefined || value === null || value === '' ? {} : { [key]: value };
 
 export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQuery> {
-  const stray = [...query.keys()].find((key) => ![...PARAMETERS, ...USUAL].includes(key));
+  const stray = [...query.keys()].find(
+    (key) => ![...PARAMETERS, ...COMMON_PARAMETERS].includes(key),
+  );
   if (stray !== undefined) {
     return refuse(`there is no parameter "${stray}": there are ${PARAMETERS.join(', ')}`);
   }
@@ -108,9 +110,9 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
   }
   const selector = parseLabelSelector(query.get('selector') ?? '');
   if (!selector.ok) return selector;
-  const since = readMoment('since', query.get('since'), nowMs);
+  const since = readTime('since', query.get('since'), nowMs);
   if (!since.ok) return since;
-  const until = readMoment('until', query.get('until'), nowMs);
+  const until = readTime('until', query.get('until'), nowMs);
   if (!until.ok) return until;
   const context = readCount(query, 'context', 0, CONTEXT_LIMIT);
   if (!context.ok) return context;

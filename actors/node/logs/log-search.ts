@@ -10,23 +10,23 @@ import type { Member, Mesh } from '../../../mesh/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
-import { copiesFor } from './replicas/replica-lookup.ts';
-import type { HeldCopies } from './replicas/held-replicas.ts';
-import { answerPart, copyHead } from './found-line.ts';
-import type { AnswerEnd, FoundLine } from './found-line.ts';
-import { logQuestion } from './peer-query.ts';
-import type { LogQuestion } from './peer-query.ts';
-import { mergeAnswers } from './merged-results.ts';
-import type { MergedAnswers, PeerAnswer } from './merged-results.ts';
+import { findLogReplicas } from './replicas/replica-lookup.ts';
+import type { HeldLogReplicas } from './replicas/held-replicas.ts';
+import { resultPart, replicaHead } from './found-line.ts';
+import type { ResultEnd, FoundLine } from './found-line.ts';
+import { peerLogQuery } from './peer-query.ts';
+import type { PeerLogQuery } from './peer-query.ts';
+import { mergeResults } from './merged-results.ts';
+import type { MergedResults, PeerResults } from './merged-results.ts';
 
 const SEARCH_PROTOCOL = '/skein/log-search/1';
 /** The timeout for every peer's first lines. It applies again to the remaining lines and the replicas. */
-const ANSWER_LIMIT_MS = 15_000;
+const SEARCH_TIMEOUT_MS = 15_000;
 
 /** Searches the logs of this peer. */
-export type SearchHere = (question: LogQuestion) => AsyncIterable<unknown>;
+export type SearchHere = (question: PeerLogQuery) => AsyncIterable<unknown>;
 
-export interface LogSearchParts {
+export interface LogSearchDependencies {
   /** The name of this peer's node. */
   readonly node: string;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'memberNamed' | 'openStream' | 'handleStream'>;
@@ -34,19 +34,19 @@ export interface LogSearchParts {
   /** Undefined where no pods run. */
   readonly searchHere: SearchHere | undefined;
   /** Undefined if this peer holds no log replicas. */
-  readonly copies?: Pick<HeldCopies, 'search' | 'writtenToMs'> | undefined;
+  readonly copies?: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> | undefined;
 }
 
 /** A node whose logs were read from a replica. */
-export interface FoundCopy {
+export interface ReplicaSource {
   readonly node: string;
   /** The node that holds the replica. */
   readonly from: string;
   readonly untilMs: number;
 }
 
-export interface FoundLogs extends MergedAnswers {
-  readonly copies: readonly FoundCopy[];
+export interface FoundLogs extends MergedResults {
+  readonly copies: readonly ReplicaSource[];
 }
 
 export interface LogSearch {
@@ -55,7 +55,7 @@ export interface LogSearch {
    * in the result. With `only`, just that node's logs count.
    */
   readonly search: (
-    question: LogQuestion,
+    question: PeerLogQuery,
     nodes: readonly string[],
     only?: string,
   ) => Promise<FoundLogs>;
@@ -69,21 +69,21 @@ interface OpenAnswer {
   readonly close: () => void;
 }
 
-type Part = FoundLine | AnswerEnd;
+type Part = FoundLine | ResultEnd;
 
-export function createLogSearch(parts: LogSearchParts): LogSearch {
+export function createLogSearch(parts: LogSearchDependencies): LogSearch {
   const { mesh, clock, searchHere, copies } = parts;
-  const searchAny = (question: LogQuestion): AsyncIterable<unknown> | undefined =>
+  const searchAny = (question: PeerLogQuery): AsyncIterable<unknown> | undefined =>
     question.copyOf === undefined
       ? searchHere?.(question)
-      : copies && searchCopy(copies, question, question.copyOf);
+      : copies && searchReplica(copies, question, question.copyOf);
   const close =
     searchHere === undefined
       ? () => undefined
       : mesh.handleStream(SEARCH_PROTOCOL, (_from, header, stream) =>
           answer(searchAny, header, stream),
         );
-  const open = async (asked: string, question: LogQuestion): Promise<OpenAnswer> => {
+  const open = async (asked: string, question: PeerLogQuery): Promise<OpenAnswer> => {
     const here = asked === parts.node ? searchAny(question) : undefined;
     if (here !== undefined) {
       const found = here[Symbol.asyncIterator]();
@@ -103,7 +103,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
       const opening: Promise<OpenAnswer>[] = [];
       // One more line than is wanted tells whether there are more.
       const wanted = { ...question, limit: question.limit + 1 };
-      const begin = async (asked: string, about: LogQuestion): Promise<() => Promise<unknown>> => {
+      const begin = async (asked: string, about: PeerLogQuery): Promise<() => Promise<unknown>> => {
         const opened = open(asked, about);
         opening.push(opened);
         const { parts: documents } = await opened;
@@ -114,24 +114,24 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
         };
       };
       const silent: { readonly node: string; readonly why: string }[] = [];
-      const found: FoundCopy[] = [];
-      const answerOf = async (node: string, late: Deadline): Promise<readonly PeerAnswer[]> => {
+      const found: ReplicaSource[] = [];
+      const answerOf = async (node: string, late: Deadline): Promise<readonly PeerResults[]> => {
         try {
           const next = await late.race(begin(node, wanted));
-          return [begunWith(answerPart.parse(await late.race(next())), node, next)];
+          return [begunWith(resultPart.parse(await late.race(next())), node, next)];
         } catch (error) {
           silent.push({ node, why: (error as Error).message });
           return [];
         }
       };
       const copyOf = async (
-        { peer, node, from }: ReturnType<typeof copiesFor>[number],
+        { peer, node, from }: ReturnType<typeof findLogReplicas>[number],
         late: Deadline,
-      ): Promise<readonly PeerAnswer[]> => {
+      ): Promise<readonly PeerResults[]> => {
         try {
           const next = await late.race(begin(from, { ...wanted, copyOf: peer }));
-          const { writtenToMs } = copyHead.parse(await late.race(next()));
-          const first = answerPart.parse(await late.race(next()));
+          const { writtenToMs } = replicaHead.parse(await late.race(next()));
+          const first = resultPart.parse(await late.race(next()));
           found.push({ node, from, untilMs: writtenToMs });
           return [begunWith(first, node, next)];
         } catch {
@@ -141,7 +141,7 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
       };
       const deadlines: Deadline[] = [];
       const deadline = (): Deadline => {
-        const one = createDeadline(clock, ANSWER_LIMIT_MS);
+        const one = createDeadline(clock, SEARCH_TIMEOUT_MS);
         deadlines.push(one);
         return one;
       };
@@ -152,13 +152,13 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
         const answered = living.map(({ node }) => mesh.memberNamed(node)?.peer ?? '');
         // Events have no log replicas, since two peers archive each one.
         const hasCopies = nodes.length > 0 && question.what === 'logs';
-        const held = hasCopies ? copiesFor(mesh.members(), answered, only) : [];
+        const held = hasCopies ? findLogReplicas(mesh.members(), answered, only) : [];
         const copied = (await Promise.all(held.map((one) => copyOf(one, rest)))).flat();
         const inTime = [...living, ...copied].map(({ node, next }) => ({
           node,
           next: () => rest.race(next()),
         }));
-        const merged = await mergeAnswers(inTime, question.limit);
+        const merged = await mergeResults(inTime, question.limit);
         return { ...merged, silent: [...silent, ...merged.silent], copies: found };
       } finally {
         for (const { cancel } of deadlines) cancel();
@@ -171,18 +171,18 @@ export function createLogSearch(parts: LogSearchParts): LogSearch {
         }
       }
     },
-    hasCopiesOf: (node) => copiesFor(mesh.members(), [], node).length > 0,
+    hasCopiesOf: (node) => findLogReplicas(mesh.members(), [], node).length > 0,
     close,
   };
 }
 
 /** Wraps a response whose first part has already been read. */
-function begunWith(first: Part, node: string, next: () => Promise<unknown>): PeerAnswer {
+function begunWith(first: Part, node: string, next: () => Promise<unknown>): PeerResults {
   let unread: Part | undefined = first;
   return {
     node,
     next: async () => {
-      const part = unread ?? answerPart.parse(await next());
+      const part = unread ?? resultPart.parse(await next());
       unread = undefined;
       return part;
     },
@@ -215,9 +215,9 @@ function troubleWith(member: Member | undefined): string | undefined {
   return member.facts.load === undefined ? 'it is only starting' : undefined;
 }
 
-async function* searchCopy(
-  copies: Pick<HeldCopies, 'search' | 'writtenToMs'>,
-  question: LogQuestion,
+async function* searchReplica(
+  copies: Pick<HeldLogReplicas, 'search' | 'writtenToMs'>,
+  question: PeerLogQuery,
   peer: string,
 ): AsyncGenerator {
   const writtenToMs = copies.writtenToMs(peer);
@@ -229,11 +229,11 @@ async function* searchCopy(
 }
 
 function answer(
-  search: (question: LogQuestion) => AsyncIterable<unknown> | undefined,
+  search: (question: PeerLogQuery) => AsyncIterable<unknown> | undefined,
   header: unknown,
   stream: Duplex,
 ): void {
-  const question = logQuestion.safeParse(header);
+  const question = peerLogQuery.safeParse(header);
   stream.on('error', () => undefined);
   // No more input is expected; reading only detects that the other side has gone.
   stream.resume();

@@ -14,7 +14,7 @@ import type { ArchiveTask } from './archive-tasks.ts';
 import { spawnUnprotected } from '../../objects/containers/processes/peer-protection.ts';
 
 const PROGRAM = 'dist/program/archivist.js';
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 /** Limits the worker's heap. The data that it reads is outside the heap. */
 const OPTIONS = '--max-old-space-size=256 --no-warnings';
 /** How many tasks may wait for a worker; further ones are refused. */
@@ -28,14 +28,14 @@ interface Program {
   idle?: NodeJS.Timeout;
 }
 
-export interface Archivists {
+export interface LogWorkers {
   /** Yields the documents of the response. Errors: unavailable, overloaded. */
   readonly ask: (task: ArchiveTask) => AsyncGenerator;
   readonly close: () => void;
 }
 
 /** At most `limit` workers run at once. Background workers run at low CPU priority. */
-export function createArchivists(limit: number, isInBackground: boolean): Archivists {
+export function createLogWorkers(limit: number, isInBackground: boolean): LogWorkers {
   const all = new Set<Program>();
   const idle: Program[] = [];
   const waiting: (() => void)[] = [];
@@ -55,7 +55,7 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
     // A worker's exit is noticed when its output ends.
     child.on('error', () => undefined);
     child.stdin.on('error', () => undefined);
-    if (isInBackground && child.pid !== undefined) calm(child.pid);
+    if (isInBackground && child.pid !== undefined) lowerPriority(child.pid);
     const program: Program = { child, answers: jsonLines(child.stdout) };
     all.add(program);
     return program;
@@ -76,7 +76,7 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
       program.idle = setTimeout(() => {
         idle.splice(idle.indexOf(program), 1);
         end(program);
-      }, IDLE_MS).unref();
+      }, IDLE_TIMEOUT_MS).unref();
       idle.push(program);
     } else {
       end(program);
@@ -138,7 +138,7 @@ export function createArchivists(limit: number, isInBackground: boolean): Archiv
   };
 }
 
-function calm(pid: number): void {
+function lowerPriority(pid: number): void {
   try {
     setPriority(pid, constants.priority.PRIORITY_LOW);
   } catch {

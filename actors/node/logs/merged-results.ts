@@ -1,19 +1,19 @@
 // Merges the search results of several peers, which arrive newest first, until there are enough lines.
 
-import type { AnswerEnd, FoundLine } from './found-line.ts';
+import type { ResultEnd, FoundLine } from './found-line.ts';
 
 /** The answer of one peer, line by line. */
-export interface PeerAnswer {
+export interface PeerResults {
   readonly node: string;
   /** The next line or the end. Rejects when the peer does not answer any more. */
-  readonly next: () => Promise<FoundLine | AnswerEnd>;
+  readonly next: () => Promise<FoundLine | ResultEnd>;
 }
 
 export interface NodeLine extends FoundLine {
   readonly node: string;
 }
 
-export interface MergedAnswers {
+export interface MergedResults {
   /** Oldest first. */
   readonly lines: readonly NodeLine[];
   /** There are older lines. */
@@ -27,7 +27,7 @@ export interface MergedAnswers {
 const TEXT_LIMIT = 8 * 1024 * 1024;
 
 interface Head {
-  readonly answer: PeerAnswer;
+  readonly answer: PeerResults;
   readonly line: FoundLine;
 }
 
@@ -35,7 +35,7 @@ interface Head {
  * Deduplication: several responses for the same node come from replicas, and may overlap. `taken` are the lines so far
  * with their responses, newest first.
  */
-function isTwin({ answer, line }: Head, taken: readonly Head[]): boolean {
+function isDuplicate({ answer, line }: Head, taken: readonly Head[]): boolean {
   for (let at = taken.length - 1; at >= 0 && taken[at]!.line.atMs === line.atMs; at--) {
     const other = taken[at]!;
     if (other.answer === answer || other.answer.node !== answer.node) continue;
@@ -45,16 +45,16 @@ function isTwin({ answer, line }: Head, taken: readonly Head[]): boolean {
   return false;
 }
 
-export async function mergeAnswers(
-  answers: readonly PeerAnswer[],
+export async function mergeResults(
+  answers: readonly PeerResults[],
   limit: number,
-): Promise<MergedAnswers> {
+): Promise<MergedResults> {
   const silent: { node: string; why: string }[] = [];
   const late: { node: string; searchedToMs: number }[] = [];
   let isCut = false;
   /** Whether lines with the oldest timestamp may be missing. */
   let isSplit = false;
-  const advance = async (answer: PeerAnswer): Promise<Head | undefined> => {
+  const advance = async (answer: PeerResults): Promise<Head | undefined> => {
     const { node } = answer;
     try {
       const part = await answer.next();
@@ -79,7 +79,7 @@ export async function mergeAnswers(
   while (heads.length > 0 && !isCut) {
     const newest = heads.reduce((a, b) => (b.line.atMs > a.line.atMs ? b : a));
     const { node } = newest.answer;
-    if (!hasOthers.has(node) || !isTwin(newest, taken)) {
+    if (!hasOthers.has(node) || !isDuplicate(newest, taken)) {
       if (newest.line.isContext !== true) found++;
       length += newest.line.text.length + (newest.line.bytes?.length ?? 0);
       if (found > limit || length > TEXT_LIMIT) {
@@ -93,11 +93,16 @@ export async function mergeAnswers(
     const next = await advance(newest.answer);
     heads = heads.flatMap((head) => (head !== newest ? head : (next ?? [])));
   }
-  return { lines: (isSplit ? wholeMoments(lines) : lines).toReversed(), isCut, silent, late };
+  return {
+    lines: (isSplit ? dropOldestTimestamp(lines) : lines).toReversed(),
+    isCut,
+    silent,
+    late,
+  };
 }
 
 /** Drops the lines with the oldest timestamp. The query for the next page returns all of them. */
-function wholeMoments(lines: readonly NodeLine[]): readonly NodeLine[] {
+function dropOldestTimestamp(lines: readonly NodeLine[]): readonly NodeLine[] {
   const oldest = lines.at(-1)?.atMs;
   const whole = lines.filter(({ atMs }) => atMs !== oldest);
   return whole.length === 0 ? lines : whole;

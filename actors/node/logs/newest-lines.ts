@@ -1,7 +1,7 @@
 // Collects the newest matching lines, up to a limit. Pure.
 
 /** The sort key: the time, then the position within a log. */
-export interface Placed {
+export interface PositionedLine {
   readonly atMs: number;
   readonly log: string;
   /** The file's number, the block, and the offset in the block. */
@@ -10,7 +10,7 @@ export interface Placed {
   readonly size: number;
 }
 
-export interface NewestLines<T extends Placed> {
+export interface NewestLines<T extends PositionedLine> {
   readonly add: (line: T) => void;
   /** Lines older than this need not be added any more. */
   readonly floorMs: () => number;
@@ -20,14 +20,14 @@ export interface NewestLines<T extends Placed> {
   readonly isCut: () => boolean;
 }
 
-export function newerFirst(a: Placed, b: Placed): number {
+export function newerFirst(a: PositionedLine, b: PositionedLine): number {
   if (a.atMs !== b.atMs) return b.atMs - a.atMs;
   if (a.log !== b.log) return a.log < b.log ? 1 : -1;
   const at = a.place.findIndex((value, index) => value !== b.place[index]);
   return at === -1 ? 0 : b.place[at]! - a.place[at]!;
 }
 
-export function createNewestLines<T extends Placed>(
+export function createNewestLines<T extends PositionedLine>(
   limit: number,
   limitBytes: number,
 ): NewestLines<T> {

@@ -4,7 +4,7 @@
 
 /** 1.6 % of a full block. */
 const FILTER_LIMIT_BYTES = 4096;
-const FILTER_LEAST_BYTES = 64;
+const MIN_FILTER_BYTES = 64;
 /** How many bytes of a block share a byte of its filter. */
 const SHARE = 64;
 
@@ -23,7 +23,7 @@ const bitOf = (letters: number, mask: number): number => {
 
 const sizeFor = (bytes: number): number => {
   const wanted = 2 ** Math.ceil(Math.log2(Math.max(1, bytes / SHARE)));
-  return Math.min(FILTER_LIMIT_BYTES, Math.max(FILTER_LEAST_BYTES, wanted));
+  return Math.min(FILTER_LIMIT_BYTES, Math.max(MIN_FILTER_BYTES, wanted));
 };
 
 /** The filter for the texts of these lines. */
@@ -51,7 +51,7 @@ export function filterOf(lines: Uint8Array): Uint8Array {
 }
 
 /** False if no line has this text. */
-export function mayHave(filter: Uint8Array, text: Uint8Array): boolean {
+export function mayContain(filter: Uint8Array, text: Uint8Array): boolean {
   const mask = filter.length * 8 - 1;
   let letters = 0;
   for (let at = 0; at < text.length; at++) {

@@ -17,7 +17,7 @@ const scoped = z.object({
   pods: z.array(z.string()).optional(),
 });
 
-export const logQuestion = z.object({
+export const peerLogQuery = z.object({
   what: z.enum(['logs', 'events']),
   /** Search the replicas of this other peer's logs, not the queried peer's own. */
   copyOf: z
@@ -44,10 +44,10 @@ export const logQuestion = z.object({
   /** How many lines before and after each are given as well. */
   context: z.number().int().nonnegative(),
 });
-export type LogQuestion = Readonly<z.infer<typeof logQuestion>>;
+export type PeerLogQuery = Readonly<z.infer<typeof peerLogQuery>>;
 
 /** Whether the query selects this pod's logs, and the caller may read them. */
-export function isAskedFor(question: LogQuestion, record: PodRecord): boolean {
+export function matchesQuery(question: PeerLogQuery, record: PodRecord): boolean {
   const { what, scope, namespace, pod, owner, selector } = question;
   return (
     record.what === what &&
@@ -62,6 +62,6 @@ export function isAskedFor(question: LogQuestion, record: PodRecord): boolean {
 
 const isSameKind = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 
-const isInScope = (scope: LogQuestion['scope'], { namespaceUid, name }: PodRecord): boolean =>
+const isInScope = (scope: PeerLogQuery['scope'], { namespaceUid, name }: PodRecord): boolean =>
   scope === 'all' ||
   scope.some(({ uid, pods }) => uid === namespaceUid && (pods?.includes(name) ?? true));

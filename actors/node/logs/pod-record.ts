@@ -61,7 +61,7 @@ export function recordOfPod(pod: Stored<'Pod'>, view: View): PodRecord {
 }
 
 /** Owners and namespaces may be deleted before their pods. What was recorded about them is retained. */
-export const lastingRecord = (before: PodRecord, now: PodRecord): PodRecord => ({
+export const mergeRecords = (before: PodRecord, now: PodRecord): PodRecord => ({
   ...now,
   namespaceUid: now.namespaceUid === '' ? before.namespaceUid : now.namespaceUid,
   owners: now.owners.length < before.owners.length ? before.owners : now.owners,

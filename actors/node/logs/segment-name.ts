@@ -4,7 +4,7 @@
 //   UID_CONTAINER_ATTEMPT.NUMBER.ENDED.BEGUN.gz     compressed; times are in milliseconds
 //   UID_CONTAINER_ATTEMPT.NUMBER.BEGIN.AFTER        in a replica: see replicas/disk/growing-files.ts
 
-export interface PieceName {
+export interface SegmentName {
   /** The pod's uid, the container and its attempt. */
   readonly log: string;
   readonly podUid: string;
@@ -19,7 +19,7 @@ export interface PieceName {
 const NAME = /^((.+)_([^_.]+)_\d+)\.(\d+)\.(\d+)(?:\.(\d+)\.gz)?$/;
 
 /** Undefined for foreign files and incomplete ones. */
-export function readPieceName(name: string): PieceName | undefined {
+export function readSegmentName(name: string): SegmentName | undefined {
   const found = name.startsWith('.') ? null : NAME.exec(name);
   if (found === null) return undefined;
   const [, log = '', podUid = '', container = '', number, ended, begun] = found;
@@ -58,17 +58,17 @@ export const fileName = ({ log, number }: NumberedFile): string =>
   `${log}.${String(number).padStart(6, '0')}`;
 
 /** A segment of a file that another peer is still writing. */
-interface GrowingPiece {
+interface GrowingSegment {
   readonly begin: number;
   readonly afterMs: number;
 }
 
-export const growingName = (file: NumberedFile, { begin, afterMs }: GrowingPiece): string =>
+export const growingName = (file: NumberedFile, { begin, afterMs }: GrowingSegment): string =>
   `${fileName(file)}.${begin}.${afterMs}`;
 
 export function readGrowingName(
   name: string,
-): (NumberedFile & LogParts & GrowingPiece) | undefined {
+): (NumberedFile & LogParts & GrowingSegment) | undefined {
   const [, log = '', number, begin, afterMs] = GROWING.exec(name) ?? [];
   const parts = readLogName(log);
   return (
@@ -85,9 +85,9 @@ export function readGrowingName(
 export const arrivedName = (file: NumberedFile, endedMs: number): string =>
   `${fileName(file)}.${Math.trunc(endedMs)}`;
 
-export const packedName = (name: string, begunMs: number): string =>
+export const compressedName = (name: string, begunMs: number): string =>
   `${name}.${Math.trunc(begunMs)}.gz`;
 
 /** Identifies a segment, the same before and after compression. */
-export const identityOf = ({ log, number, endedMs }: PieceName): string =>
+export const identityOf = ({ log, number, endedMs }: SegmentName): string =>
   `${log}.${number}.${endedMs}`;

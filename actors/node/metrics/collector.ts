@@ -28,13 +28,13 @@ const SAMPLES_LIMIT = 10_000;
 /** The samples that Skein adds to each target's own. */
 const ADDED_SAMPLES = 2;
 /** How many targets are scraped at once. */
-const ASKED_LIMIT = 8;
+const CONCURRENT_SCRAPES_LIMIT = 8;
 /** No scrape starts after this time, so that a cycle ends before the next one. */
-const ASKING_LIMIT_MS = 15_000;
+const CYCLE_TIMEOUT_MS = 15_000;
 /** A failing target is reported at its second failure, since it may only be starting. */
 const FAILED_LIMIT = 2;
 
-export interface CollectorParts {
+export interface CollectorDependencies {
   readonly store: () => Promise<SeriesStore>;
   readonly readOwn: () => Promise<readonly OwnExport[]>;
   readonly targets: () => Promise<ScrapePlan>;
@@ -54,7 +54,7 @@ interface Failure extends ScrapeProblem {
 }
 
 /** What all targets of one cycle share. */
-interface Turn extends Pick<CollectorParts, 'scrape' | 'clock'> {
+interface ScrapeCycle extends Pick<CollectorDependencies, 'scrape' | 'clock'> {
   readonly head: SeriesHead;
   readonly quota: SeriesQuota;
   readonly descriptions: Descriptions;
@@ -62,7 +62,7 @@ interface Turn extends Pick<CollectorParts, 'scrape' | 'clock'> {
 }
 
 async function read(
-  { head, clock }: Turn,
+  { head, clock }: ScrapeCycle,
   { key, labels, text }: OwnExport,
   isOwn: boolean,
 ): Promise<Result<Reading>> {
@@ -75,13 +75,13 @@ async function read(
   return next.value;
 }
 
-function describe({ descriptions }: Turn, { table, added }: Reading, text: string): void {
+function describe({ descriptions }: ScrapeCycle, { table, added }: Reading, text: string): void {
   descriptions.learn(table, text, added.length > 0);
 }
 
 /** Records the samples of a target, or `up` 0. Resolves with the reason for that. */
 async function record(
-  turn: Turn,
+  turn: ScrapeCycle,
   target: ScrapeTarget,
   body: Result<Buffer | string>,
   tookMs: number,
@@ -97,7 +97,7 @@ async function record(
 
 /** Resolves with the targets that failed, by their keys. */
 async function scrapeAll(
-  turn: Turn,
+  turn: ScrapeCycle,
   targets: readonly ScrapeTarget[],
   before: ReadonlyMap<string, Failure>,
 ): Promise<ReadonlyMap<string, Failure>> {
@@ -107,8 +107,8 @@ async function scrapeAll(
   const order = scrapeOrder(
     targets.toSorted((a, b) => Number(before.has(a.key)) - Number(before.has(b.key))),
   );
-  const untilMs = clock.monotonicMs() + ASKING_LIMIT_MS;
-  const why = `other targets used up the ${ASKING_LIMIT_MS / 1_000} s in which scrapes may begin`;
+  const untilMs = clock.monotonicMs() + CYCLE_TIMEOUT_MS;
+  const why = `other targets used up the ${CYCLE_TIMEOUT_MS / 1_000} s in which scrapes may begin`;
   const skipped = failed(new SkeinError('unavailable', why));
   // One body at a time is on the heap.
   const inTurn = createTurns();
@@ -132,11 +132,11 @@ async function scrapeAll(
       });
     }
   };
-  await Promise.all(Array.from({ length: ASKED_LIMIT }, work));
+  await Promise.all(Array.from({ length: CONCURRENT_SCRAPES_LIMIT }, work));
   return failures;
 }
 
-export function createCollector(parts: CollectorParts): Collector {
+export function createCollector(parts: CollectorDependencies): Collector {
   const { readOwn, scrape, clock } = parts;
   const descriptions = createDescriptions();
   let failures: ReadonlyMap<string, Failure> = new Map();

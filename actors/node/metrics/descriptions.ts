@@ -8,7 +8,7 @@ import type { SeriesTable } from './store/series-head.ts';
 /** For all descriptions, in characters. Each namespace has an equal share, and so has this peer. */
 const SIZE_LIMIT = 8 * 1024 * 1024;
 /** Shares are computed as if there were at least this many owners. */
-const LEAST_OWNERS = 4;
+const MIN_OWNERS = 4;
 
 const sizeOf = ({ name, help, unit }: MetricDescription): number =>
   100 + name.length + help.length + unit.length;
@@ -48,7 +48,7 @@ export function createDescriptions(): Descriptions {
       const isNewOwner = !known.has(owner);
       known.set(owner, its);
       for (const description of readDescriptions(text)) its.set(description.name, description);
-      const share = SIZE_LIMIT / Math.max(LEAST_OWNERS, known.size);
+      const share = SIZE_LIMIT / Math.max(MIN_OWNERS, known.size);
       for (const one of isNewOwner ? known.values() : [its]) trim(one, share);
     },
     endTurn: () => {

@@ -3,9 +3,9 @@
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Collector } from './collector.ts';
 
-const PERIOD_MS = 30_000;
+const SCRAPE_INTERVAL_MS = 30_000;
 /** A peer that starts has more important things to do. */
-const FIRST_MS = 2_000;
+const FIRST_SCRAPE_DELAY_MS = 2_000;
 
 export interface MetricsOptions {
   readonly collector: Pick<Collector, 'collect'>;
@@ -27,7 +27,7 @@ const collectAt = (dueMs: number, ctx: Context<MetricsMessage>): void =>
 
 export const metricsActor: Actor<MetricsMessage, MetricsState, MetricsOptions> = {
   start: (options, ctx) => {
-    const dueMs = ctx.clock.monotonicMs() + FIRST_MS;
+    const dueMs = ctx.clock.monotonicMs() + FIRST_SCRAPE_DELAY_MS;
     collectAt(dueMs, ctx);
     return { ...options, dueMs, isFailing: false };
   },
@@ -41,7 +41,7 @@ export const metricsActor: Actor<MetricsMessage, MetricsState, MetricsOptions> =
       ctx.log.warn('metrics cannot be collected', { why: outcome.error.message });
     }
     // Cycles missed because one took too long, or the machine was suspended, are skipped.
-    const dueMs = Math.max(state.dueMs + PERIOD_MS, ctx.clock.monotonicMs());
+    const dueMs = Math.max(state.dueMs + SCRAPE_INTERVAL_MS, ctx.clock.monotonicMs());
     collectAt(dueMs, ctx);
     return { ...state, dueMs, isFailing: !outcome.ok };
   },

@@ -10,8 +10,8 @@ import { widestRanges } from '../../values/cidr.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { addedRanges, addedRangesKey } from '../../objects/routing/added-ranges.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
-import type { PacketChange, PacketRules } from './nftables/ruleset.ts';
-import { FRONTS } from './policies/base-rules.ts';
+import type { RulesetChange, Ruleset } from './nftables/ruleset.ts';
+import { PROXY_LISTENERS } from './policies/base-rules.ts';
 import type { OpenServiceRange } from './service-range.ts';
 import type { MachineShell } from './services/machine-shell.ts';
 import { familyOf } from './services/frontends.ts';
@@ -32,7 +32,7 @@ export interface AddedRangesOptions {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly open: OpenServiceRange;
   /** Undefined if Services go through the userspace proxy. */
-  readonly rules: PacketRules | undefined;
+  readonly rules: Ruleset | undefined;
   /** Undefined like `rules`. */
   readonly shell?: Pick<MachineShell, 'ask'> | undefined;
   readonly memory: AddedRangesMemory;
@@ -67,11 +67,11 @@ export const addedRangesActor: Actor<AddedRangesMessage, AddedRangesState, Added
     return { ...options, stop, refused: new Set() };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'opened') opened(state, message, ctx);
+    if (message.type === 'opened') handleOpened(state, message, ctx);
     else if (message.type === 'reconcile') readRoutes(state, ctx);
     else if (message.type === 'read') reopen(state, message.outcome, ctx);
     else open(state, ctx);
-    show(state);
+    publishRanges(state);
     return state;
   },
   stopped: ({ stop }) => stop(),
@@ -115,7 +115,7 @@ function reopen(
   }
 }
 
-function opened(
+function handleOpened(
   { memory, refused }: AddedRangesState,
   { range, outcome }: Extract<AddedRangesMessage, { type: 'opened' }>,
   ctx: Context<AddedRangesMessage>,
@@ -136,12 +136,12 @@ function opened(
 }
 
 /** nftables sets reject a range that is contained in another. */
-function show({ store, memory, rules }: AddedRangesState): void {
+function publishRanges({ store, memory, rules }: AddedRangesState): void {
   const added = Object.keys(addedRanges(store.view)).filter((range) => memory.opened.has(range));
   const next = widestRanges([...networkOf(store.view).services, ...added]);
   const changes = (type: 'element' | 'no-element', ranges: readonly string[]) =>
     ranges.flatMap((key) =>
-      ['service-ranges', FRONTS].map((set): PacketChange => ({ type, in: set, key })),
+      ['service-ranges', PROXY_LISTENERS].map((set): RulesetChange => ({ type, in: set, key })),
     );
   for (const family of ['ip', 'ip6'] as const) {
     const isOf = (range: string): boolean => familyOf(range) === family;

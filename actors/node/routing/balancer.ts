@@ -1,7 +1,7 @@
 // The load balancer: the order in which a route's endpoints are tried, round robin or by client address.
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
-import { USUAL_STAY_SECONDS } from './route-table.ts';
+import { DEFAULT_AFFINITY_SECONDS } from './route-table.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
 /** How many clients are remembered per route. The most recent stay; the others are routed by their hash. */
@@ -21,14 +21,14 @@ export interface Balancer {
   readonly forget: (route: string) => void;
 }
 
-interface Stay {
+interface AffinityEntry {
   readonly identity: string;
   readonly untilMs: number;
 }
 
 export function createBalancer(): Balancer {
   const turns = new Map<string, number>();
-  const stays = new Map<string, Map<string, Stay>>();
+  const stays = new Map<string, Map<string, AffinityEntry>>();
   return {
     order: ({ key, isSticky, staySeconds, endpoints }, client, nowMs) => {
       if (endpoints.length === 0) return [];
@@ -37,12 +37,12 @@ export function createBalancer(): Balancer {
         turns.set(key, turn + 1);
         return [...endpoints.slice(turn), ...endpoints.slice(0, turn)];
       }
-      const clients = stays.get(key) ?? new Map<string, Stay>();
+      const clients = stays.get(key) ?? new Map<string, AffinityEntry>();
       stays.set(key, clients);
       const last = clients.get(client);
       const known = last !== undefined && nowMs < last.untilMs ? last.identity : undefined;
       // A shorter affinity timeout means that the user wants clients to be rebalanced when it expires.
-      const isShort = staySeconds < USUAL_STAY_SECONDS;
+      const isShort = staySeconds < DEFAULT_AFFINITY_SECONDS;
       const order = byAffinity(endpoints, isShort ? `${client} ${nowMs}` : client);
       const first = order.find((endpoint) => identityOf(endpoint) === known) ?? order[0]!;
       // Move the client to the end, since the first entry is evicted when the map is full.

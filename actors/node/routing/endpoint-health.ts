@@ -3,11 +3,11 @@
 import type { Mesh, MemberEvent } from '../../../mesh/index.ts';
 import { memberOfNode } from '../../objects/node-member.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import type { Place } from '../../objects/store/selection-index.ts';
-import type { Outlook } from './route-table.ts';
+import type { RoutingTarget } from '../../objects/store/selection-index.ts';
+import type { EndpointHealth } from './route-table.ts';
 
 /** What this peer knows about one node. */
-export interface Standing {
+export interface NodeHealth {
   readonly isReachable: boolean;
   /**
    * The node's peer does not know yet which of its pods run. The store may still show pods as ready that a reboot has
@@ -18,13 +18,13 @@ export interface Standing {
   readonly unready: readonly string[];
 }
 
-export function standingOf(
+export function nodeHealthOf(
   {
     view,
     mesh,
   }: { readonly view: ObjectView; readonly mesh: Pick<Mesh, 'member' | 'memberNamed'> },
   node: string,
-): Standing {
+): NodeHealth {
   const member = memberOfNode(view, mesh, node);
   return {
     // A suspected peer gets no more connections. An unknown node may only be new to this peer.
@@ -35,28 +35,28 @@ export function standingOf(
 }
 
 /** Whether this event may change where connections are routed. */
-export const changesStanding = (event: MemberEvent): boolean =>
+export const changesNodeHealth = (event: MemberEvent): boolean =>
   event.type === 'status' || event.keys.some((key) => key === 'unready' || key === 'isStarting');
 
-export interface KeptOutlook extends Outlook {
+export interface EndpointHealthTracker extends EndpointHealth {
   /** Checks all known nodes again, and returns the nodes and pods whose state has changed. */
-  readonly renew: () => readonly Place[];
+  readonly renew: () => readonly RoutingTarget[];
 }
 
 /** `node` is the name of this peer's Node, and `zone` is the topology zone in its labels. */
-export function createKeptOutlook(
-  { node, ...more }: Pick<Outlook, 'node' | 'isDirect'>,
-  standingOf: (node: string) => Standing,
+export function createEndpointHealthTracker(
+  { node, ...more }: Pick<EndpointHealth, 'node' | 'isDirect'>,
+  nodeHealthOf: (node: string) => NodeHealth,
   zone: () => string | undefined,
-): KeptOutlook {
-  const known = new Map<string, Standing>();
-  const look = (at: string): Standing => {
-    const standing = known.get(at) ?? standingOf(at);
+): EndpointHealthTracker {
+  const known = new Map<string, NodeHealth>();
+  const look = (at: string): NodeHealth => {
+    const standing = known.get(at) ?? nodeHealthOf(at);
     known.set(at, standing);
     return standing;
   };
   // This machine's rules stay in place while its own peer starts, so its own pods stay endpoints too.
-  const isLedTo = (at: string, { isReachable, isStarting }: Standing): boolean =>
+  const isLedTo = (at: string, { isReachable, isStarting }: NodeHealth): boolean =>
     isReachable && (at === node || !isStarting);
   return {
     ...more,
@@ -67,8 +67,8 @@ export function createKeptOutlook(
     isReachable: (at) => isLedTo(at, look(at)),
     isDoubted: (at, podUid) => look(at).unready.includes(podUid),
     renew: () =>
-      [...known].flatMap(([at, old]): readonly Place[] => {
-        const next = standingOf(at);
+      [...known].flatMap(([at, old]): readonly RoutingTarget[] => {
+        const next = nodeHealthOf(at);
         known.set(at, next);
         if (isLedTo(at, next) !== isLedTo(at, old)) return [{ node: at }];
         const isNews = (pod: string): boolean =>

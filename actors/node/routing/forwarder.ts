@@ -7,14 +7,14 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { Balancer } from './balancer.ts';
-import type { Elsewhere } from './federation/serving-zones.ts';
-import type { PolicyJudge } from './policies/policy-evaluator.ts';
+import type { RemoteZoneRouter } from './federation/serving-zones.ts';
+import type { PolicyEvaluator } from './policies/policy-evaluator.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
 /** How many endpoints are tried for one connection. */
 const ATTEMPTS_LIMIT = 4;
 /** How long one endpoint has to accept. */
-const CONNECT_DEADLINE_MS = 1_500;
+const CONNECT_TIMEOUT_MS = 1_500;
 
 export interface ForwarderCounters {
   connections: number;
@@ -31,19 +31,23 @@ export interface Forwarder {
 }
 
 /** How endpoints are reached. */
-export interface Reach {
+export interface EndpointDialers {
   readonly streams: Pick<PodStreams, 'connect'>;
   /** Connects from this machine to an endpoint that is not a pod. */
   readonly dial: (host: string, port: number) => Promise<Result<Duplex>>;
   /** The same with datagrams, as a stream of `datagram-stream.ts`. Absent where none are forwarded. */
   readonly dialDatagrams?: (host: string, port: number) => Promise<Result<Duplex>>;
   /** Connects to pods in other zones. */
-  readonly elsewhere: Pick<Elsewhere, 'zones' | 'connect'>;
+  readonly elsewhere: Pick<RemoteZoneRouter, 'zones' | 'connect'>;
   /** The network policy evaluator. Without it, all connections are allowed. */
-  readonly judge?: PolicyJudge;
+  readonly judge?: PolicyEvaluator;
 }
 
-export function createForwarder(reach: Reach, balancer: Balancer, clock: Clock): Forwarder {
+export function createForwarder(
+  reach: EndpointDialers,
+  balancer: Balancer,
+  clock: Clock,
+): Forwarder {
   const counters: ForwarderCounters = { connections: 0, refused: 0, failedAttempts: 0 };
 
   const mayReach = (
@@ -119,7 +123,7 @@ export async function connectToFirst<E>(
   missed?: () => void,
 ): Promise<Duplex | undefined> {
   for (const endpoint of endpoints.slice(0, ATTEMPTS_LIMIT)) {
-    const reached = await within(clock, connect(endpoint));
+    const reached = await withConnectTimeout(clock, connect(endpoint));
     if (reached.ok) return reached.value;
     missed?.();
   }
@@ -127,12 +131,15 @@ export async function connectToFirst<E>(
 }
 
 /** A connection that opens after the deadline is closed. */
-function within(clock: Clock, connecting: Promise<Result<Duplex>>): Promise<Result<Duplex>> {
+function withConnectTimeout(
+  clock: Clock,
+  connecting: Promise<Result<Duplex>>,
+): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     let isLate = false;
-    const timer = clock.setTimer(CONNECT_DEADLINE_MS, () => {
+    const timer = clock.setTimer(CONNECT_TIMEOUT_MS, () => {
       isLate = true;
-      resolve(failed(new SkeinError('timeout', `no connection within ${CONNECT_DEADLINE_MS} ms`)));
+      resolve(failed(new SkeinError('timeout', `no connection within ${CONNECT_TIMEOUT_MS} ms`)));
     });
     const settle = (result: Result<Duplex>): void => {
       timer.cancel();

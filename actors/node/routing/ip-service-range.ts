@@ -9,8 +9,8 @@ import { networkInRange, usedText } from '../../objects/routing/range-choice.ts'
 import { networksInUse } from './networks/machine-networks.ts';
 
 const run = promisify(execFile);
-const LIMIT_MS = 5_000;
-const SAID_LIMIT = 200;
+const PROGRAM_TIMEOUT_MS = 5_000;
+const OUTPUT_LIMIT = 200;
 
 // Marked like the kernel's own routes, which network managers leave alone.
 const routeTo = (range: string): readonly string[] =>
@@ -40,7 +40,7 @@ export async function openServiceRange(range: string): Promise<Result<void>> {
   const route = routeTo(range);
   try {
     if (range.includes(':')) writeFileSync(NONLOCAL_BIND, '1');
-    await run('ip', [...route], { timeout: LIMIT_MS });
+    await run('ip', [...route], { timeout: PROGRAM_TIMEOUT_MS });
     await Promise.all(['PREROUTING', 'OUTPUT'].map((chain) => guard(range, chain)));
     return ok(undefined);
   } catch (error) {
@@ -49,14 +49,14 @@ export async function openServiceRange(range: string): Promise<Result<void>> {
       return refuse('there is no program ip: install iproute2');
     }
     const [said = ''] = (stderr === '' ? message : stderr).split('\n', 1);
-    return refuse(`ip ${route.join(' ')}: ${said.slice(0, SAID_LIMIT)}`);
+    return refuse(`ip ${route.join(' ')}: ${said.slice(0, OUTPUT_LIMIT)}`);
   }
 }
 
 /** Returns the output; undefined when it fails. Without the program, there are no rules to consider. */
 const iptables = (range: string, ...words: readonly string[]): Promise<string | undefined> =>
   run(range.includes(':') ? 'ip6tables' : 'iptables', ['-w', '-t', 'nat', ...words], {
-    timeout: LIMIT_MS,
+    timeout: PROGRAM_TIMEOUT_MS,
   }).then(
     ({ stdout }) => stdout,
     () => undefined,

@@ -1,13 +1,13 @@
 // Shows the API and the status page what this peer serves.
 
-import type { Elsewhere } from './federation/serving-zones.ts';
-import type { Listening } from './proxy-listener.ts';
-import type { FrontSocket } from './proxy-sockets.ts';
+import type { RemoteZoneRouter } from './federation/serving-zones.ts';
+import type { ListeningSocket } from './proxy-listener.ts';
+import type { ProxySocket } from './proxy-sockets.ts';
 import type { Route, RouteTable } from './route-table.ts';
-import type { Place } from './services/frontends.ts';
+import type { Frontend } from './services/frontends.ts';
 
 /** A Service's port as this peer serves it. */
-export interface Front {
+export interface ListenerStatus {
   readonly namespace: string;
   readonly service: string;
   readonly portName: string;
@@ -20,14 +20,14 @@ export interface Front {
 }
 
 /** The state that the API and the status page read. */
-export interface FrontBoard {
+export interface ListenerRegistry {
   /** The present state, which is computed when it is read. */
-  readonly fronts: readonly Front[];
-  readonly show: (read: () => readonly Front[]) => void;
+  readonly fronts: readonly ListenerStatus[];
+  readonly show: (read: () => readonly ListenerStatus[]) => void;
 }
 
-export function createFrontBoard(): FrontBoard {
-  let read = (): readonly Front[] => [];
+export function createListenerRegistry(): ListenerRegistry {
+  let read = (): readonly ListenerStatus[] => [];
   return {
     get fronts() {
       return read();
@@ -37,12 +37,12 @@ export function createFrontBoard(): FrontBoard {
 }
 
 export interface OpenSocket {
-  readonly socket: FrontSocket;
-  readonly listening: Listening | undefined;
+  readonly socket: ProxySocket;
+  readonly listening: ListeningSocket | undefined;
 }
 
 /** The userspace proxy listeners, and the frontends that the kernel routes. */
-export function frontsOf(
+export function listenerStatusesOf(
   {
     slots,
     routes,
@@ -50,11 +50,11 @@ export function frontsOf(
   }: {
     readonly slots: ReadonlyMap<string, OpenSocket>;
     readonly routes: RouteTable;
-    readonly elsewhere: Pick<Elsewhere, 'zones'>;
+    readonly elsewhere: Pick<RemoteZoneRouter, 'zones'>;
   },
-  placesOf: (route: Route) => readonly Place[] = () => [],
-): readonly Front[] {
-  const frontAt = (route: Route, address: string): Front => {
+  placesOf: (route: Route) => readonly Frontend[] = () => [],
+): readonly ListenerStatus[] {
+  const frontAt = (route: Route, address: string): ListenerStatus => {
     const { namespace, service, portName, port, endpoints } = route;
     const away = elsewhere.zones(route).reduce((sum, { pods }) => sum + pods, 0);
     const front = { namespace, service, portName, port, address, endpoints: endpoints.length };

@@ -3,19 +3,19 @@
 import type { Duplex } from 'node:stream';
 import type { Result } from '../../../runtime/index.ts';
 
-export interface Listening {
+export interface ListeningSocket {
   /** The port in use; the system chooses it when 0 was requested. */
   readonly port: number;
   /** Accepts no more connections; open ones continue. */
   readonly close: () => void;
 }
 
-export interface FrontListener {
+export interface ProxyListener {
   /** Errors: conflict (the port is taken), forbidden (this user may not use it), unavailable. */
   readonly listen: (
     host: string,
     port: number,
     /** `client` is the address that the connection comes from. */
     onConnection: (connection: Duplex, client: string) => void,
-  ) => Promise<Result<Listening>>;
+  ) => Promise<Result<ListeningSocket>>;
 }

@@ -1,10 +1,10 @@
 // Decides which userspace proxy listeners this peer opens for each route. Pure.
 
 import type { Route } from './route-table.ts';
-import { familyOf, needsFront } from './services/frontends.ts';
+import { familyOf, needsProxy } from './services/frontends.ts';
 import type { Side } from './services/frontends.ts';
 
-export interface FrontPlaces {
+export interface ListenAddresses {
   /** The loopback address, which only this machine can reach. */
   readonly frontAddress: string;
   /** The address of NodePorts. */
@@ -13,7 +13,7 @@ export interface FrontPlaces {
   readonly hasClusterAddresses: boolean;
 }
 
-export interface FrontSocket {
+export interface ProxySocket {
   /** A unique name. */
   readonly name: string;
   readonly routeKey: string;
@@ -33,17 +33,17 @@ export interface FrontSocket {
 /** `isKernel` means that the kernel routes all Service addresses except the one on loopback. */
 export function socketsOf(
   route: Route,
-  places: FrontPlaces,
+  places: ListenAddresses,
   isKernel: boolean,
-): readonly FrontSocket[] {
+): readonly ProxySocket[] {
   const { key: routeKey, port, protocol, nodePort, clusterIP, clusterIPs, outside } = route;
   if (protocol === 'SCTP') return [];
   const socket = (
     what: string,
     host: string,
     at: number,
-    more: Partial<FrontSocket> = {},
-  ): FrontSocket => ({
+    more: Partial<ProxySocket> = {},
+  ): ProxySocket => ({
     name: `${routeKey}${what}`,
     routeKey,
     host,
@@ -69,7 +69,7 @@ export function socketsOf(
     const sides = outside.isLocal ? (['inside', 'outside'] as const) : (['inside'] as const);
     const rests = clusterIPs.flatMap((host) =>
       sides
-        .filter((side) => needsFront(route, side, familyOf(host)))
+        .filter((side) => needsProxy(route, side, familyOf(host)))
         .map((side) => socket(restName(side, host), host, 0, { side, takes: 'rest' })),
     );
     return [own, ...rests, ...health];

@@ -9,13 +9,13 @@ import { specialIpProblems } from '../../values/ip-addresses.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { endpointsHere, nearestEndpoints } from './services/endpoint-choice.ts';
-import type { Candidate, Here } from './services/endpoint-choice.ts';
+import type { Candidate, NodeLocation } from './services/endpoint-choice.ts';
 
 /** The default session affinity timeout, as in Kubernetes. */
-export const USUAL_STAY_SECONDS = 10_800;
+export const DEFAULT_AFFINITY_SECONDS = 10_800;
 
 /** No client has this address. */
-const NOBODY = '255.255.255.255/32';
+const NO_CLIENT_RANGE = '255.255.255.255/32';
 
 /** A ready pod behind a port. */
 export interface PodEndpoint {
@@ -38,7 +38,7 @@ export type Endpoint = PodEndpoint | AddressEndpoint;
 export type TransportProtocol = 'TCP' | 'UDP' | 'SCTP';
 
 /** How a port is reached from outside the cluster, besides its node port. */
-export interface Outside {
+export interface ExternalAccess {
   /** The Service's external IPs. */
   readonly addresses: readonly string[];
   /** Load balancer addresses. If `sources` is not empty, only those ranges may use them. */
@@ -73,7 +73,7 @@ export interface Route {
   readonly staySeconds: number;
   /** For connections from inside the cluster. */
   readonly endpoints: readonly Endpoint[];
-  readonly outside: Outside;
+  readonly outside: ExternalAccess;
   /** Whether other zones may have pods of the Service, so that a listener is needed even without endpoints here. */
   readonly isShared?: boolean;
   /** As in services/frontends.ts. */
@@ -81,7 +81,7 @@ export interface Route {
 }
 
 /** What this peer knows about endpoint health beyond what is in the store. */
-export interface Outlook extends Here {
+export interface EndpointHealth extends NodeLocation {
   readonly isReachable: (node: string) => boolean;
   /** Whether the pod's own peer reports it as not ready. */
   readonly isDoubted: (node: string, podUid: string) => boolean;
@@ -97,7 +97,7 @@ export interface Outlook extends Here {
 export function routesOf(
   service: Stored<'Service'>,
   slices: readonly Stored<'EndpointSlice'>[],
-  outlook: Outlook,
+  outlook: EndpointHealth,
 ): readonly Route[] {
   const { type, clusterIP = '', sessionAffinity, ports = [], ...spec } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None') return [];
@@ -127,7 +127,7 @@ export function routesOf(
       clusterIPs: addressesOf(spec.clusterIPs ?? [clusterIP]),
       nodePort,
       isSticky: sessionAffinity === 'ClientIP',
-      staySeconds: spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? USUAL_STAY_SECONDS,
+      staySeconds: spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? DEFAULT_AFFINITY_SECONDS,
       endpoints: isInnerLocal ? here : all,
       outside: {
         ...frontends,
@@ -157,7 +157,7 @@ function sourceRangesOf({ metadata, spec }: Stored<'Service'>): readonly string[
   const texts = sourceRangeTexts(metadata, spec?.loadBalancerSourceRanges);
   const sources = widestRanges(texts);
   // An empty list allows all sources, so an invalid list must not become empty.
-  return sources.length === 0 && texts.length > 0 ? [NOBODY] : sources;
+  return sources.length === 0 && texts.length > 0 ? [NO_CLIENT_RANGE] : sources;
 }
 
 /** With `ipMode: Proxy`, traffic must really pass through the load balancer, so its address is not routed here. */
@@ -173,7 +173,7 @@ function candidatesOf(
   service: Stored<'Service'>,
   slice: Stored<'EndpointSlice'>,
   portName: string,
-  outlook: Outlook,
+  outlook: EndpointHealth,
 ): readonly Candidate<Endpoint>[] {
   const port = slice.ports?.find(({ name = '' }) => name === portName)?.port;
   if (port === undefined) return [];
@@ -191,7 +191,9 @@ function candidatesOf(
     const candidate = (endpoint: Endpoint) => [{ endpoint, node, isEnding, hints: hintsOf(one) }];
     const podUid = targetRef?.uid;
     if (podUid === undefined) {
-      return mayLeadTo(service, address, node === outlook.node) ? candidate({ address, port }) : [];
+      return mayRouteTo(service, address, node === outlook.node)
+        ? candidate({ address, port })
+        : [];
     }
     // Terminating pods are reported as not ready too, so the report is ignored for them.
     const isServing = isAlwaysReady || isEnding || !outlook.isDoubted(node ?? '', podUid);
@@ -237,7 +239,7 @@ function hintsOf({ hints }: SliceEndpoint): Candidate<Endpoint>['hints'] {
  * An EndpointSlice must not give access to a machine's private ports. The only exception is a peer reaching its own API
  * server.
  */
-const mayLeadTo = (service: Stored<'Service'>, address: string, isHere: boolean): boolean =>
+const mayRouteTo = (service: Stored<'Service'>, address: string, isHere: boolean): boolean =>
   specialIpProblems(address).length === 0 || (isApi(service) && isHere);
 
 const isApi = ({ metadata }: Stored<'Service'>): boolean =>

@@ -11,26 +11,26 @@ import { peerOfNode } from '../../objects/node-member.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { serviceOfSlice, servicesOfChange } from '../../objects/routing/service-slices.ts';
 import type { Balancer } from './balancer.ts';
-import type { Elsewhere } from './federation/serving-zones.ts';
+import type { RemoteZoneRouter } from './federation/serving-zones.ts';
 import type { Forwarder } from './forwarder.ts';
-import { frontsOf } from './listener-status.ts';
-import type { FrontBoard, OpenSocket } from './listener-status.ts';
-import type { FrontListener, Listening } from './proxy-listener.ts';
+import { listenerStatusesOf } from './listener-status.ts';
+import type { ListenerRegistry, OpenSocket } from './listener-status.ts';
+import type { ProxyListener, ListeningSocket } from './proxy-listener.ts';
 import { restName, socketsOf } from './proxy-sockets.ts';
-import type { FrontPlaces, FrontSocket } from './proxy-sockets.ts';
-import { changesStanding, createKeptOutlook, standingOf } from './endpoint-health.ts';
-import type { KeptOutlook } from './endpoint-health.ts';
+import type { ListenAddresses, ProxySocket } from './proxy-sockets.ts';
+import { changesNodeHealth, createEndpointHealthTracker, nodeHealthOf } from './endpoint-health.ts';
+import type { EndpointHealthTracker } from './endpoint-health.ts';
 import { createRouteTable, routesOf } from './route-table.ts';
 import type { Route, RouteTable } from './route-table.ts';
-import type { PodWays } from './pod-network/pod-paths.ts';
+import type { PodPaths } from './pod-network/pod-paths.ts';
 import { specialIpProblems } from '../../values/ip-addresses.ts';
 import { answerHealth } from './services/health-check-node-port.ts';
-import { ledService } from './services/proxied-services.ts';
-import { contestedPorts, followHostPorts, placesHere } from './services/owned-ports.ts';
+import { proxiedService } from './services/proxied-services.ts';
+import { contestedPorts, watchHostPorts, ownedFrontends } from './services/owned-ports.ts';
 import type { PortOwnership } from './services/owned-ports.ts';
 import type { KernelServices } from './services/kernel-services.ts';
-import { directAddress, familyOf, withoutFront } from './services/frontends.ts';
-import type { Place } from './services/frontends.ts';
+import { directAddress, familyOf, withoutProxy } from './services/frontends.ts';
+import type { Frontend } from './services/frontends.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
@@ -39,19 +39,19 @@ const RETRY_MS = 5_000;
 /** The topology zone of a Node. */
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-export interface RoutingOptions extends FrontPlaces, PortOwnership {
+export interface RoutingOptions extends ListenAddresses, PortOwnership {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
-  readonly listener: FrontListener;
+  readonly listener: ProxyListener;
   /** For UDP. Absent if only the kernel routes datagrams, or nothing does. */
-  readonly datagramListener?: FrontListener;
+  readonly datagramListener?: ProxyListener;
   readonly forwarder: Forwarder;
   readonly balancer: Balancer;
-  readonly elsewhere: Pick<Elsewhere, 'zones' | 'isShared' | 'onShared'>;
-  readonly fronts: FrontBoard;
+  readonly elsewhere: Pick<RemoteZoneRouter, 'zones' | 'isShared' | 'onShared'>;
+  readonly fronts: ListenerRegistry;
   /** Absent if Services go only through the userspace proxy. */
   readonly kernel?: KernelServices;
   /** The pods of other machines that the kernel reaches. Default: none. */
-  readonly ways?: PodWays;
+  readonly ways?: PodPaths;
 }
 
 export type RoutingMessage =
@@ -63,15 +63,15 @@ export type RoutingMessage =
       readonly type: 'opened';
       readonly slot: string;
       readonly wanted: number;
-      readonly outcome: Result<Listening>;
+      readonly outcome: Result<ListeningSocket>;
     };
 
 interface Slot extends OpenSocket {
-  listening: Listening | undefined;
+  listening: ListeningSocket | undefined;
 }
 
 /** What has changed since the routes were last updated. */
-interface News {
+interface PendingChanges {
   /** The changed Services, as NAMESPACE/NAME. */
   readonly services: Set<string>;
   ofMembers: boolean;
@@ -81,11 +81,11 @@ interface News {
 
 interface RoutingState extends RoutingOptions {
   readonly routes: RouteTable;
-  readonly outlook: KeptOutlook;
-  readonly news: News;
+  readonly outlook: EndpointHealthTracker;
+  readonly news: PendingChanges;
   readonly slots: Map<string, Slot>;
   /** The sockets that could not be opened, by name: logged once, then tried again. */
-  readonly refused: Map<string, FrontSocket>;
+  readonly refused: Map<string, ProxySocket>;
   readonly stops: readonly (() => void)[];
   /** The sockets that the kernel's rules need and that are still being opened at startup. */
   readonly first: Set<string>;
@@ -100,35 +100,41 @@ interface RoutingState extends RoutingOptions {
 export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> = {
   start: (options, ctx) => {
     const { view, nodeName } = options;
-    const news: News = { services: new Set(allServices(view)), ofMembers: false, isTold: false };
+    const news: PendingChanges = {
+      services: new Set(allServices(view)),
+      ofMembers: false,
+      isTold: false,
+    };
     const { kernel } = options;
     const tellFirst = kernel?.begin() ?? (() => undefined);
     const zone = (): string | undefined =>
       view.get('Node', '', nodeName)?.metadata?.labels?.[ZONE_LABEL];
     const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
-    const pods = kernel && followHostPorts(options, kernel, ctx.log);
+    const pods = kernel && watchHostPorts(options, kernel, ctx.log);
     const state: RoutingState = {
       ...options,
       refreshPods: pods?.refresh,
       contested: contestedPorts(options),
       routes: createRouteTable(),
-      outlook: createKeptOutlook(
+      outlook: createEndpointHealthTracker(
         { node: nodeName, ...(kernel !== undefined && { isDirect: directness(options) }) },
-        (node) => standingOf(options, node),
+        (node) => nodeHealthOf(options, node),
         zone,
       ),
       news,
       slots: new Map(),
       refused: new Map(),
       stops: [
-        ...follow(options, news, () => ctx.self.tell({ type: 'changed' })),
+        ...watchChanges(options, news, () => ctx.self.tell({ type: 'changed' })),
         ...[stopPorts, pods?.stop].filter((stop) => stop !== undefined),
       ],
       first: new Set(),
       tellFirst,
       isSettling: false,
     };
-    options.fronts.show(() => frontsOf(state, kernel && ((route) => placesHere(state, route))));
+    options.fronts.show(() =>
+      listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
+    );
     refresh(state, ctx);
     for (const [name, { socket }] of state.slots)
       if (socket.takes === 'rest') state.first.add(name);
@@ -159,7 +165,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         reassignPorts(state);
         break;
       case 'opened':
-        opened(state, ctx, message);
+        handleOpened(state, ctx, message);
         if (state.first.delete(message.slot) && state.first.size === 0) state.tellFirst();
         break;
     }
@@ -185,9 +191,9 @@ const allServices = (view: ObjectView): readonly string[] =>
   view.list('Service').map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
 
 /** Collects changes, and sends the actor one message for them. */
-function follow(
+function watchChanges(
   { view, mesh, ways, elsewhere }: RoutingOptions,
-  news: News,
+  news: PendingChanges,
   tell: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {
@@ -209,7 +215,7 @@ function follow(
   return [
     view.watch(['Service', 'EndpointSlice', 'Node'], changed),
     mesh.onMember((event) => {
-      if (!changesStanding(event)) return;
+      if (!changesNodeHealth(event)) return;
       news.ofMembers = true;
       noted();
     }),
@@ -232,7 +238,7 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   const changes = [...news.services].flatMap((key) => routes.put(key, routesNow(state, key)));
   news.services.clear();
   const isKernel = state.kernel !== undefined;
-  const sockets = (route: Route): readonly FrontSocket[] =>
+  const sockets = (route: Route): readonly ProxySocket[] =>
     socketsOf(route, state, isKernel).filter((one) => listenerOf(state, one) !== undefined);
   const wanted = changes.flatMap(({ next }) => (next === undefined ? [] : sockets(next)));
   const kept = new Set(wanted.map(({ name }) => name));
@@ -243,23 +249,23 @@ function refresh(state: RoutingState, ctx: Ctx): void {
     for (const { name } of sockets(old)) if (!kept.has(name)) close(state, name);
   }
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
-  for (const { old, next } of changes) lead(state, (next ?? old)!.key);
+  for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
 }
 
 /** Updates the kernel's DNAT rules for the addresses of a route. */
-function lead(state: RoutingState, key: string): void {
+function syncKernelRoute(state: RoutingState, key: string): void {
   const { kernel, routes, slots } = state;
   if (kernel === undefined) return;
   const route = routes.get(key);
-  const frontOf = ({ address, side }: Place): ReturnType<Parameters<typeof kernel.put>[2]> => {
+  const frontOf = ({ address, side }: Frontend): ReturnType<Parameters<typeof kernel.put>[2]> => {
     const host = route?.clusterIPs.find((one) => familyOf(one) === familyOf(address));
     if (route === undefined || host === undefined) return undefined;
     // Both groups of endpoints are the same unless the policy is `Local`.
     const listening = slots.get(`${key}${restName(side, host)}`)?.listening;
-    if (listening === undefined) return withoutFront(route, side, host);
+    if (listening === undefined) return withoutProxy(route, side, host);
     return { address: host, port: listening.port };
   };
-  kernel.put(key, route === undefined ? [] : placesHere(state, route), frontOf);
+  kernel.put(key, route === undefined ? [] : ownedFrontends(state, route), frontOf);
 }
 
 /** Gives each port that is or was contested to its owner. */
@@ -269,14 +275,14 @@ function reassignPorts(state: RoutingState): void {
   const ports = new Set([...before, ...state.contested]);
   if (ports.size === 0) return;
   for (const { key, port, nodePort = 0 } of state.routes.all()) {
-    if (ports.has(port) || ports.has(nodePort)) lead(state, key);
+    if (ports.has(port) || ports.has(nodePort)) syncKernelRoute(state, key);
   }
   state.refreshPods?.();
 }
 
 function routesNow({ view, outlook, elsewhere }: RoutingState, key: string): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];
-  const led = ledService(view, namespace, name);
+  const led = proxiedService(view, namespace, name);
   if (led === undefined) return [];
   const routes = routesOf(led.service, led.slices, outlook);
   if (!elsewhere.isShared(namespace)) return routes;
@@ -295,24 +301,24 @@ function close({ slots, refused, kernel }: RoutingState, name: string): void {
   refused.delete(name);
 }
 
-function open(state: RoutingState, ctx: Ctx, socket: FrontSocket): void {
+function open(state: RoutingState, ctx: Ctx, socket: ProxySocket): void {
   state.slots.set(socket.name, { socket, listening: undefined });
   listen(state, ctx, socket, socket.port);
 }
 
 const listenerOf = (
   { listener, datagramListener }: RoutingState,
-  { protocol }: FrontSocket,
-): FrontListener | undefined => (protocol === 'UDP' ? datagramListener : listener);
+  { protocol }: ProxySocket,
+): ProxyListener | undefined => (protocol === 'UDP' ? datagramListener : listener);
 
-function listen(state: RoutingState, ctx: Ctx, socket: FrontSocket, wanted: number): void {
+function listen(state: RoutingState, ctx: Ctx, socket: ProxySocket, wanted: number): void {
   const { name, routeKey, host } = socket;
   const onConnection = (connection: Duplex, client: string): void => {
     const route = state.routes.get(routeKey);
     if (socket.takes === 'health') answerHealth(route, connection);
     else void state.forwarder.accept(route && routeAt(route, socket), connection, client);
   };
-  ctx.run<Listening>(
+  ctx.run<ListeningSocket>(
     async (signal) => {
       const listening = await listenerOf(state, socket)!.listen(host, wanted, onConnection);
       // The actor has stopped meanwhile, so the port must be released.
@@ -324,7 +330,7 @@ function listen(state: RoutingState, ctx: Ctx, socket: FrontSocket, wanted: numb
 }
 
 /** The route, reduced to the endpoints that a socket proxies to. */
-function routeAt(route: Route, { side, takes, host }: FrontSocket): Route {
+function routeAt(route: Route, { side, takes, host }: ProxySocket): Route {
   const endpoints = side === 'outside' ? route.outside.endpoints : route.endpoints;
   if (takes !== 'rest') return side === 'outside' ? { ...route, endpoints } : route;
   const family = familyOf(host);
@@ -332,7 +338,7 @@ function routeAt(route: Route, { side, takes, host }: FrontSocket): Route {
   return { ...route, endpoints: rest.length > 0 ? rest : endpoints };
 }
 
-function opened(
+function handleOpened(
   state: RoutingState,
   ctx: Ctx,
   { slot: name, wanted, outcome }: Extract<RoutingMessage, { type: 'opened' }>,
@@ -346,7 +352,7 @@ function opened(
   if (outcome.ok) {
     slot.listening = outcome.value;
     state.refused.delete(name);
-    if (slot.socket.takes === 'rest') lead(state, slot.socket.routeKey);
+    if (slot.socket.takes === 'rest') syncKernelRoute(state, slot.socket.routeKey);
     return;
   }
   const isTaken = outcome.error.code === 'conflict' || outcome.error.code === 'forbidden';

@@ -3,7 +3,7 @@
 import { createServer } from 'node:net';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { ErrorCode } from '../../../runtime/index.ts';
-import type { FrontListener } from './proxy-listener.ts';
+import type { ProxyListener } from './proxy-listener.ts';
 
 /** The most connections to one socket at a time; others wait in the kernel's queue or are refused. */
 const CONNECTION_LIMIT = 10_000;
@@ -17,7 +17,7 @@ const codes: Readonly<Record<string, ErrorCode>> = {
 export const socketErrorCode = ({ code = '' }: NodeJS.ErrnoException): ErrorCode =>
   codes[code] ?? 'unavailable';
 
-export function createNetFrontListener(): FrontListener {
+export function createTcpProxyListener(): ProxyListener {
   return {
     listen: (host, port, onConnection) =>
       new Promise((resolve) => {

@@ -4,19 +4,19 @@ import { createSocket } from 'node:dgram';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { createDatagramStream } from '../../objects/containers/datagram-stream.ts';
 import type { DatagramStream } from '../../objects/containers/datagram-stream.ts';
-import type { FrontListener } from './proxy-listener.ts';
+import type { ProxyListener } from './proxy-listener.ts';
 import { socketErrorCode } from './tcp-proxy-listener.ts';
 
 /** The limit on concurrent clients per socket; further clients get no reply. */
 const CLIENTS_LIMIT = 10_000;
 /** A client's session ends after it has been idle for this long, or at most twice as long. */
-const SILENCE_MS = 120_000;
+const IDLE_TIMEOUT_MS = 120_000;
 
 interface Client extends DatagramStream {
   isSilent: boolean;
 }
 
-export function createUdpFrontListener(): FrontListener {
+export function createUdpProxyListener(): ProxyListener {
   return {
     listen: (host, port, onConnection) =>
       new Promise((resolve) => {
@@ -41,7 +41,7 @@ export function createUdpFrontListener(): FrontListener {
             if (client.isSilent) client.stream.destroy();
             else client.isSilent = true;
           }
-        }, SILENCE_MS).unref();
+        }, IDLE_TIMEOUT_MS).unref();
         socket.on('message', (datagram, from) => {
           // Source port 0 means that no reply is wanted, and sending one throws.
           if (from.port === 0) return;

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream';
 
 const LENGTH_BYTES = 2;
 /** The maximum of unread bytes. Further datagrams are dropped, as in any network. */
-const WAITING_LIMIT_BYTES = 256 * 1024;
+const BUFFER_LIMIT_BYTES = 256 * 1024;
 
 export interface DatagramStream {
   readonly stream: Duplex;
@@ -40,7 +40,7 @@ export function createDatagramStream(
   return {
     stream,
     take: (datagram) => {
-      if (stream.destroyed || stream.readableLength > WAITING_LIMIT_BYTES) return;
+      if (stream.destroyed || stream.readableLength > BUFFER_LIMIT_BYTES) return;
       const length = Buffer.alloc(LENGTH_BYTES);
       length.writeUInt16BE(datagram.length);
       stream.push(Buffer.concat([length, datagram]));

@@ -7,7 +7,7 @@ import type { KubernetesObject } from '../../kinds/kinds.ts';
 /** The supported ConversionReview versions, in order of preference. The fields used here are the same in both. */
 const REVIEW_VERSIONS = ['v1', 'v1beta1'] as const;
 
-export interface ConversionQuestion {
+export interface ConversionRequest {
   readonly uid: string;
   /** The ConversionReview versions that the webhook understands. */
   readonly reviewVersions: readonly string[];
@@ -23,7 +23,7 @@ const isFields = (value: unknown): value is Fields =>
 const wrong = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
 
 /** The body of the request. */
-export function reviewOf(question: ConversionQuestion): Result<string> {
+export function reviewOf(question: ConversionRequest): Result<string> {
   const { uid, reviewVersions, apiVersion, objects } = question;
   const version = REVIEW_VERSIONS.find((one) => reviewVersions.includes(one));
   if (version === undefined) {
@@ -40,7 +40,7 @@ export function reviewOf(question: ConversionQuestion): Result<string> {
 
 /** The converted objects. A webhook may change labels and annotations, but no other metadata. */
 export function readReview(
-  { uid, apiVersion, objects }: ConversionQuestion,
+  { uid, apiVersion, objects }: ConversionRequest,
   body: string,
 ): Result<readonly KubernetesObject[]> {
   let said: unknown;

@@ -15,19 +15,19 @@ import { readReview, reviewOf } from './conversion-review.ts';
 
 const TIMEOUT_MS = 30_000;
 /** The maximum size of one request: a response of the same size is far below the limit for webhook responses. */
-const QUESTION_LENGTH = 1024 * 1024;
+const REQUEST_LENGTH_LIMIT = 1024 * 1024;
 /** The size of the converted objects that are cached, in characters of JSON. */
 const CONVERTED_LENGTH_LIMIT = 16 * 1024 * 1024;
 
-export interface ConverterQuestion {
+export interface ConverterRequest {
   readonly id: string;
   readonly client: WebhookClientConfig;
   readonly body: string;
   readonly timeoutMs: number;
 }
 
-export type AskConverter = (
-  question: ConverterQuestion,
+export type CallConverter = (
+  question: ConverterRequest,
 ) => Promise<Result<{ readonly status: number; readonly body: Buffer }>>;
 
 /** Returns the objects in the version of `kind`, in the same order. Errors: unavailable, with the reason. */
@@ -47,7 +47,7 @@ function* inParts(objects: readonly KubernetesObject[]): Generator<readonly Kube
   let length = 0;
   for (const object of objects) {
     const more = JSON.stringify(object).length;
-    if (part.length > 0 && length + more > QUESTION_LENGTH) {
+    if (part.length > 0 && length + more > REQUEST_LENGTH_LIMIT) {
       yield part;
       part = [];
       length = 0;
@@ -59,12 +59,12 @@ function* inParts(objects: readonly KubernetesObject[]): Generator<readonly Kube
 }
 
 /** Called after each call to a definition's conversion webhook, with the reason if it failed. */
-export type HearConverter = (definition: string, failure: string | undefined) => void;
+export type ConverterListener = (definition: string, failure: string | undefined) => void;
 
 export function createConversion(
-  ask: AskConverter,
+  ask: CallConverter,
   random: Random,
-  hear: HearConverter = () => undefined,
+  hear: ConverterListener = () => undefined,
 ): Convert {
   const converted = createBoundedCache<{
     readonly object: KubernetesObject;

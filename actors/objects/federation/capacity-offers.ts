@@ -3,17 +3,17 @@
 import { z } from 'zod';
 
 /** The maximum number of replicas in one request. A zone that fits all of them is assumed to fit more. */
-export const ASKED_LIMIT = 512;
+export const OFFER_REPLICAS_LIMIT = 512;
 
-export const offerQuestion = z.object({
+export const offerRequest = z.object({
   namespace: z.string().min(1).max(253),
   /** The Deployment, which may already have replicas in that zone. */
   name: z.string().min(1).max(253),
   /** A pod template. */
   template: z.record(z.string(), z.unknown()),
-  count: z.int().min(1).max(ASKED_LIMIT),
+  count: z.int().min(1).max(OFFER_REPLICAS_LIMIT),
 });
-export type OfferQuestion = z.infer<typeof offerQuestion>;
+export type OfferRequest = z.infer<typeof offerRequest>;
 
 const tranche = z.object({
   count: z.int().nonnegative(),
@@ -25,7 +25,7 @@ export type Tranche = Readonly<z.infer<typeof tranche>>;
 
 export const offer = z.object({
   /** How many more replicas fit, the cheapest first. */
-  fits: z.array(tranche).max(ASKED_LIMIT),
+  fits: z.array(tranche).max(OFFER_REPLICAS_LIMIT),
   /** The replicas that are currently scheduled in that zone. */
   runs: z.array(tranche).max(100_000),
   /** Whether any price is set in that zone. If not, all prices are 0. */

@@ -35,7 +35,7 @@ export interface SharedNamespace {
 }
 
 /** A surviving zone continued without the votes of the others, because an operator declared them lost. */
-export interface Recovery {
+export interface CharterRecovery {
   readonly zone: string;
   /** The last earlier version that the survivor knew. A zone with a later version of that epoch has diverged. */
   readonly after: number;
@@ -47,7 +47,7 @@ export interface Charter {
   /** Incremented when a surviving zone continues without the others' votes. */
   readonly epoch: number;
   /** How each later epoch began. */
-  readonly recoveries?: readonly Recovery[];
+  readonly recoveries?: readonly CharterRecovery[];
   /** Incremented with each decision. */
   readonly version: number;
   readonly voters: readonly string[];
@@ -58,7 +58,7 @@ export interface Charter {
 }
 
 /** The charter client, which agrees on the next charter with the other zones. */
-export interface CharterDesk {
+export interface CharterClient {
   /**
    * `next` derives the next charter from the newest decided one, or returns an error; it may be called again with a
    * newer charter. The version, the epoch and the terms of home zones are set automatically. A zone without a charter

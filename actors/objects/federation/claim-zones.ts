@@ -11,10 +11,10 @@ import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
-import { isAuthored } from './mirrored-kinds.ts';
+import { isMirrorable } from './mirrored-kinds.ts';
 import { charterOf, ownZone, sharingOf } from './charter.ts';
 import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
-import { sharesOf } from './zone-records.ts';
+import { distributionOf } from './zone-records.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 type Records = Pick<StoreView, 'get' | 'range'>;
@@ -52,7 +52,7 @@ export function zonesWithVolume(records: Records, claim: Claim): readonly string
   const { namespace = '', name = '' } = claim.metadata ?? {};
   const self = ownZone(records) ?? '';
   // A StatefulSet creates its claims in the zone that runs it, so only their names are the same everywhere.
-  const created = isAuthored('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
+  const created = isMirrorable('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
   const others = [...volumeReports(records, namespace, name)]
     .filter(
       ([zone, report]) =>
@@ -74,7 +74,7 @@ function deploymentZones(
   const zones = new Set<string>();
   for (const { metadata } of deploymentsMounting(view, namespace, name)) {
     const shared = { resource: 'deployments', namespace, name: metadata?.name ?? '' } as const;
-    const shares = sharesOf(records, shared);
+    const shares = distributionOf(records, shared);
     if (shares === undefined) return undefined;
     const isPinned = shares.claims !== undefined;
     if (isPinned && shares.claims[name] !== creationOf(claim)) return undefined;
@@ -108,7 +108,7 @@ export function zoneRefusal(
   const holders = zonesWithVolume(records, claim);
   if (holders.length > 0) return unlessHere(holders, 'has its volume in');
   const sharing = sharingOf(records, namespace);
-  if (sharing === undefined || !isAuthored('PersistentVolumeClaim', claim)) return undefined;
+  if (sharing === undefined || !isMirrorable('PersistentVolumeClaim', claim)) return undefined;
   const pinned = deploymentZones(view, records, claim);
   if (pinned === undefined || pinned.length > 1) {
     return `persistentvolumeclaim "${name}" waits until the home zone ${sharing.home} has chosen one zone for its volume`;

@@ -1,19 +1,19 @@
 // Cross-zone connections: the header that names the target, and the status byte that accepts or refuses it.
 //
-//   open(zone, 'connect', target) --> the other zone finds a pod, or its API --> `THROUGH`, then bytes both ways
+//   open(zone, 'connect', target) --> the other zone finds a pod, or its API --> `CONNECTED`, then bytes both ways
 //                                                                            \-> `REFUSED`, then the stream ends
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import { joinStreams } from '../../../mesh/index.ts';
-import type { Ties } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 
 const NAME_LIMIT = 253;
 const name = z.string().min(1).max(NAME_LIMIT);
 
-const servicePassage = z.object({
+const serviceTarget = z.object({
   to: z.literal('service'),
   namespace: name,
   service: name,
@@ -22,28 +22,28 @@ const servicePassage = z.object({
   /** The client, so that session affinity routes it to the same pod again. */
   client: z.string().max(NAME_LIMIT).default(''),
 });
-export type ServicePassage = z.infer<typeof servicePassage>;
+export type ServiceTarget = z.infer<typeof serviceTarget>;
 
-const passageSchema = z.discriminatedUnion('to', [
-  servicePassage,
+const crossZoneTargetSchema = z.discriminatedUnion('to', [
+  serviceTarget,
   z.object({ to: z.literal('api') }),
 ]);
-type Passage = z.input<typeof passageSchema>;
+type CrossZoneTarget = z.input<typeof crossZoneTargetSchema>;
 
 const REFUSED = 0;
-const THROUGH = 1;
+const CONNECTED = 1;
 
-interface PassageWish {
+interface CrossZoneRequest {
   readonly zone: string;
-  readonly passage: Passage;
+  readonly passage: CrossZoneTarget;
   readonly withinMs: number;
 }
 
 /** Connects to a Service or to the API of another zone. Errors: not-found, unavailable, timeout. */
-export function passTo(
-  ties: Pick<Ties, 'open'>,
+export function connectToZone(
+  ties: Pick<FederationLinks, 'open'>,
   clock: Clock,
-  { zone, passage, withinMs }: PassageWish,
+  { zone, passage, withinMs }: CrossZoneRequest,
 ): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     let isLate = false;
@@ -61,7 +61,7 @@ export function passTo(
       // The caller will listen for the stream's errors. Until then they must not crash the peer.
       stream.on('error', () => undefined);
       if (isLate) stream.destroy();
-      if (await isThrough(stream)) return opened;
+      if (await isConnected(stream)) return opened;
       hangUp(stream);
       return failed(new SkeinError('unavailable', `nothing answers in zone ${zone}`));
     };
@@ -74,7 +74,7 @@ export function passTo(
 }
 
 /** Reads the status byte from the stream. */
-const isThrough = (stream: Duplex): Promise<boolean> =>
+const isConnected = (stream: Duplex): Promise<boolean> =>
   new Promise((resolve) => {
     const settle = (isIn: boolean): void => {
       stream.off('readable', look).off('end', refuse).off('close', refuse);
@@ -83,7 +83,7 @@ const isThrough = (stream: Duplex): Promise<boolean> =>
     const refuse = (): void => settle(false);
     const look = (): void => {
       const first = stream.read(1) as Uint8Array | null;
-      if (first !== null) settle(first[0] === THROUGH);
+      if (first !== null) settle(first[0] === CONNECTED);
     };
     stream.on('readable', look).on('end', refuse).on('close', refuse);
     if (stream.destroyed) refuse();
@@ -96,24 +96,27 @@ function hangUp(stream: Duplex, lastWord?: Uint8Array): void {
 }
 
 /** The handlers for incoming cross-zone connections. A handler refuses a connection by returning undefined. */
-export interface Entrances {
-  readonly service: (from: string, passage: ServicePassage) => Promise<Duplex | undefined>;
+export interface CrossZoneHandlers {
+  readonly service: (from: string, passage: ServiceTarget) => Promise<Duplex | undefined>;
   readonly api?: () => Promise<Duplex | undefined>;
 }
 
 /** Accepts connections from other zones. Returns a function that stops accepting them. */
-export const openEntrances = (ties: Pick<Ties, 'handle'>, entrances: Entrances): (() => void) =>
+export const acceptCrossZoneConnections = (
+  ties: Pick<FederationLinks, 'handle'>,
+  entrances: CrossZoneHandlers,
+): (() => void) =>
   ties.handle('connect', (from, header, guest) => {
     guest.on('error', () => guest.destroy());
     const refuse = (): void => hangUp(guest, Uint8Array.of(REFUSED));
-    const passage = passageSchema.safeParse(header);
+    const passage = crossZoneTargetSchema.safeParse(header);
     if (!passage.success) return refuse();
     const { data } = passage;
     const entering = data.to === 'api' ? entrances.api?.() : entrances.service(from, data);
     Promise.resolve(entering).then((inner) => {
       if (inner === undefined) return refuse();
       if (guest.destroyed) return void inner.destroy();
-      guest.write(Uint8Array.of(THROUGH));
+      guest.write(Uint8Array.of(CONNECTED));
       joinStreams(guest, inner);
     }, refuse);
   });

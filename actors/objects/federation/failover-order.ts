@@ -7,7 +7,7 @@ import type { ObjectView } from '../objects.ts';
 const ORIGIN = 50_000_000_000;
 
 /** Returns a string that sorts in failover order. */
-export function coveringOrder(
+export function failoverOrder(
   view: Pick<ObjectView, 'get'>,
   { metadata, spec }: Deployment,
 ): string {

@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf } from './charter.ts';
 import type { Absence, Absences } from './local-replicas.ts';
-import { standingOf } from './zone-records.ts';
+import { failoverStateOf } from './zone-records.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -23,7 +23,7 @@ export const absencesOf = (view: Records, zones: readonly string[], order = ''):
 function absenceOf(view: Records, zone: string, order: string): Absence | undefined {
   const entry = charterOf(view)?.zones[zone];
   if (entry === undefined) return { state: 'silent', covered: 1 };
-  const standing = standingOf(view, zone);
+  const standing = failoverStateOf(view, zone);
   const isLater = standing?.wave !== undefined && order > standing.wave.upTo;
   const covered = isLater ? 0 : (standing?.covered ?? 0);
   if (standing?.state === 'silent') return { state: 'silent', covered };

@@ -14,21 +14,21 @@ import { charterOf, ownZone, zonesPrefix } from './charter.ts';
 import type { Charter } from './charter.ts';
 
 /** Attached to the lease that another zone holds here: it exists while that zone is reachable. */
-export const heardPrefix = `${zonesPrefix}heard/`;
-export const heardKey = (zone: string): string => `${heardPrefix}${zone}`;
+export const reachablePrefix = `${zonesPrefix}heard/`;
+export const reachableKey = (zone: string): string => `${reachablePrefix}${zone}`;
 /** Exists once this zone has seen the other zone's lease expire. */
-export const silentPrefix = `${zonesPrefix}silent/`;
-export const silentKey = (zone: string): string => `${silentPrefix}${zone}`;
+export const unreachablePrefix = `${zonesPrefix}silent/`;
+export const unreachableKey = (zone: string): string => `${unreachablePrefix}${zone}`;
 /** How far this zone has mirrored a home zone: JSON with the epoch and revision of that zone's Raft log. */
-export const followedPrefix = `${zonesPrefix}followed/`;
+export const cursorsPrefix = `${zonesPrefix}followed/`;
 /** The namespaces of a home zone that this zone has mirrored completely: JSON with the namespaces as keys. */
-export const coveredPrefix = `${zonesPrefix}covered/`;
+export const syncedNamespacesPrefix = `${zonesPrefix}covered/`;
 /** The namespaces that this zone is handing over, from before it proposes the change until it knows a newer charter. */
-export const givenKey = `${zonesPrefix}given`;
+export const handoverKey = `${zonesPrefix}given`;
 /** Exists while a majority of voting zones confirms this zone's lease; attached to the lease of the charter duty. */
 export const confirmedKey = `${zonesPrefix}confirmed`;
 
-export interface Given {
+export interface Handover {
   /** The version of the charter under which this zone was the home zone. */
   readonly version: number;
   readonly namespaces: readonly string[];
@@ -40,7 +40,7 @@ export interface HomeFacts {
   readonly self: string;
   /** The newest charter that is known to be decided. */
   readonly charter: Charter;
-  readonly given: Given | undefined;
+  readonly given: Handover | undefined;
   /** Whether this zone still holds a lease at a majority of voting zones, none of which knows a newer charter. */
   readonly isConfirmed: boolean;
 }
@@ -60,9 +60,9 @@ export function homeRight(
 
 type Records = Pick<StoreView, 'get'>;
 
-export function givenBy(view: Records): Given | undefined {
-  const kv = view.get(givenKey);
-  return kv === undefined ? undefined : (JSON.parse(kv.value) as Given);
+export function handoverOf(view: Records): Handover | undefined {
+  const kv = view.get(handoverKey);
+  return kv === undefined ? undefined : (JSON.parse(kv.value) as Handover);
 }
 
 /** Whether this zone may write the namespace. Also `no` for a namespace that is not shared. */
@@ -70,5 +70,5 @@ export function holdsHome(view: Records, namespace: string): HomeRight {
   const [charter, self] = [charterOf(view), ownZone(view)];
   if (charter === undefined || self === undefined) return 'no';
   const isConfirmed = view.get(confirmedKey) !== undefined;
-  return homeRight({ self, charter, given: givenBy(view), isConfirmed }, namespace);
+  return homeRight({ self, charter, given: handoverOf(view), isConfirmed }, namespace);
 }

@@ -3,11 +3,11 @@
 // Every zone computes this independently, from the same replica distribution. Zones that reach each other arrive at
 // parts of the same total. A partitioned zone runs too many replicas, never too few.
 
-import type { Shares, Standing } from './zone-records.ts';
+import type { ReplicaDistribution, FailoverState } from './zone-records.ts';
 
 /** Why other zones run a zone's replicas. A drained zone is reachable, but its machines should be empty. */
 export interface Absence {
-  readonly state: Standing['state'] | 'drained';
+  readonly state: FailoverState['state'] | 'drained';
   /** The fraction of the zone's replicas that other zones run. */
   readonly covered: number;
 }
@@ -16,7 +16,7 @@ export interface Absence {
 export type Absences = ReadonlyMap<string, Absence>;
 
 /** The replicas that run now. */
-export interface Running {
+export interface RunningReplicas {
   /** How many replicas this zone last decided to run. */
   readonly here: number;
   /** How many replicas another zone has reported as available. */
@@ -24,13 +24,13 @@ export interface Running {
 }
 
 /** Removes a replica only once its replacement is available. */
-export function copiesHere(
-  shares: Shares,
+export function localReplicas(
+  shares: ReplicaDistribution,
   self: string,
   absences: Absences,
-  { here, availableIn }: Running,
+  { here, availableIn }: RunningReplicas,
 ): number {
-  const division = divide(shares, self, absences);
+  const division = divideReplicas(shares, self, absences);
   const wanted = division.get(self) ?? 0;
   if (here <= wanted) return wanted;
   let missing = 0;
@@ -41,8 +41,8 @@ export function copiesHere(
 }
 
 /** How many replicas each zone should run, from one zone's point of view. Zones without replicas are left out. */
-export function divide(
-  { copies, standIns, claims }: Shares,
+export function divideReplicas(
+  { copies, standIns, claims }: ReplicaDistribution,
   self: string,
   absences: Absences,
 ): ReadonlyMap<string, number> {

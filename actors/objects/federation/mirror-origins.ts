@@ -11,7 +11,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
-import { partOf } from './mirrored-kinds.ts';
+import { mirrorModeOf } from './mirrored-kinds.ts';
 import { zonesPrefix } from './charter.ts';
 
 export const originsPrefix = `${zonesPrefix}origins`;
@@ -21,7 +21,7 @@ export const originKey = (at: string): string => `${originsPrefix}${at}`;
 
 type Records = Pick<StoreView, 'get'>;
 
-export interface Origin {
+export interface MirrorOrigin {
   readonly revision: number;
   /** The zone that published the object. */
   readonly home: string;
@@ -33,11 +33,16 @@ export interface Origin {
 
 const HERE = 'here';
 
-export const formatOrigin = ({ revision, home, uid, isActedOnHere = false }: Origin): string =>
+export const formatOrigin = ({
+  revision,
+  home,
+  uid,
+  isActedOnHere = false,
+}: MirrorOrigin): string =>
   [revision, home, uid ?? '-', ...(isActedOnHere ? [HERE] : [])].join(' ').replace(/ -$/, '');
 
 /** Undefined if the object is not mirrored. */
-export function readOrigin(view: Records, at: string): Origin | undefined {
+export function readOrigin(view: Records, at: string): MirrorOrigin | undefined {
   const record = view.get(originKey(at));
   if (record === undefined || record.modRevision < (view.get(at)?.createRevision ?? 0))
     return undefined;
@@ -56,7 +61,7 @@ export const originOf = (view: Records, at: string): number | undefined =>
 
 /** Whether another zone runs this run-once workload, in which case controllers here leave it alone. */
 export function runsElsewhere(view: Records, key: ObjectKey): boolean {
-  if (partOf(key.kind) !== 'home') return false;
+  if (mirrorModeOf(key.kind) !== 'home') return false;
   const origin = readOrigin(view, storeKey(key));
   return origin !== undefined && origin.isActedOnHere !== true;
 }

@@ -7,7 +7,7 @@ import { controllerOf } from '../../kinds/meta/meta.ts';
 import { API_SERVICE } from '../routing/cluster-addresses.ts';
 import { isEnding } from '../finalizers.ts';
 
-export type Part =
+export type MirrorMode =
   /** Written in the home zone. Every zone acts on the object and maintains its own status. */
   | 'everywhere'
   /** Written in the home zone, which alone acts on the object. Other zones show it with the home zone's status. */
@@ -15,7 +15,7 @@ export type Part =
   /** Not mirrored: each zone has its own objects. */
   | 'own';
 
-export const PARTS: Readonly<Record<KindName, Part>> = {
+export const MIRROR_MODES: Readonly<Record<KindName, MirrorMode>> = {
   Namespace: 'everywhere',
   LimitRange: 'everywhere',
   ResourceQuota: 'everywhere',
@@ -87,7 +87,8 @@ export const PARTS: Readonly<Record<KindName, Part>> = {
 };
 
 /** CustomResourceDefinitions are local to each zone, and so are custom resources. */
-export const partOf = (kind: KindId): Part => (isCustom(kind) ? 'own' : PARTS[kind]);
+export const mirrorModeOf = (kind: KindId): MirrorMode =>
+  isCustom(kind) ? 'own' : MIRROR_MODES[kind];
 
 /** Run-once kinds: a workload that a home zone has started stays there when another zone becomes the home zone. */
 export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
@@ -99,8 +100,8 @@ export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
 ]);
 
 /** In the order of the table, so that the dependencies of pods are written first. */
-export const followedKinds: readonly KindName[] = (Object.keys(PARTS) as KindName[]).filter(
-  (kind) => PARTS[kind] !== 'own',
+export const mirroredKinds: readonly KindName[] = (Object.keys(MIRROR_MODES) as KindName[]).filter(
+  (kind) => MIRROR_MODES[kind] !== 'own',
 );
 
 /** The object's namespace, or its name if it is a Namespace. */
@@ -112,8 +113,8 @@ export const isMadeEverywhere = ({ kind, name }: ObjectKey): boolean =>
   kind === 'Namespace' || (kind === 'ServiceAccount' && name === 'default');
 
 /** Whether other zones mirror this object. An object that is being deleted counts as gone. */
-export function isAuthored(kind: KindId, object: KubernetesObject): boolean {
-  if (partOf(kind) === 'own' || controllerOf(object) !== undefined || isEnding(object))
+export function isMirrorable(kind: KindId, object: KubernetesObject): boolean {
+  if (mirrorModeOf(kind) === 'own' || controllerOf(object) !== undefined || isEnding(object))
     return false;
   switch (kind) {
     case 'ConfigMap':
@@ -124,7 +125,7 @@ export function isAuthored(kind: KindId, object: KubernetesObject): boolean {
     case 'Service':
       return !isOfApi(object);
     case 'PersistentVolumeClaim':
-      return isSaidBySomebody(object as PersistentVolumeClaim);
+      return isWrittenByClient(object as PersistentVolumeClaim);
     default:
       return true;
   }
@@ -135,7 +136,7 @@ const isOfApi = ({ metadata }: KubernetesObject): boolean =>
   metadata?.name === API_SERVICE.name && metadata.namespace === API_SERVICE.namespace;
 
 /** Whether a client wrote the claim. The claims that controllers create for StatefulSet pods have no managed fields. */
-const isSaidBySomebody = ({ metadata }: PersistentVolumeClaim): boolean =>
+const isWrittenByClient = ({ metadata }: PersistentVolumeClaim): boolean =>
   (metadata?.managedFields ?? []).some(
     ({ fieldsV1 }) => fieldsV1 !== undefined && 'f:spec' in fieldsV1,
   );

@@ -22,8 +22,8 @@ const place = ({ namespace, resource, name }: SharedName): string =>
 
 /** The workload or Service that a distribution or counts key refers to; undefined for other keys. */
 export function sharedNameOf(key: string): SharedName | undefined {
-  const path = key.startsWith(sharesPrefix)
-    ? key.slice(sharesPrefix.length)
+  const path = key.startsWith(distributionPrefix)
+    ? key.slice(distributionPrefix.length)
     : /^\/skein\/zones\/counts\/[^/]+\/(.*)$/.exec(key)?.[1];
   const [namespace, resource, name] = path?.split('/') ?? [];
   if (namespace === undefined || name === undefined) return undefined;
@@ -32,7 +32,7 @@ export function sharedNameOf(key: string): SharedName | undefined {
     : undefined;
 }
 
-export interface Shares {
+export interface ReplicaDistribution {
   /** The generation of the workload for which this was decided. */
   readonly generation: number;
   /** Replicas by zone, for every zone that has the namespace, including zones with none. */
@@ -48,11 +48,11 @@ export interface Shares {
   readonly claims?: Readonly<Record<string, string>>;
 }
 
-export const sharesPrefix = `${zonesPrefix}shares/`;
-export const sharesKey = (name: SharedName): string => `${sharesPrefix}${place(name)}`;
+export const distributionPrefix = `${zonesPrefix}shares/`;
+export const distributionKey = (name: SharedName): string => `${distributionPrefix}${place(name)}`;
 
 /** How many replicas run in a zone, or how many pods serve a Service there. */
-export interface Counts {
+export interface ZoneCounts {
   /** The generation that the zone's controller has observed. */
   readonly generation: number;
   readonly replicas: number;
@@ -69,7 +69,7 @@ export const countsKey = (zone: string, name: SharedName): string =>
   `${countsPrefix(zone)}${place(name)}`;
 
 /** A zone's failover state. Absent for a zone that runs all its replicas and has not been unreachable lately. */
-export interface Standing {
+export interface FailoverState {
   readonly state: 'silent' | 'returning';
   /** Milliseconds since the Unix epoch, by the writer's clock. */
   readonly sinceMs: number;
@@ -80,45 +80,48 @@ export interface Standing {
   /** The times of the zone's recent failovers. Each one delays its failback further. */
   readonly fellMs: readonly number[];
   /** Set during a staged failover to this zone. Absent when all replicas may run. */
-  readonly wave?: Wave;
+  readonly wave?: FailoverStage;
 }
 
-export interface Wave {
+export interface FailoverStage {
   /** Workloads up to this position in the failover order may run. */
   readonly upTo: string;
   readonly sinceMs: number;
 }
 
-export const standingsPrefix = `${zonesPrefix}standings/`;
-export const standingKey = (zone: string): string => `${standingsPrefix}${zone}`;
+export const failoverStatesPrefix = `${zonesPrefix}standings/`;
+export const failoverStateKey = (zone: string): string => `${failoverStatesPrefix}${zone}`;
 
 const read = (view: Records, key: string): unknown => {
   const kv = view.get(key);
   return kv === undefined ? undefined : JSON.parse(kv.value);
 };
 
-export const sharesOf = (view: Records, name: SharedName): Shares | undefined =>
-  read(view, sharesKey(name)) as Shares | undefined;
-export const countsOf = (view: Records, zone: string, name: SharedName): Counts | undefined =>
-  read(view, countsKey(zone, name)) as Counts | undefined;
+export const distributionOf = (view: Records, name: SharedName): ReplicaDistribution | undefined =>
+  read(view, distributionKey(name)) as ReplicaDistribution | undefined;
+export const countsOf = (view: Records, zone: string, name: SharedName): ZoneCounts | undefined =>
+  read(view, countsKey(zone, name)) as ZoneCounts | undefined;
 
-export const standingOf = (view: Records, zone: string): Standing | undefined =>
-  read(view, standingKey(zone)) as Standing | undefined;
+export const failoverStateOf = (view: Records, zone: string): FailoverState | undefined =>
+  read(view, failoverStateKey(zone)) as FailoverState | undefined;
 
 /** The zones that currently have a failover state. */
-export function standingsOf(view: Pick<StoreView, 'range'>): ReadonlyMap<string, Standing> {
-  const { kvs } = view.range(standingsPrefix, prefixEnd(standingsPrefix));
+export function failoverStatesOf(
+  view: Pick<StoreView, 'range'>,
+): ReadonlyMap<string, FailoverState> {
+  const { kvs } = view.range(failoverStatesPrefix, prefixEnd(failoverStatesPrefix));
   const standings = kvs.map(
-    ({ key, value }) => [key.slice(standingsPrefix.length), JSON.parse(value) as Standing] as const,
+    ({ key, value }) =>
+      [key.slice(failoverStatesPrefix.length), JSON.parse(value) as FailoverState] as const,
   );
   return new Map(standings.filter(([, { covered }]) => covered > 0));
 }
 
 /** Updates the record of what runs or serves in this zone. Without counts, there is no record. */
-export function keepOwnCounts(
+export function updateOwnCounts(
   view: Records,
   name: SharedName,
-  counts: Counts | undefined,
+  counts: ZoneCounts | undefined,
 ): readonly Operation[] {
   const self = ownZone(view);
   if (self === undefined) return [];

@@ -10,7 +10,7 @@ export interface OpenBlob {
 }
 
 /** Yields a single chunk, for sources that have all bytes at once. */
-export async function* onePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }
 

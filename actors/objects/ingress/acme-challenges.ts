@@ -6,14 +6,16 @@ export const ACME_NAMESPACE = 'kube-system';
 export const CHALLENGES_SECRET = 'skein-acme-challenges';
 
 /** The path at which authorities fetch challenge responses (RFC 8555 section 8.3). */
-const PLACE = '/.well-known/acme-challenge/';
+const CHALLENGE_PATH = '/.well-known/acme-challenge/';
 
 /** The challenge responses, by request path. */
-export function challengeAnswers(view: Pick<ObjectView, 'get'>): Readonly<Record<string, string>> {
+export function challengeResponses(
+  view: Pick<ObjectView, 'get'>,
+): Readonly<Record<string, string>> {
   const data = view.get('Secret', ACME_NAMESPACE, CHALLENGES_SECRET)?.data ?? {};
   return Object.fromEntries(
     Object.entries(data).map(([token, answer]) => [
-      `${PLACE}${token}`,
+      `${CHALLENGE_PATH}${token}`,
       Buffer.from(answer, 'base64').toString('latin1'),
     ]),
   );

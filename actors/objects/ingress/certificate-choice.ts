@@ -2,23 +2,23 @@
 
 import type { Claim, Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
-import { ownerKey, ownerName, placeKey, wildcardOf } from './http-routes.ts';
-import type { Certificate, HostPlace, RouteOwner, RouteProblem } from './http-routes.ts';
+import { ownerKey, ownerName, hostPortKey, wildcardOf } from './http-routes.ts';
+import type { Certificate, HostPort, RouteOwner, RouteProblem } from './http-routes.ts';
 
 /** Declared also while the Secret is missing, so that the claim keeps its ticket. */
-export const certificateClaim = (claims: Claims, owner: RouteOwner, place: HostPlace): Claim =>
-  claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${placeKey(place)}`);
+export const certificateClaim = (claims: Claims, owner: RouteOwner, place: HostPort): Claim =>
+  claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${hostPortKey(place)}`);
 
 interface Choice {
   readonly certificate: Certificate;
-  readonly place: HostPlace;
+  readonly place: HostPort;
   readonly claim: Claim;
 }
 
 /** `candidates` has the oldest object first, and only hosts that each may use. `served` has the hosts with routes. */
 export function chooseCertificates(
   candidates: readonly Certificate[],
-  served: readonly HostPlace[],
+  served: readonly HostPort[],
   claims: Claims,
   owners: HostOwners,
   problems: RouteProblem[],
@@ -31,21 +31,21 @@ export function chooseCertificates(
   );
   const chosen = new Map<string, Choice>();
   for (const choice of all) {
-    const first = chosen.get(placeKey(choice.place));
+    const first = chosen.get(hostPortKey(choice.place));
     if (first === undefined || choice.claim.ticket < first.claim.ticket) {
-      chosen.set(placeKey(choice.place), choice);
+      chosen.set(hostPortKey(choice.place), choice);
     }
   }
   for (const { claim } of chosen.values()) claim.take();
   for (const { certificate, place } of all) {
-    const [{ owner }, first] = [certificate, chosen.get(placeKey(place))!.certificate];
+    const [{ owner }, first] = [certificate, chosen.get(hostPortKey(place))!.certificate];
     if (first.owner.namespace === owner.namespace) continue;
     const message = `${place.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
     problems.push({ owner, reason: 'CertificateTaken', message });
   }
   // A host that is served with the default certificate keeps it when another namespace adds a wildcard certificate.
   for (const place of served) {
-    const at = (host: string): Choice | undefined => chosen.get(placeKey({ ...place, host }));
+    const at = (host: string): Choice | undefined => chosen.get(hostPortKey({ ...place, host }));
     const [wildcard, standard] = [at(wildcardOf(place.host)), at('')];
     if (at(place.host) !== undefined || wildcard === undefined || standard === undefined) continue;
     const hostOwner = owners.ownerOf(place) ?? '';
@@ -53,7 +53,7 @@ export function chooseCertificates(
     const since = Math.max(owners.ticketOf(hostOwner, place), standard.claim.ticket);
     const isForeign = ![hostOwner, standard.certificate.owner.namespace].includes(namespace);
     if (isForeign && !wildcard.claim.isInherited && wildcard.claim.ticket > since) {
-      chosen.set(placeKey(place), { ...standard, place });
+      chosen.set(hostPortKey(place), { ...standard, place });
     }
   }
   const hosts = new Map(candidates.map((certificate) => [certificate, [] as string[]]));

@@ -1,8 +1,8 @@
 // Which namespace owns a host: the one that it is reserved for, otherwise the one that claimed it first. Pure.
 
 import type { Claim, Claims } from './claims.ts';
-import { USUAL_DOORS, wildcardOf } from './http-routes.ts';
-import type { HostPlace } from './http-routes.ts';
+import { DEFAULT_LISTEN_PORTS, wildcardOf } from './http-routes.ts';
+import type { HostPort } from './http-routes.ts';
 import { reservedFor } from './reservations.ts';
 import type { Reservations } from './reservations.ts';
 
@@ -14,23 +14,23 @@ export interface HostRefusal {
 
 export interface HostOwners {
   /** All claims must be made before the first query. */
-  readonly claim: (namespace: string, place: HostPlace) => void;
+  readonly claim: (namespace: string, place: HostPort) => void;
   /** Infinity if the namespace has not claimed the host. */
-  readonly ticketOf: (namespace: string, place: HostPlace) => number;
-  readonly ownerOf: (place: HostPlace) => string | undefined;
+  readonly ticketOf: (namespace: string, place: HostPort) => number;
+  readonly ownerOf: (place: HostPort) => string | undefined;
   /** The owner of the host, or of a wildcard for it, if that is another namespace that came first. */
-  readonly rivalOf: (namespace: string, place: HostPlace) => string | undefined;
+  readonly rivalOf: (namespace: string, place: HostPort) => string | undefined;
   /** A Gateway gets no host of another namespace, except for a route of that namespace. */
   readonly refuseGateway: (
     gatewayNamespace: string,
     routeNamespace: string,
-    place: HostPlace,
+    place: HostPort,
   ) => HostRefusal | undefined;
 }
 
 /** Ports 80 and 443 are claimed together, as are the wildcards of Ingresses and Gateways. */
-export const hostKey = ({ port, host }: HostPlace): string =>
-  `${USUAL_DOORS.some((door) => door.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
+export const hostKey = ({ port, host }: HostPort): string =>
+  `${DEFAULT_LISTEN_PORTS.some((door) => door.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
 
 /** Refuses a host that is reserved for none of these namespaces. */
 export function refuseReserved(
@@ -46,7 +46,7 @@ export function refuseReserved(
 
 export function createHostOwners(claims: Claims, reservations: Reservations): HostOwners {
   const sites = new Map<string, { first: string; readonly claims: Map<string, Claim> }>();
-  const claimOf = (namespace: string, place: HostPlace): Claim | undefined =>
+  const claimOf = (namespace: string, place: HostPort): Claim | undefined =>
     sites.get(hostKey(place))?.claims.get(namespace);
   const ticketOf: HostOwners['ticketOf'] = (namespace, place) =>
     claimOf(namespace, place)?.ticket ?? Infinity;

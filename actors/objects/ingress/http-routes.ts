@@ -85,7 +85,7 @@ export interface Certificate {
 }
 
 /** A port on which the proxy listens. */
-export interface Door {
+export interface ListenPort {
   /** The port on the machines. */
   readonly port: number;
   /** The port that clients know. */
@@ -94,12 +94,12 @@ export interface Door {
   readonly type: 'http' | 'https' | 'tls' | 'tcp';
 }
 
-export interface HostPlace {
+export interface HostPort {
   readonly port: number;
   readonly host: string;
 }
 
-export const placeKey = ({ port, host }: HostPlace): string => `${port} ${host}`;
+export const hostPortKey = ({ port, host }: HostPort): string => `${port} ${host}`;
 
 /** The wildcard that stands for a host's first label. */
 export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
@@ -110,7 +110,7 @@ export const withoutEndSlashes = (path: string): string => path.replace(/(?<!\/)
 /** HAProxy reads its maps in chunks of 16 kB, and would take the rest of a longer path for another entry. */
 export const PATH_LIMIT = 4_000;
 
-export interface HostRoutes extends HostPlace {
+export interface HostRoutes extends HostPort {
   /** The first matching route wins. */
   readonly routes: readonly HttpRoute[];
 }
@@ -128,7 +128,7 @@ export interface RouteProblem {
 }
 
 export interface HttpRoutes {
-  readonly doors: readonly Door[];
+  readonly doors: readonly ListenPort[];
   /** Hosts in the order of their ports and names. A request goes to its own host, else to the wildcard, else to the empty one. */
   readonly hosts: readonly HostRoutes[];
   /** The default backend: on the default ports, it gets the requests that match no path of their host. */
@@ -143,7 +143,7 @@ export interface HttpRoutes {
 export const TLS_PORT = 443;
 
 /** The ports of Ingresses. */
-export const USUAL_DOORS: readonly Door[] = [
+export const DEFAULT_LISTEN_PORTS: readonly ListenPort[] = [
   { port: 80, shown: 80, type: 'http' },
   { port: TLS_PORT, shown: TLS_PORT, type: 'https' },
 ];

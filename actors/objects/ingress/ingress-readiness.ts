@@ -10,7 +10,7 @@ import type { ObjectView } from '../objects.ts';
 export const INGRESS_CONDITION = 'IngressReady';
 
 /** The condition is absent when there is nothing to serve. */
-export interface IngressStanding {
+export interface IngressReadiness {
   readonly isReady: boolean;
   /** One CamelCase word. */
   readonly reason:
@@ -27,11 +27,11 @@ export interface IngressStanding {
   readonly message: string;
 }
 
-export const standingCondition = ({
+export const readinessCondition = ({
   isReady,
   reason,
   message,
-}: IngressStanding): Omit<NodeCondition, 'lastTransitionTime'> => ({
+}: IngressReadiness): Omit<NodeCondition, 'lastTransitionTime'> => ({
   type: INGRESS_CONDITION,
   status: isReady ? 'True' : 'False',
   reason,
@@ -39,7 +39,7 @@ export const standingCondition = ({
 });
 
 /** The addresses at which a machine serves Ingresses; empty if it does not, or is not ready. */
-export function answersAt(node: Stored<'Node'> | undefined): readonly string[] {
+export function servingAddressesOf(node: Stored<'Node'> | undefined): readonly string[] {
   const { conditions, addresses = [] } = node?.status ?? {};
   const isAnswering = [INGRESS_CONDITION, 'Ready'].every((type) =>
     isConditionTrue(conditions, type),
@@ -52,8 +52,8 @@ export function answersAt(node: Stored<'Node'> | undefined): readonly string[] {
 }
 
 /** The addresses at which Ingresses are served, sorted. */
-export const answeringAddresses = (view: Pick<ObjectView, 'list'>): readonly string[] =>
-  [...new Set(view.list('Node').flatMap(answersAt))].sort();
+export const servingAddresses = (view: Pick<ObjectView, 'list'>): readonly string[] =>
+  [...new Set(view.list('Node').flatMap(servingAddressesOf))].sort();
 
 /** A machine that should serve Ingresses but does not. */
 export interface ClosedNode {
@@ -73,7 +73,7 @@ export const closedNodes = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
   });
 
 /** The status of a machine that serves all ports except these, with the reason for each. */
-export const standingWithout = (ports: ReadonlyMap<number, string>): IngressStanding => ({
+export const readinessWithout = (ports: ReadonlyMap<number, string>): IngressReadiness => ({
   isReady: true,
   reason: 'AnswersInPart',
   message: [...ports].map(([port, why]) => `port ${port}: ${why}`).join('; '),
@@ -97,7 +97,7 @@ export const closedPorts = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
 /** The maximum number of machines to name in a message. */
 const NAMED_LIMIT = 3;
 
-export const toldOf = (closed: readonly ClosedNode[]): string =>
+export const describeNodes = (closed: readonly ClosedNode[]): string =>
   closed
     .slice(0, NAMED_LIMIT)
     .map(({ node, message }) => `${node}: ${message}`)
@@ -113,7 +113,7 @@ export function portsOfOthers(
   );
   return wanted.flatMap(({ protocol, port }) =>
     nodes.flatMap((node) => {
-      const rivals = answersAt(node).flatMap(
+      const rivals = servingAddressesOf(node).flatMap(
         (address) => table.rivalOf(PROXY, { address, protocol, port }) ?? [],
       );
       const message = `port ${port} belongs to ${rivals[0]}`;
@@ -134,5 +134,5 @@ export function addressesFor(
   const open = nodes.filter(({ metadata }) =>
     ports.some((port) => !taken.has(`${metadata?.name} ${port}`)),
   );
-  return [...new Set(open.flatMap(answersAt))].sort();
+  return [...new Set(open.flatMap(servingAddressesOf))].sort();
 }

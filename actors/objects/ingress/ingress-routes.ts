@@ -8,7 +8,7 @@ import type { Expense } from './budget.ts';
 import { pemOf } from './certificates.ts';
 import { refuseReserved } from './host-owners.ts';
 import type { HostSettings } from './host-settings.ts';
-import { PATH_LIMIT, TLS_PORT, USUAL_DOORS, withoutEndSlashes } from './http-routes.ts';
+import { PATH_LIMIT, TLS_PORT, DEFAULT_LISTEN_PORTS, withoutEndSlashes } from './http-routes.ts';
 import type {
   Certificate,
   HttpBackend,
@@ -115,14 +115,15 @@ type Report = (reason: string, message: string) => void;
 const WHOLE: PathMatch = { type: 'prefix', path: '/' };
 
 function routeEntries(routes: readonly HttpRoute[], annotated: AnnotatedSettings): number {
-  const perRoute = USUAL_DOORS.length + textEntries([annotated.settings, annotated.rewriteTarget]);
+  const perRoute =
+    DEFAULT_LISTEN_PORTS.length + textEntries([annotated.settings, annotated.rewriteTarget]);
   const sections = new Set(
     routes.map(({ backends: [first], path, settings: { rewrite } }) =>
       [first?.service, first?.port, rewrite?.type === 'pattern' && path.path].join(),
     ),
   );
   return routes.reduce(
-    (sum, { path }) => sum + perRoute + USUAL_DOORS.length * textEntries(path.path),
+    (sum, { path }) => sum + perRoute + DEFAULT_LISTEN_PORTS.length * textEntries(path.path),
     sections.size * SECTION_ENTRIES,
   );
 }

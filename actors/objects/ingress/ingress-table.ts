@@ -5,7 +5,7 @@ import { compareTickets } from './claims.ts';
 import type { Claims } from './claims.ts';
 import type { HostOwners } from './host-owners.ts';
 import { applyHostSettings } from './host-settings.ts';
-import { ownerKey, ownerName, TLS_PORT, USUAL_DOORS } from './http-routes.ts';
+import { ownerKey, ownerName, TLS_PORT, DEFAULT_LISTEN_PORTS } from './http-routes.ts';
 import type { Certificate, HttpRoute, RouteProblem } from './http-routes.ts';
 import type { ReadIngress } from './ingress-routes.ts';
 
@@ -57,7 +57,9 @@ export function ingressTable(
   const fallback = chooseFallback(ingresses, claims, problems);
   return {
     routes: ingresses.flatMap(({ routes }) =>
-      routes.map(complete).flatMap((route) => USUAL_DOORS.map(({ port }) => ({ ...route, port }))),
+      routes
+        .map(complete)
+        .flatMap((route) => DEFAULT_LISTEN_PORTS.map(({ port }) => ({ ...route, port }))),
     ),
     fallback: fallback && complete(fallback),
     certificates: ingresses.flatMap(({ owner, certificates, hosts }) => {

@@ -5,7 +5,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import type { ObjectView } from '../objects.ts';
 import { ownerKey } from './http-routes.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
-import { answersAt, INGRESS_CONDITION } from './ingress-readiness.ts';
+import { servingAddressesOf, INGRESS_CONDITION } from './ingress-readiness.ts';
 
 const MESSAGES = {
   pattern: 'HAProxy rejects one of its regular expressions, so that match gets no requests',
@@ -39,7 +39,7 @@ export function formatRejections(
     .sort((a, b) => a.turn - b.turn);
   const before = view
     .list('Node')
-    .filter((one) => (one.metadata?.name ?? '') < node && answersAt(one).length > 0);
+    .filter((one) => (one.metadata?.name ?? '') < node && servingAddressesOf(one).length > 0);
   if (before.length >= LISTING_NODES) return `${HEADING} some objects`;
   let bytes = 0;
   const listed = items.filter(({ text }) => (bytes += text.length + 1) <= LIST_BYTES_LIMIT);
@@ -51,7 +51,7 @@ export const rejectionText = (node: Stored<'Node'> | undefined): string =>
 
 /** The rejections that the serving Nodes have listed, without duplicates. */
 export function readRejections(view: Pick<ObjectView, 'list'>): readonly RouteProblem[] {
-  const nodes = view.list('Node').filter((node) => answersAt(node).length > 0);
+  const nodes = view.list('Node').filter((node) => servingAddressesOf(node).length > 0);
   return [...new Set(nodes.flatMap((node) => rejectionText(node).split(' ')))].flatMap((item) => {
     const [, kind, namespace = '', name = '', part = ''] =
       /^(\w+)\/([^/]+)\/([^/]+):(\w+)$/.exec(item) ?? [];

@@ -6,7 +6,7 @@ import { hostKey } from './host-owners.ts';
 import type { HostOwners } from './host-owners.ts';
 import { ownerKey, ownerName, withoutEndSlashes } from './http-routes.ts';
 import type {
-  HostPlace,
+  HostPort,
   HostRoutes,
   HttpRoute,
   PathMatch,
@@ -36,13 +36,13 @@ export const pathClaim = (claims: Claims, route: HttpRoute): Claim =>
 /** `candidates` has the oldest object first. The hosts of `places` are in the result even without routes. */
 export function arrangeRoutes(
   candidates: readonly HttpRoute[],
-  places: readonly HostPlace[],
+  places: readonly HostPort[],
   claims: Claims,
   owners: HostOwners,
   problems: RouteProblem[],
 ): readonly HostRoutes[] {
-  const hosts = new Map<string, HostPlace & { readonly contenders: Contender[] }>();
-  const contendersAt = ({ port, host }: HostPlace): Contender[] => {
+  const hosts = new Map<string, HostPort & { readonly contenders: Contender[] }>();
+  const contendersAt = ({ port, host }: HostPort): Contender[] => {
     const key = `${port} ${host}`;
     if (!hosts.has(key)) hosts.set(key, { port, host, contenders: [] });
     return hosts.get(key)!.contenders;

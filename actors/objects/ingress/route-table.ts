@@ -13,10 +13,16 @@ import { deepWildcard, readGateways } from './gateway/gateway-routes.ts';
 import type { ReadGateway, ReadGateways } from './gateway/gateway-routes.ts';
 import { claimGatewayHosts, gatewayTable } from './gateway/gateway-table.ts';
 import { createHostOwners } from './host-owners.ts';
-import { ownerKey, ownerName, placeKey, USUAL_DOORS, wildcardOf } from './http-routes.ts';
+import {
+  ownerKey,
+  ownerName,
+  hostPortKey,
+  DEFAULT_LISTEN_PORTS,
+  wildcardOf,
+} from './http-routes.ts';
 import type {
-  Door,
-  HostPlace,
+  ListenPort,
+  HostPort,
   HostRoutes,
   HttpRoute,
   HttpRoutes,
@@ -91,9 +97,9 @@ export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): Rout
 
   const { fallback, tlsHosts, certifiableHosts } = ingresses;
   const hasIngresses = ingresses.routes.length > 0 || fallback !== undefined;
-  const doors = distinctPorts([...(hasIngresses ? USUAL_DOORS : []), ...gateways.doors]);
+  const doors = distinctPorts([...(hasIngresses ? DEFAULT_LISTEN_PORTS : []), ...gateways.doors]);
   const routes = [...ingresses.routes, ...gateways.routes];
-  const places = [...gateways.places, ...reservedPlaces(reservations, doors, routes)];
+  const places = [...gateways.places, ...reservedHostPorts(reservations, doors, routes)];
   const hosts = arrangeRoutes(routes, places, claims, owners, problems);
   const certificates = [...ingresses.certificates, ...gateways.certificates];
   return {
@@ -112,14 +118,14 @@ export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): Rout
 }
 
 /** A reserved host has an entry even without routes, so that wider routes of other namespaces do not get its requests. */
-function reservedPlaces(
+function reservedHostPorts(
   reservations: Reservations,
-  doors: readonly Door[],
+  doors: readonly ListenPort[],
   routes: readonly HttpRoute[],
-): readonly HostPlace[] {
+): readonly HostPort[] {
   if (reservations.hosts.size === 0) return [];
   const wildcards = new Set(routes.map(({ host }) => host.replace('**', '*')));
-  const usual = doors.filter(({ port }) => USUAL_DOORS.some((door) => door.port === port));
+  const usual = doors.filter(({ port }) => DEFAULT_LISTEN_PORTS.some((door) => door.port === port));
   return [...reservations.hosts].flatMap(([host, namespace]) => {
     const wildcard = wildcardOf(host);
     const isCovered =
@@ -161,12 +167,12 @@ function streamsBeside(
       .filter(({ owner: { namespace }, host }) =>
         [host, wildcardOf(host)].some((name) => secured.has(`${namespace} ${name}`)),
       )
-      .map((route) => [placeKey(route), route.owner]),
+      .map((route) => [hostPortKey(route), route.owner]),
   );
-  const free = streams.filter((stream) => !holders.has(placeKey(stream)));
+  const free = streams.filter((stream) => !holders.has(hostPortKey(stream)));
   const partlyServed = new Set(free.map(({ owner }) => owner));
   for (const { owner, ...place } of streams) {
-    const holder = holders.get(placeKey(place));
+    const holder = holders.get(hostPortKey(place));
     if (holder === undefined) continue;
     const message = `${place.host} belongs to ${ownerName(holder)}, which has a certificate for it`;
     problems.push({ owner, reason: 'HostnameTaken', message, isPartial: partlyServed.has(owner) });
@@ -175,7 +181,7 @@ function streamsBeside(
 }
 
 /** One for HTTP and one for streams. */
-const distinctPorts = (doors: readonly Door[]): readonly Door[] =>
+const distinctPorts = (doors: readonly ListenPort[]): readonly ListenPort[] =>
   [...new Map(doors.toReversed().map((door) => [`${door.port} ${door.type}`, door])).values()].sort(
     (a, b) => a.port - b.port || (a.type < b.type ? -1 : 1),
   );

@@ -10,7 +10,7 @@ import { CLAIMS_END, CLAIMS_KEY, claimsKeyOf, formatNumbers, readClaimRecords } 
 import { GATEWAY_KINDS } from './gateway/gateway-kinds.ts';
 import { ownerKey } from './http-routes.ts';
 import type { RouteOwner, RouteProblem } from './http-routes.ts';
-import { answersAt } from './ingress-readiness.ts';
+import { servingAddressesOf } from './ingress-readiness.ts';
 import { readRejections, rejectionText } from './rejections.ts';
 import { httpRoutes } from './route-table.ts';
 import type { RouteTable } from './route-table.ts';
@@ -97,7 +97,7 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
   };
   const nodeChanged = ({ object, previous }: ObjectChange): void => {
     const [next, old] = ([object, previous] as (Stored<'Node'> | undefined)[]).map((node) =>
-      answersAt(node).length === 0 ? '' : rejectionText(node),
+      servingAddressesOf(node).length === 0 ? '' : rejectionText(node),
     );
     if (next !== old) invalidate();
   };

@@ -4,11 +4,11 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
-/** A measurement is cached for this long, or until this process has added `BELIEVED_BYTES`. */
-const BELIEVED_MS = 60_000;
-const BELIEVED_BYTES = 8 * 1024 * 1024;
+/** A measurement is cached for this long, or until this process has added `REMEASURE_AFTER_BYTES`. */
+const SIZE_TTL_MS = 60_000;
+const REMEASURE_AFTER_BYTES = 8 * 1024 * 1024;
 /** No file is refused based on an older measurement: the inbox may have been emptied since. */
-const REFUSING_MS = 1_000;
+const REFUSAL_TTL_MS = 1_000;
 /** The number of files to stat per turn of the event loop, which takes a fraction of a millisecond. */
 const TURN_FILES = 100;
 
@@ -37,16 +37,16 @@ const countNow = (inbox: string): Count =>
   );
 
 /** Reserves space for a file of this size. Returns false if it does not fit. */
-export function takeRoom(inbox: string, limitBytes: number, size: number): boolean {
+export function reserveInboxSpace(inbox: string, limitBytes: number, size: number): boolean {
   if (limitBytes === Infinity) return true;
   const ageOf = ({ atMs }: Count): number => Date.now() - atMs;
   const fits = ({ bytes, addedBytes }: Count): boolean => bytes + addedBytes + size <= limitBytes;
   let count = counts.get(inbox);
   if (
     count === undefined ||
-    ageOf(count) > BELIEVED_MS ||
-    count.addedBytes > BELIEVED_BYTES ||
-    (!fits(count) && ageOf(count) > REFUSING_MS)
+    ageOf(count) > SIZE_TTL_MS ||
+    count.addedBytes > REMEASURE_AFTER_BYTES ||
+    (!fits(count) && ageOf(count) > REFUSAL_TTL_MS)
   ) {
     count = countNow(inbox);
   }

@@ -5,9 +5,9 @@
 
 import { copyFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { takeRoom } from './inbox-space.ts';
+import { reserveInboxSpace } from './inbox-space.ts';
 import { filesOfLog } from './rotated-files.ts';
-import type { LetGo } from './rotated-files.ts';
+import type { DisposeFile } from './rotated-files.ts';
 
 export interface LogInbox {
   readonly path: string;
@@ -27,8 +27,8 @@ export const logNameText = ({ podUid, name, attempt }: LogName): string =>
   `${podUid}_${name}_${attempt}`;
 
 /** Hands the files of the named log over to the archive. Without an inbox, they are deleted. */
-export const letGoTo =
-  (inbox: LogInbox | undefined, log: string): LetGo =>
+export const handOverTo =
+  (inbox: LogInbox | undefined, log: string): DisposeFile =>
   ({ path, number }) => {
     // The writer has not opened it, or could not.
     const found = statSync(path, { throwIfNoEntry: false });
@@ -45,7 +45,7 @@ export const letGoTo =
 function hasMoved(path: string, size: number, inbox: LogInbox, name: string): boolean {
   const target = join(inbox.path, name);
   try {
-    if (!takeRoom(inbox.path, inbox.limitBytes, size)) return false;
+    if (!reserveInboxSpace(inbox.path, inbox.limitBytes, size)) return false;
     try {
       renameSync(path, target);
     } catch (error) {
@@ -88,6 +88,6 @@ export const isLossNote = (name: string): boolean => name.startsWith('.') && nam
  * Hands over all files of a finished log. The newest goes first, because the other files have their numbers in their
  * names, so the numbers stay the same if this is interrupted and repeated.
  */
-export function letGoAll(path: string, letGo: LetGo): void {
+export function handOverAll(path: string, letGo: DisposeFile): void {
   for (const file of filesOfLog(path).toReversed()) letGo(file);
 }

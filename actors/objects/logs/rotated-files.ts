@@ -11,9 +11,9 @@ export interface FileOfLog {
 }
 
 /** Disposes of a file that its log no longer needs. */
-export type LetGo = (file: FileOfLog) => void;
+export type DisposeFile = (file: FileOfLog) => void;
 
-const deleteFile: LetGo = ({ path }) => rmSync(path, { force: true });
+const deleteFile: DisposeFile = ({ path }) => rmSync(path, { force: true });
 
 /** Oldest first. The last one is `path` itself, even if its writer has not opened it yet. */
 export function filesOfLog(path: string): readonly FileOfLog[] {
@@ -32,7 +32,7 @@ export const newestNumber = (path: string): number => filesOfLog(path).at(-1)!.n
  * Rotates the log: renames the newest file and disposes of the oldest, so that `most` remain once the writer has opened
  * the next.
  */
-export function moveAside(path: string, most: number, letGo: LetGo = deleteFile): void {
+export function rotateFiles(path: string, most: number, letGo: DisposeFile = deleteFile): void {
   // If the file is missing, it was moved before, and its writer could not open a new one.
   if (existsSync(path)) {
     renameSync(path, `${path}.${String(newestNumber(path)).padStart(6, '0')}`);

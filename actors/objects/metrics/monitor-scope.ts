@@ -13,7 +13,7 @@ interface Reaching extends KubernetesObject {
 }
 
 /** A monitor that names no namespace means its own. */
-export function reachOf(monitor: KubernetesObject): 'all' | readonly unknown[] {
+export function monitoredNamespaces(monitor: KubernetesObject): 'all' | readonly unknown[] {
   const { any, matchNames } = (monitor as Reaching).spec?.namespaceSelector ?? {};
   if (any === true) return 'all';
   const isNaming = Array.isArray(matchNames) && matchNames.length > 0;

@@ -1,7 +1,7 @@
 // The resource usage of nodes and their containers, as their peers measure it: a port for `kubectl top` and
 // autoscalers.
 
-export interface Used {
+export interface ResourceUsage {
   /** In nanocores. */
   readonly cpuNanoCores: number;
   readonly memoryBytes: number;
@@ -12,9 +12,9 @@ export interface NodeUsage {
   readonly takenAtMs: number;
   /** The time over which it was measured. */
   readonly windowMs: number;
-  readonly node: Used;
+  readonly node: ResourceUsage;
   /** The containers of each pod, by its uid. */
-  readonly pods: ReadonlyMap<string, readonly (Used & { readonly name: string })[]>;
+  readonly pods: ReadonlyMap<string, readonly (ResourceUsage & { readonly name: string })[]>;
 }
 
 export interface UsageCollection {

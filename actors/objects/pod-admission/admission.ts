@@ -2,7 +2,7 @@
 //
 //   bounds and defaults of the namespace -> its account -> its priority -> its runtime's overhead --> counted (quota.ts)
 
-import type { Admitting, Admission } from './pod-admission.ts';
+import type { PodAdmissionContext, Admission } from './pod-admission.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import { validateResources } from '../../kinds/pod/resource-validation.ts';
@@ -28,7 +28,7 @@ export interface Refusal {
 }
 
 /** The given pod is not changed. */
-export function admitPod(pod: Pod, admitting: Admitting): Pod | Refusal {
+export function admitPod(pod: Pod, admitting: PodAdmissionContext): Pod | Refusal {
   let admitted = pod;
   for (const admit of admissions) {
     const next = admit(admitted, admitting);

@@ -1,10 +1,10 @@
 // Sets a pod's priority from its PriorityClass.
 
 import type { PriorityClass } from 'kubernetes-types/scheduling/v1.d.ts';
-import type { Admission, Admitting } from './pod-admission.ts';
+import type { Admission, PodAdmissionContext } from './pod-admission.ts';
 
 /** If several classes are the global default, the one with the lowest value counts. */
-function globalDefault({ view }: Admitting): Readonly<PriorityClass> | undefined {
+function globalDefault({ view }: PodAdmissionContext): Readonly<PriorityClass> | undefined {
   return view
     .list('PriorityClass')
     .filter((one) => one.globalDefault === true)

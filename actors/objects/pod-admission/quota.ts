@@ -38,7 +38,7 @@ const parsed = (amounts: Amounts | undefined, name: string): Quantity =>
 const COMPUTE = /^(?:(requests|limits)\.)?(cpu|memory)$/;
 
 /** Amounts as text, such as `pods=1,requests.cpu=2`. */
-const told = (amounts: ReadonlyMap<string, Quantity>): string =>
+const formatAmounts = (amounts: ReadonlyMap<string, Quantity>): string =>
   [...amounts]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, amount]) => `${name}=${formatQuantity(amount)}`)
@@ -108,7 +108,7 @@ export function chargeQuotas(
     const name = quota.metadata?.name ?? '';
     const requested = new Map<string, Quantity>();
     for (const creation of creations) {
-      const silent = unsaid(quota, creation);
+      const silent = unspecifiedResources(quota, creation);
       if (silent !== '') return refused(`failed quota: ${name}: must specify ${silent}`);
       add(requested, Object.keys(hard), quota, creation);
       const { kind, before } = creation;
@@ -127,7 +127,7 @@ export function chargeQuotas(
     const over = [...next].filter(([of, sum]) => compareQuantities(sum, parsed(hard, of)) > 0);
     if (over.length > 0) {
       const of = (amountOf: (name: string) => Quantity): string =>
-        told(new Map(over.map(([one]) => [one, amountOf(one)])));
+        formatAmounts(new Map(over.map(([one]) => [one, amountOf(one)])));
       return refused(
         `exceeded quota: ${name}, requested: ${of((one) => requested.get(one)!)}, ` +
           `used: ${of((one) => parsed(used, one))}, limited: ${of((one) => parsed(hard, one))}`,
@@ -157,7 +157,7 @@ const refused = (why: string): SkeinError =>
   new SkeinError('forbidden', why, { reason: 'admission' });
 
 /** Lists what the quota limits and containers do not specify, such as `limits.cpu for: main; memory for: main`. */
-function unsaid(quota: Stored<'ResourceQuota'>, { kind, object }: Creation): string {
+function unspecifiedResources(quota: Stored<'ResourceQuota'>, { kind, object }: Creation): string {
   if (kind !== 'Pod' || !isScoped(quota, object)) return '';
   const { containers = [], initContainers = [] } = (object as Pod).spec ?? {};
   return Object.keys(quota.spec?.hard ?? {})

@@ -2,7 +2,7 @@
 
 import type { Container, Pod, ServiceAccount, Volume } from 'kubernetes-types/core/v1.d.ts';
 import { randomNameSuffix } from '../../kinds/meta/meta.ts';
-import type { Admission, Admitting } from './pod-admission.ts';
+import type { Admission, PodAdmissionContext } from './pod-admission.ts';
 
 /** Each namespace gets this account soon after its creation, so pods need not wait for it. */
 const DEFAULT_ACCOUNT = 'default';
@@ -17,7 +17,7 @@ const FILE_MODE = 0o644;
  * Only a container engine can put a token where clients look for it. Plain processes of the machine would all share
  * that path, so a zone without any engine makes no tokens for pods.
  */
-function hasContainers(admitting: Admitting): boolean {
+function hasContainers(admitting: PodAdmissionContext): boolean {
   const known = answers.get(admitting);
   if (known !== undefined) return known;
   const nodes = admitting.view.list('Node');
@@ -29,7 +29,7 @@ function hasContainers(admitting: Admitting): boolean {
 }
 
 /** All nodes are checked only once, however many pods are admitted together. */
-const answers = new WeakMap<Admitting, boolean>();
+const answers = new WeakMap<PodAdmissionContext, boolean>();
 
 const tokenVolume = (name: string): Volume => ({
   name,
@@ -50,7 +50,7 @@ const tokenVolume = (name: string): Volume => ({
 });
 
 /** Containers that already mount something there keep it. */
-function withToken(pod: Pod, admitting: Admitting): Pod {
+function withToken(pod: Pod, admitting: PodAdmissionContext): Pod {
   const spec = pod.spec!;
   const hasOwn = ({ volumeMounts }: Container): boolean =>
     (volumeMounts ?? []).some(({ mountPath }) => mountPath === TOKEN_DIRECTORY);

@@ -7,15 +7,15 @@ import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { isReplicated } from '../storage/replicated-volumes.ts';
 import { isForManyNodes } from '../storage/volume-holders.ts';
 import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../storage/volume-claims.ts';
-import type { Admission, Admitting } from './pod-admission.ts';
+import type { Admission, PodAdmissionContext } from './pod-admission.ts';
 
 /** Whether other machines can reach the volume too. They cannot reach this machine's directories. */
-const isElsewhere = (volume: Stored<'PersistentVolume'>): boolean =>
+const isNetworkVolume = (volume: Stored<'PersistentVolume'>): boolean =>
   (volume.spec?.local === undefined && volume.spec?.hostPath === undefined) || isReplicated(volume);
 
 /** A pod's own ephemeral volumes are not shared with any other pod. */
 function isSingle(
-  view: Admitting['view'],
+  view: PodAdmissionContext['view'],
   namespace: string,
   { persistentVolumeClaim, iscsi }: Volume,
 ): boolean {
@@ -24,18 +24,21 @@ function isSingle(
   const claim = view.get('PersistentVolumeClaim', namespace, persistentVolumeClaim.claimName);
   if (claim === undefined || isForManyNodes({ spec: claim.spec ?? {} })) return false;
   const volume = view.get('PersistentVolume', '', claim.spec?.volumeName ?? '');
-  if (volume !== undefined) return isElsewhere(volume);
+  if (volume !== undefined) return isNetworkVolume(volume);
   const className = storageClassOf(claim);
   const { provisioner = LOCAL_PROVISIONER } = view.get('StorageClass', '', className) ?? {};
   if (provisioner !== NO_PROVISIONER) return provisioner !== LOCAL_PROVISIONER;
   // The claim will be bound to a pre-provisioned volume, usually a disk of a single machine.
   return view
     .list('PersistentVolume')
-    .some((one) => storageClassOf(one) === className && isElsewhere(one));
+    .some((one) => storageClassOf(one) === className && isNetworkVolume(one));
 }
 
 /** Whether the pod writes to a volume for one node at a time, which other nodes can take over. */
-export const writesToMovableVolume = (view: Admitting['view'], pod: Readonly<Pod>): boolean =>
+export const writesToMovableVolume = (
+  view: PodAdmissionContext['view'],
+  pod: Readonly<Pod>,
+): boolean =>
   (pod.spec?.volumes ?? []).some((one) => isSingle(view, pod.metadata?.namespace ?? '', one));
 
 /** An explicit setting on the pod is left unchanged. */

@@ -17,7 +17,7 @@ export type BudgetVerdict =
   | { readonly type: 'ambiguous' };
 
 /** A pod that is not ready may be evicted without the budget, unless other pods are missing as well. */
-function mayGoUnasked(pod: Pod, { spec, status }: PodDisruptionBudget): boolean {
+function mayBypassBudget(pod: Pod, { spec, status }: PodDisruptionBudget): boolean {
   if (isPodReady(pod)) return false;
   if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true;
   const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {};
@@ -25,14 +25,14 @@ function mayGoUnasked(pod: Pod, { spec, status }: PodDisruptionBudget): boolean 
 }
 
 /** Whether the pod may be evicted now, and the change to its budget if it is. */
-export function askBudget(view: ObjectView, pod: Pod): BudgetVerdict {
+export function checkBudget(view: ObjectView, pod: Pod): BudgetVerdict {
   const { namespace = '', labels } = pod.metadata ?? {};
   const isRunning =
     !isPodTerminal(pod) && !isPodTerminating(pod) && pod.status?.phase !== 'Pending';
   const budgets = isRunning ? view.listSelecting('PodDisruptionBudget', namespace, labels) : [];
   const [budget] = budgets;
   if (budgets.length > 1) return { type: 'ambiguous' };
-  if (budget === undefined || mayGoUnasked(pod, budget)) return { type: 'allowed', writes: [] };
+  if (budget === undefined || mayBypassBudget(pod, budget)) return { type: 'allowed', writes: [] };
   return askOne(budget);
 }
 

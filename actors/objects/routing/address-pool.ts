@@ -35,7 +35,7 @@ export const poolRule: RecordRule = {
 };
 
 /** Services by their addresses. */
-export const heldOfPool = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
+export const poolAllocations = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, string> =>
   new Map(
     view
       .range(poolPrefix, prefixEnd(poolPrefix))
@@ -102,7 +102,7 @@ export function isInPool(pool: readonly string[], address: string): boolean {
 }
 
 /** The first unallocated address of this family. */
-export function freeOfPool(
+export function firstFreePoolAddress(
   pool: readonly string[],
   family: IpFamily,
   isTaken: (address: string) => boolean,

@@ -15,7 +15,7 @@ const CLOUD_TYPES: readonly string[] = ['external', 'nlb-ip'];
  * The annotations with which users request addresses from common load balancers. Each has one address, or one per
  * family.
  */
-const WISHES = [
+const ADDRESS_ANNOTATIONS = [
   'metallb.io/loadBalancerIPs',
   'metallb.universe.tf/loadBalancerIPs',
   'kube-vip.io/loadbalancerIPs',
@@ -45,7 +45,10 @@ export function isLeftToOthers(
 
 /** In `spec.loadBalancerIP`, or in the annotations of MetalLB and kube-vip. */
 export function wantedAddresses({ metadata, spec }: Readonly<Service>): readonly string[] {
-  const texts = [spec?.loadBalancerIP, ...WISHES.map((key) => metadata?.annotations?.[key])];
+  const texts = [
+    spec?.loadBalancerIP,
+    ...ADDRESS_ANNOTATIONS.map((key) => metadata?.annotations?.[key]),
+  ];
   return texts
     .flatMap((text) => (text ?? '').split(','))
     .flatMap((text) => parseAddress(text.trim()) ?? [])

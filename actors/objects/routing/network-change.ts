@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { isInPool, poolProblem } from './address-pool.ts';
-import { contains, doMeet, rangeProblem } from './range-rules.ts';
+import { contains, doOverlap, rangeProblem } from './range-rules.ts';
 import { networkKey } from './zone-network.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
@@ -56,7 +56,7 @@ export function refuseChange(
     return `pods need the UDP ports ${next.podPort} to ${next.podPort + 2}, and peers use ${taken} otherwise: choose another, such as 8472`;
   }
   const more = next.pods.filter((range) => !old.pods.includes(range));
-  const added = held.services.find((range) => more.some((one) => doMeet(range, one)));
+  const added = held.services.find((range) => more.some((one) => doOverlap(range, one)));
   if (added !== undefined) {
     return `Services have their addresses in ${added}, by a ServiceCIDR: name a range for pods that does not meet it`;
   }

@@ -29,7 +29,7 @@ export const heldRanges = (view: Pick<StoreView, 'range'>): ReadonlyMap<string, 
   );
 
 /** How many node ranges fit in a pod range. */
-const roomIn = (range: string): number =>
+const nodeCapacityOf = (range: string): number =>
   2 ** (NODE_BITS[familyOf(range)] - parseCidr(range)!.bits);
 
 function partOf(range: string, index: number): string {
@@ -46,7 +46,7 @@ export function freeNodeRange(
   isTaken: (range: string) => boolean,
 ): string | undefined {
   for (const range of pods.filter((one) => familyOf(one) === family)) {
-    const room = roomIn(range);
+    const room = nodeCapacityOf(range);
     for (let index = 0; index < room; index++) {
       const part = partOf(range, index);
       if (!isTaken(part)) return part;
@@ -60,7 +60,7 @@ export function freeNodeRanges(pods: readonly string[], held: ReadonlyMap<string
   const free = (family: IpFamily): number => {
     const room = pods
       .filter((range) => familyOf(range) === family)
-      .reduce((sum, range) => sum + roomIn(range), 0);
+      .reduce((sum, range) => sum + nodeCapacityOf(range), 0);
     return room - [...held.keys()].filter((range) => familyOf(range) === family).length;
   };
   return Math.min(...[...new Set(pods.map(familyOf))].map(free));

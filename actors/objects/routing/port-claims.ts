@@ -9,7 +9,7 @@ import { canonicalAddress } from '../../values/cidr.ts';
 import { serviceOf } from '../ingress/gateway/gateway-address.ts';
 import type { Gateway } from '../ingress/gateway/gateway-kinds.ts';
 import { isOurs, isProtocolServed } from '../ingress/gateway/gateway-listeners.ts';
-import { USUAL_DOORS } from '../ingress/http-routes.ts';
+import { DEFAULT_LISTEN_PORTS } from '../ingress/http-routes.ts';
 import { servedClassOf } from '../ingress/ingress-classes.ts';
 import type { ObjectView } from '../objects.ts';
 import { storeKey } from '../store/object-keys.ts';
@@ -140,7 +140,7 @@ const proxyClaim = (source: ReturnType<typeof sourceOf>, port: number): PortClai
 export const ingressClaims = (ingress: Stored<'Ingress'>, view: View): PortClaim[] =>
   servedClassOf(ingress, view) === undefined
     ? []
-    : USUAL_DOORS.map(({ port }) => proxyClaim(sourceOf('Ingress', ingress), port));
+    : DEFAULT_LISTEN_PORTS.map(({ port }) => proxyClaim(sourceOf('Ingress', ingress), port));
 
 /** A Gateway with an address of its own listens on the node ports of its Service. */
 export function gatewayClaims(kind: KindId, gateway: Gateway, view: View): PortClaim[] {

@@ -3,7 +3,7 @@
 import { randomHex, SkeinError } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
 import { formatCidr, parseCidr } from '../../values/cidr.ts';
-import { contains, doMeet, familyOf, rangeProblem } from './range-rules.ts';
+import { contains, doOverlap, familyOf, rangeProblem } from './range-rules.ts';
 import type { IpFamily, Ranges } from './range-rules.ts';
 
 /** A network that a machine is attached to or communicates with. */
@@ -17,7 +17,7 @@ export interface UsedNetwork {
 }
 
 /** The ranges requested when a zone is created. Omitted ones are chosen automatically. */
-export interface RangeWish {
+export interface RangeRequest {
   readonly services?: readonly string[] | undefined;
   readonly pods?: readonly string[] | undefined;
   /** The primary family first. Default: the families of the named ranges, or IPv4. */
@@ -52,7 +52,7 @@ export const usedText = ({ network, at }: UsedNetwork): string => `${network} ($
 export const isPodLink = (link: string): boolean => /^(skein|veth|cni)/.test(link);
 
 /** What conflicts with reaching pods on other machines; undefined if nothing does. */
-export function troubleWithPods(
+export function podRangeConflict(
   ranges: readonly string[],
   used: readonly UsedNetwork[],
 ): string | undefined {
@@ -65,7 +65,7 @@ export function troubleWithPods(
 }
 
 const isFree = (range: string, used: readonly UsedNetwork[]): boolean =>
-  !used.some(({ network }) => doMeet(range, network));
+  !used.some(({ network }) => doOverlap(range, network));
 
 /** The first default range that overlaps none of these networks. */
 const freeRange = (of: keyof Ranges, used: readonly UsedNetwork[]): string | undefined =>
@@ -90,7 +90,7 @@ const FLAGS = { services: '--service-range', pods: '--pod-range' } as const;
  * which would become unreachable.
  */
 export function chooseRanges(
-  wish: RangeWish,
+  wish: RangeRequest,
   used: readonly UsedNetwork[],
   random: Random,
 ): Ranges {

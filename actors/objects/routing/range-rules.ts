@@ -27,7 +27,7 @@ export function contains(outer: string, inner: string): boolean {
   return whole !== undefined && part !== undefined && cidrContains(whole, part);
 }
 
-export const doMeet = (one: string, other: string): boolean =>
+export const doOverlap = (one: string, other: string): boolean =>
   contains(one, other) || contains(other, one);
 
 /** Why one range is invalid, as a message that names the range. */
@@ -66,7 +66,7 @@ export function rangeProblem(
   }
   const all = [...services, ...pods];
   for (const [index, range] of all.entries()) {
-    const other = all.slice(index + 1).find((next) => doMeet(range, next));
+    const other = all.slice(index + 1).find((next) => doOverlap(range, next));
     if (other !== undefined) return `${range} and ${other} have addresses in common`;
   }
   return undefined;

@@ -20,10 +20,10 @@ import { apiAddressOf, dnsAddressOf, networkOf } from './zone-network.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { writesUid } from '../store/proposed-writes.ts';
-import { askedAddresses, familiesOf, refuse } from './service-families.ts';
+import { requestedAddresses, familiesOf, refuse } from './service-families.ts';
 
 /** The offset in a range of the first address for Services. The API has the address before it. */
-const FIRST_PLACE = 2;
+const FIRST_OFFSET = 2;
 
 const FIRST_NODE_PORT = 30_000;
 const NODE_PORT_COUNT = 2_768;
@@ -89,12 +89,12 @@ const bitsOf = (address: Address): number => address.toByteArray().length * 8;
 
 /** How many addresses a range has for Services: all but its first two, and its last. */
 const countIn = ({ address, bits }: Cidr): number =>
-  2 ** (bitsOf(address) - bits) - FIRST_PLACE - 1;
+  2 ** (bitsOf(address) - bits) - FIRST_OFFSET - 1;
 
 /** Whether a Service may have this address: neither the first nor the last of a range. */
 function isInside(range: Cidr, address: Address): boolean {
   const bits = bitsOf(address);
-  const edges = [firstAddress(range), addressAt(range, FIRST_PLACE + countIn(range))];
+  const edges = [firstAddress(range), addressAt(range, FIRST_OFFSET + countIn(range))];
   return (
     cidrContains(range, { address, bits }) &&
     edges.every((edge) => formatAddress(edge) !== formatAddress(address))
@@ -169,7 +169,7 @@ function allocateAddress(
   const reserved = new Set([dnsAddressOf(network), apiAddressOf(network)].map(addressKey));
   for (const range of ranges.map((name) => parseCidr(name)!)) {
     const addressOf = (index: number): string =>
-      formatAddress(addressAt(range, FIRST_PLACE + index));
+      formatAddress(addressAt(range, FIRST_OFFSET + index));
     const keyOf = (index: number): string => addressKey(addressOf(index));
     const found = search(context, countIn(range), ADDRESS_PROBES_LIMIT, keyOf, reserved);
     if (found !== undefined) return [addressOf(found.index), found.allocation];
@@ -179,7 +179,7 @@ function allocateAddress(
 
 /** A Service that drops its second IP family need not clear that family's fields itself. */
 function narrowed(spec: ServiceSpec, { view, uid }: AllocationContext): ServiceSpec {
-  const [first = '', second] = askedAddresses(spec);
+  const [first = '', second] = requestedAddresses(spec);
   const isOwn = second !== undefined && view.get(keyAsked(second))?.value === uid;
   if (spec.ipFamilyPolicy !== 'SingleStack' || !isOwn) return spec;
   return { ...spec, clusterIPs: [first], ipFamilies: [familyOf(first)] };
@@ -194,7 +194,7 @@ function allocateClusterAddresses(
   const network = networkOf(context.view);
   const families = familiesOf(spec, network.services.map(familyOf));
   if (spec.clusterIP === 'None') return [{ ...families, clusterIPs: ['None'] }, []];
-  const asked = askedAddresses(spec);
+  const asked = requestedAddresses(spec);
   const added = addedRanges(context.view);
   const open = Object.keys(added).filter((range) => added[range] === 'open');
   const found = families.ipFamilies.map((family, index) => {
@@ -275,7 +275,7 @@ function allocatePorts(
 }
 
 const keysOf = (spec: ServiceSpec | undefined): ReadonlySet<string> => {
-  const addresses = askedAddresses(spec ?? {}).filter((address) => address !== 'None');
+  const addresses = requestedAddresses(spec ?? {}).filter((address) => address !== 'None');
   return new Set([
     ...addresses.map(keyAsked),
     ...[spec?.healthCheckNodePort, ...(spec?.ports ?? []).map(({ nodePort }) => nodePort)].flatMap(

@@ -14,15 +14,17 @@ export const refuse = (field: string, message: string): SkeinError =>
 const OTHER = { IPv4: 'IPv6', IPv6: 'IPv4' } as const;
 
 /** The addresses that are asked for, or were given before. */
-export const askedAddresses = ({ clusterIP = '', clusterIPs }: ServiceSpec): readonly string[] =>
-  clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
+export const requestedAddresses = ({
+  clusterIP = '',
+  clusterIPs,
+}: ServiceSpec): readonly string[] => clusterIPs ?? (clusterIP === '' ? [] : [clusterIP]);
 
 /**
  * `known` lists the zone's families, the primary one first. A headless Service without a selector has endpoints that
  * are managed externally, so their addresses may be of any family. Throws `invalid`, with the field.
  */
 export function familiesOf(spec: ServiceSpec, known: readonly IpFamily[]): Families {
-  const addresses = askedAddresses(spec).filter((address) => address !== 'None');
+  const addresses = requestedAddresses(spec).filter((address) => address !== 'None');
   const isHeadless = spec.clusterIP === 'None';
   const leadsAnywhere = isHeadless && Object.keys(spec.selector ?? {}).length === 0;
   const policy = spec.ipFamilyPolicy ?? (leadsAnywhere ? 'RequireDualStack' : 'SingleStack');

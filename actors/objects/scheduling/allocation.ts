@@ -7,7 +7,7 @@ import type { Result } from '../../../runtime/index.ts';
 import { withCondition } from '../../kinds/meta/conditions.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { nodeAllocatable } from '../../kinds/core/node-status.ts';
-import { finalizersOf, isEnding, isOnlyKept } from '../finalizers.ts';
+import { finalizersOf, isEnding, isHeldByFinalizer } from '../finalizers.ts';
 import { objectKey, storeKey } from '../store/object-keys.ts';
 import type { ObjectWrite } from '../objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -77,7 +77,7 @@ function totalOfOthers(held: readonly PodAllocation[]): Readonly<Record<string, 
 }
 
 /** Why these pods do not fit on the node beside those in its record; empty when they do. */
-export function lackOfRoom(
+export function insufficientResources(
   node: Stored<'Node'>,
   allocation: NodeAllocation,
   wanted: readonly PodAllocation[],
@@ -142,7 +142,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
   }
   const allocation = readAllocation(record);
   const wanted = pods.map((pod) => [pod.metadata?.uid ?? '', podRequests(pod)] as const);
-  const reasons = lackOfRoom(
+  const reasons = insufficientResources(
     node,
     allocation,
     wanted.map(([, held]) => held),
@@ -221,8 +221,8 @@ export function releaseTransaction({ pod, record, status }: Release): ObjectTran
     status === undefined ? endOf(pod) : { type: 'update', kind: 'Pod', object: { ...pod, status } };
   const node = pod.spec?.nodeName ?? '';
   const uid = pod.metadata?.uid ?? '';
-  if (!hasRoom(record, uid)) {
-    const isDone = status === undefined && write.type === 'update' && isOnlyKept(pod);
+  if (!hasAllocation(record, uid)) {
+    const isDone = status === undefined && write.type === 'update' && isHeldByFinalizer(pod);
     return { writes: isDone ? [] : [write], also: { compare: [], success: [] } };
   }
   const { [uid]: _released, ...rest } = readAllocation(record);
@@ -245,7 +245,7 @@ function endOf(pod: Stored<'Pod'>): ObjectWrite {
 }
 
 /** Whether the record contains resources for the pod. */
-export const hasRoom = (record: KeyValue | undefined, uid: string): boolean =>
+export const hasAllocation = (record: KeyValue | undefined, uid: string): boolean =>
   Object.hasOwn(readAllocation(record), uid);
 
 /** A comparison that holds as long as no pod is bound to the node or released from it. */

@@ -16,7 +16,7 @@ import type { SpdyEvent, SpdySide } from './spdy-session.ts';
 const HIGH_WATER_BYTES = 1024 * 1024;
 
 /** A ping detects an unnoticed disconnect: when it cannot be sent, the connection breaks. */
-const PING_MS = 30_000;
+const PING_INTERVAL_MS = 30_000;
 
 export interface SpdyConnection {
   /** Tells the other side that nothing more follows, and closes once everything is sent. */
@@ -136,9 +136,9 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
   const ping = (): void => {
     // While a client's reader is behind, the server may have closed: a ping would cost the rest of its data.
     if (side === 'server' || full.size === 0) send(session.ping());
-    timer = clock.setTimer(PING_MS, ping);
+    timer = clock.setTimer(PING_INTERVAL_MS, ping);
   };
-  let timer = clock.setTimer(PING_MS, ping);
+  let timer = clock.setTimer(PING_INTERVAL_MS, ping);
   const closed = new Promise<string | undefined>((resolve) => {
     wire.once('close', () => {
       timer.cancel();

@@ -1,7 +1,7 @@
 // Counts how much of each node's local storage is promised to claims. Pure.
 
 import type { ObjectView } from '../objects.ts';
-import { nodesWithCopies } from './replicated-volumes.ts';
+import { nodesWithReplicas } from './replicated-volumes.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { quantityUnits } from '../../values/quantity.ts';
 import {
@@ -28,7 +28,7 @@ export function promisedStorage(view: Pick<ObjectView, 'get' | 'list'>): Map<str
   for (const volume of view.list('PersistentVolume')) {
     const sizeBytes = storageBytes(volume.spec?.capacity);
     add(nodeOfLocalVolume(volume), sizeBytes);
-    for (const node of nodesWithCopies(volume)) add(node, sizeBytes);
+    for (const node of nodesWithReplicas(volume)) add(node, sizeBytes);
   }
   for (const claim of view.list('PersistentVolumeClaim')) {
     const node = claim.metadata?.annotations?.[SELECTED_NODE];

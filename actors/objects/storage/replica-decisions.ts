@@ -15,10 +15,14 @@ import { leaseKeys } from '../../kinds/pod/single-writer.ts';
 import { OUT_OF_SERVICE } from './volume-holders.ts';
 import type { ObjectView } from '../objects.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
-import { COPIES_PREFIX, decodeCopies, encodeCopies } from './volume-replicas.ts';
-import type { VolumeCopies } from './volume-replicas.ts';
+import {
+  VOLUME_REPLICAS_PREFIX,
+  decodeVolumeReplicas,
+  encodeVolumeReplicas,
+} from './volume-replicas.ts';
+import type { VolumeReplicas } from './volume-replicas.ts';
 
-export type Decision =
+export type ReplicaDecision =
   /** This node becomes the writer. It may take over from a lost machine. */
   | 'take'
   /** This node stops writing. */
@@ -43,27 +47,27 @@ export type Decision =
 /** Whether a machine is lost, and no single writer can still be running on it. */
 export type IsLost = (node: string) => boolean;
 
-type Decide = (copies: VolumeCopies, node: string, isLost: IsLost) => Result<VolumeCopies>;
+type Decide = (copies: VolumeReplicas, node: string, isLost: IsLost) => Result<VolumeReplicas>;
 
 const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
 
-const isCurrent = ({ current }: VolumeCopies, node: string): boolean => current.includes(node);
+const isCurrent = ({ current }: VolumeReplicas, node: string): boolean => current.includes(node);
 
-const nodesOf = ({ copies }: VolumeCopies): string[] => copies.map(({ node }) => node);
+const nodesOf = ({ copies }: VolumeReplicas): string[] => copies.map(({ node }) => node);
 
 /** The result is in the order of the replicas. */
 const withNode = (
-  copies: VolumeCopies,
+  copies: VolumeReplicas,
   nodes: readonly string[] | undefined,
   node: string,
 ): string[] => nodesOf(copies).filter((one) => one === node || nodes?.includes(one) === true);
 
-const behindWhom = ({ current }: VolumeCopies, node: string): Result<never> =>
+const behindWhom = ({ current }: VolumeReplicas, node: string): Result<never> =>
   refuse(
     `the copy on ${node} is behind, and the only current one is on ${current.join(' and ')}: the volume waits for that machine`,
   );
 
-const DECISIONS: Readonly<Record<Decision, Decide>> = {
+const DECISIONS: Readonly<Record<ReplicaDecision, Decide>> = {
   take: (copies, node, isLost) => {
     const { writer = node } = copies;
     if (writer !== node && !isLost(writer))
@@ -117,17 +121,17 @@ const DECISIONS: Readonly<Record<Decision, Decide>> = {
 };
 
 /** A replica that is behind may be recreated, at its old size. */
-function withoutLostGrowth({ grown = [], ...copies }: VolumeCopies): VolumeCopies {
+function withoutLostGrowth({ grown = [], ...copies }: VolumeReplicas): VolumeReplicas {
   const left = grown.filter((node) => isCurrent(copies, node));
   return left.length === 0 ? copies : { ...copies, grown: left };
 }
 
 export const decide = (
-  decision: Decision,
-  copies: VolumeCopies,
+  decision: ReplicaDecision,
+  copies: VolumeReplicas,
   node: string,
   isLost: IsLost,
-): Result<VolumeCopies> => {
+): Result<VolumeReplicas> => {
   const next = DECISIONS[decision](copies, node, isLost);
   return next.ok ? ok(withoutLostGrowth(next.value)) : next;
 };
@@ -143,21 +147,21 @@ export const lostIn =
   };
 
 /** The duty that creates and moves volume replicas. */
-export const COPIES_DUTY = 'volume-copies';
+export const VOLUME_REPLICAS_DUTY = 'volume-copies';
 
 /** The leader repeats the decision from the same state. */
-export const copiesRule = (records: Pick<StoreView, 'get'>): RecordRule => ({
-  prefix: COPIES_PREFIX,
+export const volumeReplicasRule = (records: Pick<StoreView, 'get'>): RecordRule => ({
+  prefix: VOLUME_REPLICAS_PREFIX,
   refuse: ({ before, isPinned, value }, { behalf, node, view }) => {
-    if (behalf?.type === 'duty' && behalf.duty === COPIES_DUTY) return undefined;
-    const copies = before && decodeCopies(before.value);
+    if (behalf?.type === 'duty' && behalf.duty === VOLUME_REPLICAS_DUTY) return undefined;
+    const copies = before && decodeVolumeReplicas(before.value);
     if (behalf !== undefined || node === undefined || copies === undefined || !isPinned) {
       return 'only nodes decide about copies, from the state that they have read';
     }
     const isLost = lostIn(view, records);
-    const isAllowed = (Object.keys(DECISIONS) as Decision[]).some((one) => {
+    const isAllowed = (Object.keys(DECISIONS) as ReplicaDecision[]).some((one) => {
       const next = decide(one, copies, node, isLost);
-      return next.ok && encodeCopies(next.value) === value;
+      return next.ok && encodeVolumeReplicas(next.value) === value;
     });
     return isAllowed ? undefined : `node ${node} may not decide this about copies`;
   },

@@ -10,16 +10,16 @@ import { dataSourceOf, PROVISIONED_BY, storageClassOf } from './volume-claims.ts
 export const REPLICATED_CLASS = 'replicated';
 export const REPLICATED_PROVISIONER = 'skein.dev/replicated';
 /** Holds a volume until its replicas may be deleted. */
-export const COPIES_FINALIZER = 'skein.dev/copies';
+export const REPLICAS_FINALIZER = 'skein.dev/copies';
 
 /** The Node annotation with the address at which its volume replicas are reached. Present if the node can host any. */
-export const COPIES_ADDRESS_KEY = 'skein.dev/copies-address';
+export const REPLICAS_ADDRESS_KEY = 'skein.dev/copies-address';
 /** The Node annotation that lists what the node lacks to host volume replicas. */
-export const COPIES_MISSING_KEY = 'skein.dev/copies-missing';
+export const REPLICAS_MISSING_KEY = 'skein.dev/copies-missing';
 /** The Node annotation that is `"true"` if the node can make a point-in-time clone of a volume. */
-export const COPIES_CLONE_KEY = 'skein.dev/copies-clone';
+export const REPLICAS_CLONE_KEY = 'skein.dev/copies-clone';
 /** The volume annotation that lists the nodes with a replica, current or not. */
-export const COPIES_ON_KEY = 'skein.dev/copies-on';
+export const REPLICAS_ON_KEY = 'skein.dev/copies-on';
 /** The condition of a claim: whether its data is on two machines. */
 export const REPLICATED = 'skein.dev/Replicated';
 
@@ -37,14 +37,14 @@ export const isReplicated = ({ metadata }: Readonly<PersistentVolume>): boolean 
   metadata?.annotations?.[PROVISIONED_BY] === REPLICATED_PROVISIONER;
 
 /** The nodes that have a replica, or are creating one. */
-export const nodesWithCopies = ({ metadata }: Readonly<PersistentVolume>): readonly string[] =>
-  metadata?.annotations?.[COPIES_ON_KEY]?.split(',') ?? [];
+export const nodesWithReplicas = ({ metadata }: Readonly<PersistentVolume>): readonly string[] =>
+  metadata?.annotations?.[REPLICAS_ON_KEY]?.split(',') ?? [];
 
-export const copiesAddress = ({ metadata }: Stored<'Node'>): string | undefined =>
-  metadata?.annotations?.[COPIES_ADDRESS_KEY];
+export const replicationAddress = ({ metadata }: Stored<'Node'>): string | undefined =>
+  metadata?.annotations?.[REPLICAS_ADDRESS_KEY];
 
 export const makesClones = ({ metadata }: Stored<'Node'>): boolean =>
-  metadata?.annotations?.[COPIES_CLONE_KEY] === 'true';
+  metadata?.annotations?.[REPLICAS_CLONE_KEY] === 'true';
 
 /** Why no replicated volume can be made for the claim, whatever machines there are; undefined when one can. */
 export function replicatedRefusal(claim: Claim): string | undefined {
@@ -64,12 +64,12 @@ export function replicatedRefusal(claim: Claim): string | undefined {
 }
 
 /** A claim whose data is on one machine only, with the reason. */
-export interface LonelyClaim {
+export interface DegradedClaim {
   readonly claim: string;
   readonly why: string;
 }
 
-export const lonelyClaims = (view: Pick<ObjectView, 'list'>): readonly LonelyClaim[] =>
+export const degradedClaims = (view: Pick<ObjectView, 'list'>): readonly DegradedClaim[] =>
   view.list('PersistentVolumeClaim').flatMap((claim) => {
     const condition = findCondition(claim.status?.conditions, REPLICATED);
     if (condition?.status !== 'False') return [];
@@ -82,7 +82,7 @@ export interface UnfitNode {
 }
 
 /** What machines lack to host volume replicas. Empty as long as no claim needs any. */
-export function unfitForCopies(view: Pick<ObjectView, 'list'>): readonly UnfitNode[] {
+export function unfitForReplicas(view: Pick<ObjectView, 'list'>): readonly UnfitNode[] {
   const classes = view
     .list('StorageClass')
     .filter(({ provisioner }) => provisioner === REPLICATED_PROVISIONER);
@@ -92,13 +92,13 @@ export function unfitForCopies(view: Pick<ObjectView, 'list'>): readonly UnfitNo
     .some((claim) => names.has(storageClassOf(claim)));
   if (!isWanted) return [];
   return view.list('Node').flatMap(({ metadata }) => {
-    const missing = metadata?.annotations?.[COPIES_MISSING_KEY];
+    const missing = metadata?.annotations?.[REPLICAS_MISSING_KEY];
     return missing === undefined ? [] : [{ node: metadata?.name ?? '', missing }];
   });
 }
 
 /** Why the machine may not be removed yet: it has the only current replica of these volumes. Undefined if it may. */
-export function onlyCopies(
+export function soleReplicaRefusal(
   volumes: readonly Readonly<PersistentVolume>[],
   node: string,
 ): string | undefined {

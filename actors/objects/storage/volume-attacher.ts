@@ -8,7 +8,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
 /** A pod's volume, with the zone's current objects for it. */
-export interface AskedVolume {
+export interface RequestedVolume {
   readonly pod: Stored<'Pod'>;
   /** Its name in the pod. */
   readonly name: string;
@@ -25,7 +25,7 @@ export interface AskedVolume {
  * The record that is saved before a volume is attached. It suffices to detach the volume, even if all objects are gone
  * and the machine has rebooted. It is stored in a file, so it contains no secrets.
  */
-export interface BroughtVolume {
+export interface AttachedVolume {
   /** Pods with the same id share the attachment. The id is usable in a file name. */
   readonly id: string;
   /**
@@ -41,7 +41,7 @@ export interface VolumeUser {
   readonly name: string;
 }
 
-export interface BroughtPlace {
+export interface AttachedPath {
   /** The full path of a directory, or of a block device. */
   readonly path: string;
   readonly isDevice?: boolean;
@@ -58,23 +58,26 @@ export interface BroughtPlace {
  * a failure and after each start of the peer, so they must be idempotent. Each call must finish by itself within two
  * minutes, whatever servers and disks do. Error messages are shown in the pod's Events.
  */
-export interface VolumeBringer {
+export interface VolumeAttacher {
   /** Unique, and the same in all releases. */
   readonly name: string;
   /** Undefined for volumes of other types. Has no side effects, so it may be called at any time. */
-  readonly volumeFor: (asked: AskedVolume) => Result<BroughtVolume> | undefined;
-  readonly bring: (volume: BroughtVolume, asked: AskedVolume) => Promise<Result<BroughtPlace>>;
+  readonly volumeFor: (asked: RequestedVolume) => Result<AttachedVolume> | undefined;
+  readonly bring: (volume: AttachedVolume, asked: RequestedVolume) => Promise<Result<AttachedPath>>;
   /** Also called if `bring` failed, because the volume may be partly attached. */
-  readonly takeAway: (volume: BroughtVolume) => Promise<Result<void>>;
+  readonly takeAway: (volume: AttachedVolume) => Promise<Result<void>>;
   /** Present if each pod gets a path of its own. */
   readonly perPod?: {
-    readonly open: (volume: BroughtVolume, asked: AskedVolume) => Promise<Result<BroughtPlace>>;
-    readonly close: (volume: BroughtVolume, user: VolumeUser) => Promise<Result<void>>;
+    readonly open: (
+      volume: AttachedVolume,
+      asked: RequestedVolume,
+    ) => Promise<Result<AttachedPath>>;
+    readonly close: (volume: AttachedVolume, user: VolumeUser) => Promise<Result<void>>;
     /** Called when the claim has changed while the pod runs. */
     readonly refresh?: (
-      volume: BroughtVolume,
-      asked: AskedVolume,
-      place: BroughtPlace,
+      volume: AttachedVolume,
+      asked: RequestedVolume,
+      place: AttachedPath,
     ) => Promise<Result<void>>;
   };
   /** Called when the peer stops. The pods' volumes stay attached. */

@@ -29,7 +29,8 @@ export const LOCAL_PROVISIONER = 'skein.dev/local';
 /** A storage class with this provisioner never creates volumes. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 /** Whether this is an external provisioner, which users have installed. */
-export const isOutside = (provisioner: string): boolean => !provisioner.startsWith('skein.dev/');
+export const isExternalProvisioner = (provisioner: string): boolean =>
+  !provisioner.startsWith('skein.dev/');
 /** Keeps a volume until its directory is deleted from its node. */
 export const LOCAL_FINALIZER = 'skein.dev/local-directory';
 /** The annotation of a Node with the total space for local volumes, as a quantity. */

@@ -47,7 +47,7 @@ export const isForManyNodes = ({ spec }: StorageVolume): boolean =>
  * Whether the machine was declared powered off. A missing Node proves nothing: its peer may be alive, write, and
  * recreate the Node.
  */
-export function isSaidOff(
+export function isDeclaredOff(
   view: Pick<ObjectView, 'get'>,
   volume: StorageVolume,
   name: string,
@@ -58,7 +58,7 @@ export function isSaidOff(
 }
 
 /** The instruction for declaring that a machine which has the volume mounted is powered off. */
-export const sayingOff = (volume: string, node: string, hasNode: boolean): string =>
+export const declareOffInstruction = (volume: string, node: string, hasNode: boolean): string =>
   hasNode
     ? `kubectl taint nodes ${node} ${OUT_OF_SERVICE}=nodeshutdown:NoExecute`
     : `kubectl annotate --overwrite pv ${volume} ${MACHINE_OFF}=${node}`;
@@ -72,7 +72,7 @@ export function isCutOff(
   volume: StorageVolume,
   name: string,
 ): boolean {
-  if (isSaidOff(view, volume, name)) return true;
+  if (isDeclaredOff(view, volume, name)) return true;
   const node = view.get('Node', '', name);
   const driver = view.get('CSIDriver', '', volume.spec?.csi?.driver ?? '');
   return endsWrites(driver) && (node === undefined || !isNodeReady(node));
@@ -92,5 +92,5 @@ export function heldElsewhere(
   const node = view.get('Node', '', other);
   return node !== undefined && isNodeReady(node)
     ? `${what}: it is free once the last pod there has ended`
-    : `${what}, which does not answer and may still write. Make sure that the machine is off, then run: ${sayingOff(name, other, node !== undefined)}`;
+    : `${what}, which does not answer and may still write. Make sure that the machine is off, then run: ${declareOffInstruction(name, other, node !== undefined)}`;
 }

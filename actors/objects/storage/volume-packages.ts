@@ -21,10 +21,10 @@ export const VOLUME_PACKAGES: Readonly<Record<string, VolumePackage>> = {
   },
 };
 
-const PLACES = ['/sbin', '/usr/sbin', '/usr/bin'];
+const PROGRAM_DIRECTORIES = ['/sbin', '/usr/sbin', '/usr/bin'];
 
 /** The types whose program is missing. */
 export const unmountableTypes = (isThere: (path: string) => boolean): string[] =>
   Object.entries(VOLUME_PACKAGES).flatMap(([type, { program }]) =>
-    PLACES.some((place) => isThere(`${place}/${program}`)) ? [] : [type],
+    PROGRAM_DIRECTORIES.some((place) => isThere(`${place}/${program}`)) ? [] : [type],
   );

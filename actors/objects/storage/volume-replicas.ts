@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { Compare, StoreView } from '../../../consensus/index.ts';
 
-export const COPIES_PREFIX = '/skein/copies/';
+export const VOLUME_REPLICAS_PREFIX = '/skein/copies/';
 
 /** The maximum number of replicated volumes in a zone: each has its own port on the machines with its replicas. */
 export const REPLICATED_VOLUMES_LIMIT = 1_000;
@@ -37,20 +37,21 @@ const schema = z.object({
   source: name.optional(),
 });
 
-export type VolumeCopies = Readonly<z.infer<typeof schema>>;
+export type VolumeReplicas = Readonly<z.infer<typeof schema>>;
 
 /** The record, with the revision at which it was read. */
-export interface ReadCopies {
-  readonly copies: VolumeCopies;
+export interface ReadVolumeReplicas {
+  readonly copies: VolumeReplicas;
   readonly revision: number;
 }
 
-export const copiesKey = (volume: string): string => `${COPIES_PREFIX}${volume}`;
+export const volumeReplicasKey = (volume: string): string => `${VOLUME_REPLICAS_PREFIX}${volume}`;
 
 /** Canonical encoding: the same content gives the same text, whichever peer writes it. */
-export const encodeCopies = (copies: VolumeCopies): string => JSON.stringify(schema.parse(copies));
+export const encodeVolumeReplicas = (copies: VolumeReplicas): string =>
+  JSON.stringify(schema.parse(copies));
 
-export function decodeCopies(value: string): VolumeCopies | undefined {
+export function decodeVolumeReplicas(value: string): VolumeReplicas | undefined {
   try {
     return schema.safeParse(JSON.parse(value)).data;
   } catch {
@@ -58,22 +59,24 @@ export function decodeCopies(value: string): VolumeCopies | undefined {
   }
 }
 
-export function readCopies(
+export function readVolumeReplicas(
   records: Pick<StoreView, 'get'>,
   volume: string,
-): ReadCopies | undefined {
-  const kv = records.get(copiesKey(volume));
-  const copies = kv && decodeCopies(kv.value);
+): ReadVolumeReplicas | undefined {
+  const kv = records.get(volumeReplicasKey(volume));
+  const copies = kv && decodeVolumeReplicas(kv.value);
   return copies && { copies, revision: kv.modRevision };
 }
 
 /** All replicated volumes of the zone, by name. */
-export const allCopies = (records: Pick<StoreView, 'range'>): ReadonlyMap<string, ReadCopies> =>
+export const allVolumeReplicas = (
+  records: Pick<StoreView, 'range'>,
+): ReadonlyMap<string, ReadVolumeReplicas> =>
   new Map(
-    records.range(COPIES_PREFIX, prefixEnd(COPIES_PREFIX)).kvs.flatMap((kv) => {
-      const copies = decodeCopies(kv.value);
+    records.range(VOLUME_REPLICAS_PREFIX, prefixEnd(VOLUME_REPLICAS_PREFIX)).kvs.flatMap((kv) => {
+      const copies = decodeVolumeReplicas(kv.value);
       const read = copies && { copies, revision: kv.modRevision };
-      return read === undefined ? [] : [[kv.key.slice(COPIES_PREFIX.length), read]];
+      return read === undefined ? [] : [[kv.key.slice(VOLUME_REPLICAS_PREFIX.length), read]];
     }),
   );
 
@@ -81,8 +84,11 @@ export const allCopies = (records: Pick<StoreView, 'range'>): ReadonlyMap<string
 export const SNAPSHOT_PREFIX = 'snapshot-';
 
 /** Why a node must stay for its snapshots, which have no PersistentVolume to show that; undefined if it need not. */
-export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): string | undefined {
-  const names = [...allCopies(records)]
+export function soleSnapshotRefusal(
+  records: Pick<StoreView, 'range'>,
+  node: string,
+): string | undefined {
+  const names = [...allVolumeReplicas(records)]
     .filter(
       ([volume, { copies }]) =>
         volume.startsWith(SNAPSHOT_PREFIX) && copies.current.join() === node,
@@ -94,9 +100,12 @@ export function onlySnapshots(records: Pick<StoreView, 'range'>, node: string): 
 }
 
 /** A comparison that holds as long as the volume's record is unchanged since it was read. */
-export const unchangedCopies = (volume: string, { revision }: ReadCopies): Compare => ({
+export const unchangedVolumeReplicas = (
+  volume: string,
+  { revision }: ReadVolumeReplicas,
+): Compare => ({
   target: 'mod',
-  key: copiesKey(volume),
+  key: volumeReplicasKey(volume),
   is: '=',
   to: revision,
 });

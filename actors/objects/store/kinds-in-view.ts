@@ -9,7 +9,7 @@ import { parseObject } from './object-codec.ts';
 
 type Definition = ObjectTypes['CustomResourceDefinition'];
 
-interface Brought {
+interface DefinedKinds {
   readonly modRevision: number;
   readonly kinds: readonly ServedKind[];
   readonly head: Definition;
@@ -33,11 +33,11 @@ function headOf({ metadata, spec, ...rest }: Definition): Definition {
 
 /** `definitions` are the texts of all definitions, in the order of their keys. */
 export function createKindsInView(definitions: () => readonly KeyValue[]): KindsInView {
-  let brought = new Map<string, Brought>();
+  let brought = new Map<string, DefinedKinds>();
   let present: { readonly table: ServedKinds; readonly heads: readonly Definition[] } | undefined;
 
   /** The kinds of a definition are cached until it changes, and so are its compiled schemas. */
-  const broughtBy = (kv: KeyValue): Brought => {
+  const broughtBy = (kv: KeyValue): DefinedKinds => {
     const known = brought.get(kv.key);
     if (known?.modRevision === kv.modRevision) return known;
     const read = (): Definition => parseObject(kv) as Definition;

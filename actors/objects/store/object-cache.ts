@@ -8,7 +8,7 @@ export const PARSED_OBJECTS_LIMIT = 40_000;
 /** The approximate size of a parsed object. */
 const PARSED_BYTES = 5 * 1024;
 /** The part of the zone's memory for parsed objects. */
-const PARSED_PART = 1 / 8;
+const PARSED_FRACTION = 1 / 8;
 /**
  * Objects with a longer text are not cached but parsed each time, because a few of them would take more memory than
  * all others.
@@ -19,7 +19,7 @@ export const LARGE_LENGTH = 64 * 1024;
 export const parsedObjectsWithin = (memoryBytes: number): number =>
   Math.min(
     PARSED_OBJECTS_LIMIT,
-    Math.max(1, Math.floor((memoryBytes * PARSED_PART) / PARSED_BYTES)),
+    Math.max(1, Math.floor((memoryBytes * PARSED_FRACTION) / PARSED_BYTES)),
   );
 
 export interface ObjectCache {

@@ -66,26 +66,29 @@ export function indexEntry(kv: KeyValue, kind: KindId, object: Stored<KindId>): 
 }
 
 /** An object's position among those of its kind, which stays the same when its entry changes. */
-interface Place {
+interface IndexSlot {
   entry: IndexEntry;
 }
 
-type SortedPlaces = InstanceType<typeof sortedBtree.default<string, Place>>;
+type SortedSlots = InstanceType<typeof sortedBtree.default<string, IndexSlot>>;
 
 export function createObjectIndex(): ObjectIndex {
-  const places = new Map<string, Place>();
+  const places = new Map<string, IndexSlot>();
   const uids = new Map<string, IndexEntry>();
   const owners = new Map<string, Set<string>>();
   const nodes = new Map<string, Set<string>>();
   const ended = new Set<string>();
   const events = new sortedBtree.default<IndexEntry, undefined>(undefined, compareEvents);
   /** Each kind is sorted by itself, because most lists are of kinds with few objects. */
-  const kinds = new Map<KindId, SortedPlaces>();
+  const kinds = new Map<KindId, SortedSlots>();
 
-  const ofThisKind = (kind: KindId): SortedPlaces => {
+  const ofThisKind = (kind: KindId): SortedSlots => {
     let sorted = kinds.get(kind);
     if (sorted === undefined) {
-      kinds.set(kind, (sorted = new sortedBtree.default<string, Place>(undefined, compareKeys)));
+      kinds.set(
+        kind,
+        (sorted = new sortedBtree.default<string, IndexSlot>(undefined, compareKeys)),
+      );
     }
     return sorted;
   };

@@ -10,7 +10,7 @@ import type { IndexEntry } from './object-index.ts';
 import { parseStoreKey, storeKey, storePrefix } from './object-keys.ts';
 import { isClosed } from './sealing/closed-secret.ts';
 import { createSelectionIndex, ownSelector } from './selection-index.ts';
-import type { LabelledKind, LeadingKind, Place, SelectingKind } from './selection-index.ts';
+import type { LabelledKind, RoutingKind, RoutingTarget, SelectingKind } from './selection-index.ts';
 import { matchesLabels } from '../../kinds/values/label-selectors.ts';
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import type { ObjectChange, ObjectView } from '../objects.ts';
@@ -146,7 +146,7 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
         objectsAt<K>(selections.selecting(kind, namespace, labels)).filter((object) =>
           matchesLabels(ownSelector(kind, object as KubernetesObject), labels),
         ),
-      listLeadingTo: <K extends LeadingKind>(kind: K, place: Place) =>
+      listLeadingTo: <K extends RoutingKind>(kind: K, place: RoutingTarget) =>
         objectsAt<K>(selections.leadingTo(kind, place)),
       endedPods: () => index.ended().map((entry) => objectOf<'Pod'>(entry)),
       oldestEvents: (limit) => index.oldestEvents(limit).map((entry) => objectOf<'Event'>(entry)),

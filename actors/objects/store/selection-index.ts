@@ -25,10 +25,10 @@ export type SelectingKind =
   | 'PodDisruptionBudget';
 
 /** The kinds that are indexed by their routing targets. */
-export type LeadingKind = 'Service' | 'EndpointSlice';
+export type RoutingKind = 'Service' | 'EndpointSlice';
 
 /** A routing target of a Service or a slice: the uid of a pod, the name of a node, or an address. */
-export type Place =
+export type RoutingTarget =
   | { readonly pod: string }
   | { readonly node: string }
   | { readonly address: string };
@@ -45,7 +45,7 @@ export interface SelectionIndex {
   /** The store keys of candidates, which include all objects whose selector matches. */
   readonly selecting: (kind: SelectingKind, namespace: string, labels: Labels) => readonly string[];
   /** The store keys of exactly the objects that have this target. */
-  readonly leadingTo: (kind: LeadingKind, place: Place) => readonly string[];
+  readonly leadingTo: (kind: RoutingKind, place: RoutingTarget) => readonly string[];
 }
 
 /** The kinds whose selector is a plain map of labels. */
@@ -75,12 +75,12 @@ const labelTerm = (kind: KindId, namespace: string, label: string, value: string
 /** The term for selectors that require no value of a label, which may match anything. */
 const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespace}/`;
 
-const placeTerm = (kind: KindId, place: Place): string => {
+const targetTerm = (kind: KindId, place: RoutingTarget): string => {
   const [[what, name]] = Object.entries(place) as [[string, string]];
   return `${kind} ${what} ${name}`;
 };
 
-function placesOf(kind: KindId, object: Stored<KindId>): readonly Place[] {
+function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget[] {
   if (kind === 'Service') {
     const { clusterIP = '', clusterIPs = [clusterIP] } = (object as Stored<'Service'>).spec ?? {};
     // `None` is not an address, and an IPv6 address can be written in several ways.
@@ -142,7 +142,7 @@ export function createSelectionIndex(): SelectionIndex {
           selectors.put(at, rarest(selectors, kind, namespace, selector) ?? any);
         }
       }
-      const leads = placesOf(kind, object).map((place) => placeTerm(kind, place));
+      const leads = targetsOf(kind, object).map((place) => targetTerm(kind, place));
       if (leads.length > 0) places.put(at, leads);
       else places.delete(at);
     },
@@ -157,6 +157,6 @@ export function createSelectionIndex(): SelectionIndex {
         ...selectors.keysOf(labelTerm(kind, namespace, label, value)),
       ]),
     ],
-    leadingTo: (kind, place) => [...places.keysOf(placeTerm(kind, place))],
+    leadingTo: (kind, place) => [...places.keysOf(targetTerm(kind, place))],
   };
 }

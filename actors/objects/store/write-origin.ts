@@ -3,7 +3,7 @@
 import type { Requester } from '../../kinds/kind-definition.ts';
 
 /** The request that a user was allowed to make, as authorizers see it. */
-export interface Deed {
+export interface UserAction {
   readonly verb: string;
   readonly group: string;
   /** The plural name of the resource. */
@@ -18,7 +18,7 @@ export interface Deed {
 
 export type Behalf =
   /** The authenticated user of a request, and what was requested. */
-  | { readonly type: 'user'; readonly user: Requester; readonly deed: Deed }
+  | { readonly type: 'user'; readonly user: Requester; readonly deed: UserAction }
   /** The holder of this duty. */
   | { readonly type: 'duty'; readonly duty: string }
   /** The leader of the zone, which writes which nodes are lost, which members have left, and what has expired. */
@@ -46,7 +46,7 @@ export function parseBehalf(text: string): Behalf | undefined {
     case 'duty':
       return isText(said['duty']) ? { type: 'duty', duty: said['duty'] } : undefined;
     case 'user': {
-      const { user, deed } = said as { user?: Partial<Requester>; deed?: Partial<Deed> };
+      const { user, deed } = said as { user?: Partial<Requester>; deed?: Partial<UserAction> };
       const isUser =
         isText(user?.name) && Array.isArray(user.groups) && user.groups.every((one) => isText(one));
       const isDeed = [

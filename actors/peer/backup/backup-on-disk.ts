@@ -18,7 +18,7 @@ import { openedText } from '../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { secretKeysIn } from './backup-source.ts';
 import type { BackupManifest } from './backup-source.ts';
-import { asNew, inOrder, isReturned } from './restored-objects.ts';
+import { asNew, inOrder, isRestored } from './restored-objects.ts';
 
 /** Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */
 export const readBackupLabel = (path: string): Promise<BackupLabel> => readLabel(nodeDisk(), path);
@@ -109,7 +109,7 @@ export async function objectsIn(
       const value = openedText(kv.value, kv.key, { find });
       return { key: parseStoreKey(kv.key)!, object: parseObject({ ...kv, value }) };
     });
-    const returned = choice.named === undefined ? objects.filter(isReturned) : objects;
+    const returned = choice.named === undefined ? objects.filter(isRestored) : objects;
     return inOrder(returned).map(asNew);
   } finally {
     await close();

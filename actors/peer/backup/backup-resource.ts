@@ -4,7 +4,7 @@ import { failed, ok } from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { backupLock } from '../../zone/backup/backup-key.ts';
-import { attendedStream } from './idle-timeout-stream.ts';
+import { withIdleTimeout } from './idle-timeout-stream.ts';
 import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
 import { refuse } from '../resources/extra-replies.ts';
@@ -12,7 +12,7 @@ import { refuse } from '../resources/extra-replies.ts';
 /** Each backup holds the changes made meanwhile in memory, until the client has read all of it. */
 const AT_ONCE_LIMIT = 2;
 /** A client that reads nothing for this long is disconnected. */
-const UNREAD_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 export interface BackupPorts extends BackupSource {
   /** The API of a peer that holds the authority, while this one does not. */
@@ -40,7 +40,7 @@ export function backups(ports: BackupPorts): ExtraResource {
       underWay--;
       return failed(taken.error);
     }
-    const stream = attendedStream(taken.value.bytes, ports.clock, UNREAD_MS);
+    const stream = withIdleTimeout(taken.value.bytes, ports.clock, IDLE_TIMEOUT_MS);
     stream.once('error', ({ message }) => ports.log.warn('a backup is given up', { why: message }));
     stream.once('close', () => underWay--);
     return ok({ stream });

@@ -5,10 +5,10 @@ import type { Clock, Timer } from '../../../runtime/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 
 /** The largest chunk, so that the progress of a slow reader can be seen. */
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 
 /** Fails with `timeout` if a chunk is not read within `limitMs`. */
-export function attendedStream(
+export function withIdleTimeout(
   source: AsyncIterable<Uint8Array>,
   clock: Clock,
   limitMs: number,
@@ -20,9 +20,9 @@ export function attendedStream(
   };
   const pieces = async function* () {
     for await (const chunk of source) {
-      for (let at = 0; at < chunk.length; at += PIECE_BYTES) {
+      for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
         timer = clock.setTimer(limitMs, giveUp);
-        yield chunk.subarray(at, at + PIECE_BYTES);
+        yield chunk.subarray(at, at + CHUNK_BYTES);
         timer.cancel();
       }
     }

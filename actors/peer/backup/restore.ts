@@ -20,11 +20,11 @@ import { openBackup, readLabel, volumeFile } from '../../zone/backup/backup-file
 import type { BackupLabel } from '../../zone/backup/backup-file.ts';
 import { secretKeysIn } from './backup-source.ts';
 import type { BackupManifest } from './backup-source.ts';
-import { lettingGo } from './stale-state.ts';
+import { removeStaleState } from './stale-state.ts';
 import { hostLabel } from '../host/host-machine.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-interface RestorationWish {
+interface RestoreRequest {
   /** The path of the credentials file. */
   readonly path: string;
   readonly logDirectory: string;
@@ -47,7 +47,7 @@ const nameOf = ({ cluster, createdAt }: BackupLabel): string => `${cluster} ${cr
  * conflict, and then nothing was written.
  */
 export async function restoreZone(
-  wish: RestorationWish,
+  wish: RestoreRequest,
   { file, passphrase = '' }: NonNullable<HostOptions['restore']>,
 ): Promise<Credentials> {
   const { identity, issuer, clock, random } = wish;
@@ -55,7 +55,7 @@ export async function restoreZone(
   const backup = await openBackup<BackupManifest>(disk, file, passphrase);
   try {
     const { label, manifest } = backup;
-    checkWish(wish, label);
+    checkRequest(wish, label);
     const authority = authorityIn(manifest);
     const name = wish.name ?? hostLabel();
     const founder = { identity, name, zone: label.zone, addresses: wish.addresses };
@@ -76,7 +76,7 @@ export async function restoreZone(
       random,
       changes: function* (view) {
         const nowMs = clock.wallMs();
-        yield* lettingGo(view, nowMs, (namespace, claim) =>
+        yield* removeStaleState(view, nowMs, (namespace, claim) =>
           existsSync(volumeFile(file, namespace, claim)),
         );
         yield founderRecords(founder, authority, nowMs);
@@ -95,7 +95,7 @@ export async function restoreZone(
   }
 }
 
-function checkWish({ zone, isWitness }: RestorationWish, label: BackupLabel): void {
+function checkRequest({ zone, isWitness }: RestoreRequest, label: BackupLabel): void {
   if (isWitness) {
     const sentence =
       'a witness runs no pods and cannot be the first peer of a restored zone: leave out --witness';

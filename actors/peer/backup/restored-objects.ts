@@ -29,7 +29,7 @@ export interface BackedUpObject {
 }
 
 /** Whether the object is restored with its namespace: not if a controller creates it, or if it was being deleted. */
-export const isReturned = ({ key, object }: BackedUpObject): boolean =>
+export const isRestored = ({ key, object }: BackedUpObject): boolean =>
   !NEVER.has(key.kind) &&
   controllerOf(object) === undefined &&
   !isEnding(object) &&

@@ -17,9 +17,9 @@ import {
   nodeOfLocalVolume,
 } from '../../objects/storage/volume-claims.ts';
 import type { BackupWork } from '../../zone/backup/backup-actor.ts';
-import { openBackupPlace } from '../../zone/backup/destinations/open-destination.ts';
+import { openBackupDestination } from '../../zone/backup/destinations/open-destination.ts';
 import type { ClaimReading } from '../../zone/backup/volume-backups.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
 import { readVolume, VOLUME_PROTOCOL } from './volume-reading.ts';
@@ -33,14 +33,14 @@ export interface ScheduledBackupOptions extends BackupSource {
   /** The name of this peer. */
   readonly name: string;
   /** Undefined at a witness, and while the peer starts. */
-  readonly work: () => Work | undefined;
+  readonly work: () => NodeParts | undefined;
   readonly random: Random;
 }
 
 export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork => ({
   isFit: () => options.authority() !== undefined,
   take: (lock) => takeBackup(options, lock),
-  open: openBackupPlace,
+  open: openBackupDestination,
   readClaim: (reading) => readClaim(options, reading),
   name: options.name,
 });

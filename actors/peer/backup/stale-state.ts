@@ -23,7 +23,7 @@ import { encodeObject, parseObject } from '../../objects/store/object-codec.ts';
 import { storePrefix } from '../../objects/store/object-keys.ts';
 import { withPendingRestore } from '../../objects/storage/pending-restore.ts';
 import { isReplicated } from '../../objects/storage/replicated-volumes.ts';
-import { COPIES_PREFIX } from '../../objects/storage/volume-replicas.ts';
+import { VOLUME_REPLICAS_PREFIX } from '../../objects/storage/volume-replicas.ts';
 import { isProvisionedHere, unbound } from '../../objects/storage/volume-claims.ts';
 import {
   authorityPrefix,
@@ -42,7 +42,7 @@ const OF_MACHINES: readonly string[] = [
   allocationKey(''),
   ...leaseKeys(''),
   podRangeKey(''),
-  COPIES_PREFIX,
+  VOLUME_REPLICAS_PREFIX,
   nodeRangeKey(''),
   DUTY_PREFIX,
   storePrefix('Node'),
@@ -51,7 +51,7 @@ const OF_MACHINES: readonly string[] = [
 ];
 
 /** Each list is one transaction. All are applied before the state is served. */
-export function* lettingGo(
+export function* removeStaleState(
   view: StoreView,
   nowMs: number,
   hasData: (namespace: string, claim: string) => boolean,

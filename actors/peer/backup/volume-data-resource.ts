@@ -17,7 +17,7 @@ import { fillVolume } from '../../node/containers/volumes/disk/volume-archive.ts
 import type { VolumeFilling } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { readVolume } from './volume-reading.ts';
-import type { Work } from '../peer-parts.ts';
+import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse } from '../resources/extra-replies.ts';
 
 const KIND = 'VolumeData';
@@ -48,7 +48,7 @@ interface VolumeDataParts {
   readonly objects: Pick<Objects, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'volumes' | 'driver'> | undefined;
+  readonly work: Pick<NodeParts, 'volumes' | 'driver'> | undefined;
   readonly clock: Clock;
 }
 

@@ -12,8 +12,8 @@ import { packVolume } from '../../node/containers/volumes/disk/volume-archive.ts
 import type { ObjectView } from '../../objects/objects.ts';
 import { claimNameOf, claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
-import { attendedStream } from './idle-timeout-stream.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
+import { withIdleTimeout } from './idle-timeout-stream.ts';
 
 export const VOLUME_PROTOCOL = '/skein/volume-files/1';
 /** A client that reads nothing for this long is disconnected. */
@@ -30,7 +30,7 @@ const requestSchema = z.object({
 
 export type VolumeRequest = z.infer<typeof requestSchema>;
 
-export interface VolumeSource extends Pick<Work, 'volumes' | 'driver'> {
+export interface VolumeSource extends Pick<NodeParts, 'volumes' | 'driver'> {
   readonly view: Pick<ObjectView, 'getByUid' | 'list'>;
   readonly clock: Clock;
 }
@@ -49,7 +49,7 @@ export async function readVolume(
   const writers = freeze ? await writingContainers(source, pod, volume) : ok([]);
   if (!writers.ok) return writers;
   if (writers.value.length === 0) {
-    return ok(attendedStream(packVolume(path), clock, UNREAD_TIMEOUT_MS));
+    return ok(withIdleTimeout(packVolume(path), clock, UNREAD_TIMEOUT_MS));
   }
   const frozenFiles = async function* (): AsyncGenerator<Uint8Array> {
     const frozen = await driver.freeze!(writers.value, FREEZE_TIMEOUT_MS);
@@ -62,7 +62,7 @@ export async function readVolume(
   // The pods wait only for the local disk, not for compression and the network.
   return spool(frozenFiles).then(
     (files) => {
-      const stream = attendedStream(files, clock, UNREAD_TIMEOUT_MS);
+      const stream = withIdleTimeout(files, clock, UNREAD_TIMEOUT_MS);
       return ok(stream.once('close', () => files.destroy()));
     },
     ({ message }: Error) => cannotFreeze(message),
@@ -107,7 +107,7 @@ async function writingContainers(
 /** Only for peers that hold the cluster's keys: one of them makes the scheduled backups. */
 export function serveVolumes(
   { mesh, store, objects: { view } }: OpenedParts,
-  work: Pick<Work, 'volumes' | 'driver'>,
+  work: Pick<NodeParts, 'volumes' | 'driver'>,
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
 ): void {
   mesh.handleStream(VOLUME_PROTOCOL, (from, header, stream) => {

@@ -13,7 +13,7 @@ import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Logger, Result } from '../../../runtime/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { FoundEngine } from '../../node/containers/cri/find-engine.ts';
-import { USUAL_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
+import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
 import { ENGINE_REMEDY } from '../../node/health/checks/engine-check.ts';
 import { findPods, removeLeftPods } from '../../node/containers/found-pods.ts';
 import { createProcessContainerDriver } from '../../node/containers/process/process-container-driver.ts';
@@ -111,7 +111,7 @@ const onlyOnRequest = (processes: ContainerDriver, problem: string): ContainerDr
 
 /** Loads the engine's client only when it is called. */
 export async function findEngine(
-  sockets: readonly string[] = USUAL_SOCKETS,
+  sockets: readonly string[] = DEFAULT_SOCKETS,
 ): Promise<Result<FoundEngine>> {
   const loaded = await import('../../node/containers/cri/find-engine.ts');
   return loaded.findEngine(sockets);

@@ -15,7 +15,7 @@ import type { Feature, RunningNode } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
-import { obeyPolicies } from '../routing/network-policies.ts';
+import { enforcePolicies } from '../routing/network-policies.ts';
 import { supervision } from '../supervision.ts';
 
 export const containersFeature: Feature = {
@@ -68,7 +68,7 @@ function spawnContainers(
       api: hasClusterAddresses
         ? `${apiAddressOf(network)}:${API_SERVICE.port}`
         : options.api.replace('https://', ''),
-      driver: createFencedDriver(obeyPolicies(node, ports, parts, work, listed), fencing.guard),
+      driver: createFencedDriver(enforcePolicies(node, ports, parts, work, listed), fencing.guard),
       memoryBytes: quantityUnits(ports.machine.description.capacity.memory),
       cpus: quantityUnits(ports.machine.description.capacity.cpu),
       prober: ports.pods.createProber(driver),

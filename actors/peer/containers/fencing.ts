@@ -12,7 +12,7 @@ import {
 import { leasedWriters } from '../../node/containers/fencing/writer-deadlines.ts';
 import type { HeldLease } from '../../node/containers/fencing/writer-lease.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
@@ -34,7 +34,7 @@ export async function startFencing(
   { name: node, crashesBefore }: PeerOptions,
   { clock, log, machine }: PeerPorts,
   { system, mesh, store, objects }: OpenedParts,
-  { driver }: Pick<Work, 'driver'>,
+  { driver }: Pick<NodeParts, 'driver'>,
 ): Promise<Fencing> {
   const within = <T>(timeoutMs: number, work: Promise<Result<T>>): Promise<Result<T>> =>
     new Promise((resolve) => {

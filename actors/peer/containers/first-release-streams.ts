@@ -4,14 +4,14 @@ import { FIRST_LEVEL } from '../../../consensus/index.ts';
 import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import { podProtocols } from '../../node/containers/streams/mesh-pod-streams.ts';
-import { spokenLevel } from '../upgrade/supported-level.ts';
+import { supportedLevel } from '../upgrade/supported-level.ts';
 
 const { logs, exec, attach, connect } = podProtocols;
 const KNOWN_TO_ALL: ReadonlySet<string> = new Set([logs, exec, attach, connect]);
 
 function refusalOf(facts: NodeFacts, protocol: string): SkeinError | undefined {
   if (KNOWN_TO_ALL.has(protocol)) return undefined;
-  const level = spokenLevel(facts);
+  const level = supportedLevel(facts);
   if (level === undefined) return new SkeinError('unavailable', 'it has not said its version yet');
   if (level > FIRST_LEVEL) return undefined;
   const why = 'its version of Skein is too old for this; install the new one there';
@@ -22,7 +22,9 @@ function refusalOf(facts: NodeFacts, protocol: string): SkeinError | undefined {
  * Wraps a mesh so that `openStream` fails with unsupported for such peers, and with unavailable while a peer's version
  * is unknown.
  */
-export const sparingFirstRelease = <M extends Pick<Mesh, 'member' | 'openStream'>>(mesh: M): M => ({
+export const withFirstReleaseGuard = <M extends Pick<Mesh, 'member' | 'openStream'>>(
+  mesh: M,
+): M => ({
   ...mesh,
   openStream: (to: string, protocol: string, header: unknown) => {
     const refusal = refusalOf(mesh.member(to)?.facts ?? {}, protocol);

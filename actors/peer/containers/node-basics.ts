@@ -4,9 +4,9 @@ import type { ContainerDriver } from '../../node/containers/driver/container-dri
 import type { RegistrationOptions } from '../../node/containers/node-status/node-registration.ts';
 import { createLocalPodStreams } from '../../node/containers/streams/local-pod-streams.ts';
 import { createPodStreams } from '../../node/containers/streams/mesh-pod-streams.ts';
-import { createPolicyJudge } from '../../node/routing/policies/policy-evaluator.ts';
+import { createPolicyEvaluator } from '../../node/routing/policies/policy-evaluator.ts';
 import { createRunningPods } from '../../node/routing/policies/running-pods.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 export const registrationOf = (
@@ -25,7 +25,7 @@ export const registrationOf = (
   signal,
 });
 
-export type PodAccess = Pick<Work, 'driver' | 'streams' | 'judge' | 'runningPods'>;
+export type PodAccess = Pick<NodeParts, 'driver' | 'streams' | 'judge' | 'runningPods'>;
 
 /** After a crash the fence opens the driver too, before the pods are taken over. */
 function openingOnce(driver: ContainerDriver): ContainerDriver {
@@ -45,7 +45,7 @@ export function openPodAccess(
   driver: ContainerDriver,
 ): PodAccess {
   const runningPods = createRunningPods(objects.view, node);
-  const judge = createPolicyJudge(objects.view, node, runningPods);
+  const judge = createPolicyEvaluator(objects.view, node, runningPods);
   const streams = createPodStreams({
     node,
     local: createLocalPodStreams(driver),

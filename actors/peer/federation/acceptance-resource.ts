@@ -5,7 +5,7 @@ import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { ownZone } from '../../objects/federation/charter.ts';
-import { acceptedKey, findingOf } from '../../zone/federation/mirroring/mirror-conflict.ts';
+import { acceptedKey, conflictOf } from '../../zone/federation/mirroring/mirror-conflict.ts';
 import { ACCEPTANCES } from '../../zone/federation/mirroring/record-rules.ts';
 import { apiVersion, refuse } from '../resources/extra-replies.ts';
 
@@ -23,7 +23,7 @@ export const acceptances = ({
     if (typeof name !== 'string' || name === '') {
       return refuse('invalid', 'metadata.name must be the name of the namespace');
     }
-    const finding = findingOf(store.view, ownZone(store.view) ?? '', name);
+    const finding = conflictOf(store.view, ownZone(store.view) ?? '', name);
     if (finding?.lacking === undefined) {
       return refuse('invalid', `this zone keeps nothing of ${name} that its home does not have`);
     }

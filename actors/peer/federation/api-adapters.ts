@@ -2,21 +2,21 @@
 
 import type { Duplex } from 'node:stream';
 import type { Store, StoreView } from '../../../consensus/index.ts';
-import type { Ties } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { OtherZones } from '../../api/http/zone-proxy.ts';
 import { dial } from '../../node/containers/streams/local-pod-streams.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
 import { apiAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
-import { passTo } from '../../objects/federation/cross-zone-connection.ts';
+import { connectToZone } from '../../objects/federation/cross-zone-connection.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 
 /** Clients wait 10 s for the TLS handshake, which follows this connection. */
-const PASSAGE_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /** The API certificate authorities of all other zones, as PEM by zone. */
-export function guestAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<string, string> {
+export function remoteAuthorities(view: Pick<StoreView, 'get'>): ReadonlyMap<string, string> {
   const self = ownZone(view);
   const others = Object.entries(charterOf(view)?.zones ?? {}).filter(
     ([zone, { apiAuthority }]) => zone !== self && apiAuthority !== '',
@@ -31,15 +31,16 @@ export function zoneHosts(view: Pick<StoreView, 'get'>): readonly string[] {
   return [apiAddressOf(networkOf(view)), ...names];
 }
 
-export const waysToApis = (ties: Ties, clock: Clock): OtherZones => ({
+export const remoteApis = (ties: FederationLinks, clock: Clock): OtherZones => ({
   names: () => ties.zones().map(({ name }) => name),
-  open: (zone) => passTo(ties, clock, { zone, passage: { to: 'api' }, withinMs: PASSAGE_MS }),
+  open: (zone) =>
+    connectToZone(ties, clock, { zone, passage: { to: 'api' }, withinMs: CONNECT_TIMEOUT_MS }),
 });
 
 /**
  * Calls `changed` when a zone is added or removed, or this zone gets its name. Returns a function that stops watching.
  */
-export function followCharter(store: Store, changed: () => void): () => void {
+export function watchCharter(store: Store, changed: () => void): () => void {
   const stops = [charterKey, ownZoneKey].map((key) =>
     watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
   );

@@ -4,24 +4,24 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import type { Offer, OfferQuestion } from '../../objects/federation/capacity-offers.ts';
+import type { Offer, OfferRequest } from '../../objects/federation/capacity-offers.ts';
 import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
 import { offerFor } from '../../zone/scheduling/capacity-offer.ts';
-import { pictureOf } from '../scheduling/cluster-snapshot.ts';
-import type { PictureParts } from '../scheduling/cluster-snapshot.ts';
+import { clusterSnapshot } from '../scheduling/cluster-snapshot.ts';
+import type { SnapshotDependencies } from '../scheduling/cluster-snapshot.ts';
 
 /** Applying a whole application causes many requests at once, so one snapshot serves them all. */
-const PICTURE_MS = 1_000;
+const SNAPSHOT_TTL_MS = 1_000;
 
 /** The template may come from another zone. The returned function throws if it is malformed. */
-export function createOffers(parts: PictureParts): (question: OfferQuestion) => Offer {
+export function createOffers(parts: SnapshotDependencies): (question: OfferRequest) => Offer {
   const { clock, objects } = parts;
   let last: { readonly picture: ClusterView; readonly atMs: number } | undefined;
   const picture = (): ClusterView => {
     const atMs = clock.monotonicMs();
-    if (last === undefined || last.atMs + PICTURE_MS < atMs) {
-      last = { picture: pictureOf(parts), atMs };
-      clock.setTimer(PICTURE_MS, () => (last = undefined));
+    if (last === undefined || last.atMs + SNAPSHOT_TTL_MS < atMs) {
+      last = { picture: clusterSnapshot(parts), atMs };
+      clock.setTimer(SNAPSHOT_TTL_MS, () => (last = undefined));
     }
     return last.picture;
   };

@@ -1,14 +1,14 @@
 // The evacuation of a zone as an API resource, named like the zone: preview it, start it, and reopen the zone.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { Ties } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
-import type { Charter, CharterDesk, ZoneEntry } from '../../objects/federation/charter.ts';
-import { freeRoom } from '../../zone/federation/distribution/free-capacity.ts';
+import type { Charter, CharterClient, ZoneEntry } from '../../objects/federation/charter.ts';
+import { freeCapacity } from '../../zone/federation/distribution/free-capacity.ts';
 import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
@@ -16,8 +16,8 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 export interface EvacuationParts {
   readonly store: Pick<Store, 'view'>;
   readonly objects: Pick<Objects, 'view'>;
-  readonly ties: Pick<Ties, 'zones'>;
-  readonly charter: Pick<CharterDesk, 'change'>;
+  readonly ties: Pick<FederationLinks, 'zones'>;
+  readonly charter: Pick<CharterClient, 'change'>;
 }
 
 /** The most pods that a response lists. */
@@ -26,7 +26,7 @@ const STAYING_LIMIT = 100;
 export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
   const object = (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
-    const room = freeRoom(view, store.view, ties);
+    const room = freeCapacity(view, store.view, ties);
     const loss = lossOf(view, store.view, zone, room);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
     return {

@@ -1,27 +1,27 @@
 // The federation feature: links to other zones, the charter, mirroring of shared namespaces, and replica distribution.
 
-import { takeGuestWrites } from '../../api/federation/remote-writes.ts';
-import { leadGuests } from '../../node/routing/federation/remote-connections.ts';
-import { createPolicyJudge } from '../../node/routing/policies/policy-evaluator.ts';
-import { openEntrances } from '../../objects/federation/cross-zone-connection.ts';
-import { createCharterDesk } from '../../zone/federation/charter/charter-client.ts';
+import { serveRemoteWrites } from '../../api/federation/remote-writes.ts';
+import { routeRemoteConnections } from '../../node/routing/federation/remote-connections.ts';
+import { createPolicyEvaluator } from '../../node/routing/policies/policy-evaluator.ts';
+import { acceptCrossZoneConnections } from '../../objects/federation/cross-zone-connection.ts';
+import { createCharterClient } from '../../zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../zone/federation/charter/charter-duty.ts';
 import { entryDuty } from '../../zone/federation/charter/entry-actor.ts';
 import { charterRules } from '../../zone/federation/charter/record-rules.ts';
-import { sharesDuties } from '../../zone/federation/distribution/distribution-duties.ts';
+import { distributionDuties } from '../../zone/federation/distribution/distribution-duties.ts';
 import { answerOffers } from '../../zone/federation/distribution/offer-cache.ts';
-import { sharesRules } from '../../zone/federation/distribution/record-rules.ts';
-import { followingDuties } from '../../zone/federation/mirroring/mirroring-duties.ts';
-import { serveFollowers } from '../../zone/federation/mirroring/publisher-service.ts';
-import { followingRules } from '../../zone/federation/mirroring/record-rules.ts';
+import { distributionRules } from '../../zone/federation/distribution/record-rules.ts';
+import { mirroringDuties } from '../../zone/federation/mirroring/mirroring-duties.ts';
+import { serveSubscribers } from '../../zone/federation/mirroring/publisher-service.ts';
+import { mirroringRules } from '../../zone/federation/mirroring/record-rules.ts';
 import { clusterKey, peersPrefix } from '../../zone/pki/records.ts';
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { createOffers } from './capacity-offers.ts';
-import { openTies } from './open-links.ts';
-import { createLateWriter } from './write-replay.ts';
+import { openFederationLinks } from './open-links.ts';
+import { createWriteReplayer } from './write-replay.ts';
 import { zoneEntry } from './zone-entry.ts';
 
 export const federationFeature: Feature = {
@@ -29,28 +29,31 @@ export const federationFeature: Feature = {
     const { store, objects, mesh, ties, charter } = parts;
     const entry = (): ReturnType<typeof zoneEntry> => zoneEntry(store, mesh);
     const offerHere = createOffers({ ...parts, clock });
-    const writeLate = createLateWriter(ties, clock);
+    const writeLate = createWriteReplayer(ties, clock);
     return [
       charterDuty(parts),
       entryDuty({ store, charter, mesh, ties, entry, from: [clusterKey, peersPrefix] }),
-      ...sharesDuties({ store, objects, ties, clock, offerHere }),
-      ...followingDuties({ store, objects, ties, charter, writeLate }),
+      ...distributionDuties({ store, objects, ties, clock, offerHere }),
+      ...mirroringDuties({ store, objects, ties, charter, writeLate }),
     ];
   },
-  recordRules: () => [...charterRules, ...sharesRules, ...followingRules],
+  recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
   start: ({ options: { name: node }, ports, parts, access, streams }) => {
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, ties } = parts;
-    const judge = access?.judge ?? createPolicyJudge(objects.view, node);
+    const judge = access?.judge ?? createPolicyEvaluator(objects.view, node);
     const pods = { view: objects.view, mesh, streams, judge };
-    const service = leadGuests({ node, records: store.view, ...pods, clock, random });
+    const service = routeRemoteConnections({ node, records: store.view, ...pods, clock, random });
     const closers = [
-      openEntrances(ties, { service, ...(api.enter !== undefined && { api: api.enter }) }),
+      acceptCrossZoneConnections(ties, {
+        service,
+        ...(api.enter !== undefined && { api: api.enter }),
+      }),
       answerOffers({ ties, offerHere: createOffers({ ...parts, clock }) }),
     ];
     return {
       onApi: (server) =>
-        void closers.push(takeGuestWrites(ties, server, log.child({ part: 'gateway' }))),
+        void closers.push(serveRemoteWrites(ties, server, log.child({ part: 'gateway' }))),
       prepareStop: () => closers.forEach((close) => close()),
     };
   },
@@ -61,10 +64,10 @@ export function openFederation(
   { zone: name }: PeerOptions,
   ports: PeerPorts,
   { mesh, store, objects }: Pick<OpenedParts, 'mesh' | 'objects' | 'store'>,
-): Pick<OpenedParts, 'charter'> & { readonly ties: ReturnType<typeof openTies> } {
+): Pick<OpenedParts, 'charter'> & { readonly ties: ReturnType<typeof openFederationLinks> } {
   const { clock, random, log } = ports;
-  const ties = openTies(ports, mesh, store);
-  const charter = createCharterDesk({
+  const ties = openFederationLinks(ports, mesh, store);
+  const charter = createCharterClient({
     store,
     ties,
     clock,
@@ -72,6 +75,6 @@ export function openFederation(
     name,
     entry: () => zoneEntry(store, mesh),
   });
-  serveFollowers({ store, view: objects.view, ties, clock, log: log.child({ part: 'follow' }) });
+  serveSubscribers({ store, view: objects.view, ties, clock, log: log.child({ part: 'follow' }) });
   return { ties, charter };
 }

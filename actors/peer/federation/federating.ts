@@ -9,22 +9,22 @@ import {
   parseToken,
   PASS_LIFE_MS,
   signEd25519,
-  tieZone,
+  federateZone,
   withoutWildcards,
 } from '../../../mesh/index.ts';
 import type {
   FederationAddressing,
   Identity,
   PeerId,
-  TieGrant,
+  FederationGrant,
   TieRequest,
-  Ties,
+  FederationLinks,
 } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter } from '../../objects/federation/charter.ts';
-import type { Admission } from '../../zone/pki/joining.ts';
+import type { JoiningService } from '../../zone/pki/joining.ts';
 import type { Authority } from '../../zone/pki/certificate-authority.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';
 import type { NewZone } from '../../zone/pki/federation-token-redemption.ts';
@@ -45,11 +45,11 @@ const joinDetails = z.object({ dialled: z.string().max(300).optional() });
 type FederationParts = Pick<OpenedParts, 'store' | 'charter' | 'mesh' | 'ties'>;
 
 /** Errors: those of a token, conflict (the name is taken), and those of a change of the charter. */
-export async function takeZoneIn(
+export async function acceptZone(
   request: TieRequest,
-  { redeemTie }: Pick<Admission, 'redeemTie'>,
+  { redeemTie }: Pick<JoiningService, 'redeemTie'>,
   { charter, store }: Pick<OpenedParts, 'charter' | 'store'>,
-): Promise<Result<TieGrant>> {
+): Promise<Result<FederationGrant>> {
   const redeemed = await redeemTie(request);
   if (!redeemed.ok) return redeemed;
   const dialled = joinDetails.safeParse(JSON.parse(request.entry)).data?.dialled;
@@ -76,7 +76,7 @@ function withZone(charter: Charter, { name, entry }: NewZone): Result<Charter> {
   return ok({ ...charter, zones: { ...charter.zones, [name]: withAddresses(entry, []) } });
 }
 
-export interface TyingWish {
+export interface FederationRequest {
   readonly address: string;
   readonly token: string;
   /** Default: the name in the token. */
@@ -86,10 +86,10 @@ export interface TyingWish {
 /**
  * Federates this zone with the zone of the peer at the address. Returns the names of all other zones once a link to
  * that zone carries messages both ways. Errors: invalid (the token is for machines), unavailable (no link), and those
- * of `tieZone` and `CharterDesk.adopt`.
+ * of `federateZone` and `CharterClient.adopt`.
  */
-export async function tieToOthers(
-  { address, token: text, name: wanted }: TyingWish,
+export async function federate(
+  { address, token: text, name: wanted }: FederationRequest,
   { store, charter, mesh, ties }: FederationParts,
   identity: Identity,
   clock: Clock,
@@ -110,7 +110,7 @@ export async function tieToOthers(
   }
   const entry = zoneEntry(store, mesh);
   if (!entry.ok) return entry;
-  const tied = await tieZone({
+  const tied = await federateZone({
     address,
     token: token.value,
     identity,
@@ -138,7 +138,7 @@ const normalised = (address: string): string => formatHostPort(parseHostPort(add
 
 /** Whether a link to one of the zones came up in time. A round trip is known once each side has received a message. */
 async function waitForLink(
-  ties: Pick<Ties, 'zones'>,
+  ties: Pick<FederationLinks, 'zones'>,
   zones: readonly string[],
   clock: Clock,
   timeoutMs: number,
@@ -152,7 +152,7 @@ async function waitForLink(
 
 /**
  * Federates the zone that this peer founded with a token for a new zone. After the first link, a start with the same
- * flags does nothing: a zone must start while the others are down. Throws the errors of `tieToOthers`.
+ * flags does nothing: a zone must start while the others are down. Throws the errors of `federate`.
  */
 export async function federateOnStart(
   { options: { tie }, kept, identity, clock }: Prepared,
@@ -162,7 +162,7 @@ export async function federateOnStart(
   if (tie === undefined || (others.length > 0 && kept.current().isFederating !== true)) return;
   if (others.length === 0 || !(await waitForLink(parts.ties, others, clock, RELINK_TIMEOUT_MS))) {
     await kept.change((before) => ({ ...before, isFederating: true }));
-    const tied = await tieToOthers({ ...tie, name: kept.current().zone }, parts, identity, clock);
+    const tied = await federate({ ...tie, name: kept.current().zone }, parts, identity, clock);
     if (!tied.ok) throw tied.error;
   }
   await kept.change((before) => ({ ...before, isFederating: undefined }));
@@ -177,7 +177,7 @@ export const otherZones = (view: Pick<StoreView, 'get'>): readonly string[] =>
   Object.keys(charterOf(view)?.zones ?? {}).filter((zone) => zone !== ownZone(view));
 
 /** The certificate that this peer presents to other zones. */
-export function zonePass(
+export function zoneCertificate(
   { membershipSeed }: Authority,
   { cluster, zone }: Pick<Credentials, 'cluster' | 'zone'>,
   peer: PeerId,

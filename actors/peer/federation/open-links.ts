@@ -2,8 +2,14 @@
 
 import { levelOf } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
-import { createTies, ownNews, untied } from '../../../mesh/index.ts';
-import type { KnownZone, Mesh, OwnState, Ties, ZoneNews } from '../../../mesh/index.ts';
+import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
+import type {
+  KnownZone,
+  Mesh,
+  OwnState,
+  FederationLinks,
+  ZoneStatusReport,
+} from '../../../mesh/index.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../objects/federation/charter.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { PeerPorts } from '../peer-ports.ts';
@@ -11,7 +17,7 @@ import type { PeerPorts } from '../peer-ports.ts';
 /** A leader that has not heard from a quorum for this long counts as having none. */
 const QUORUM_AGE_MS = 10_000;
 
-export function openTies(
+export function openFederationLinks(
   {
     mesh: { guests, federation },
     clock,
@@ -20,10 +26,10 @@ export function openTies(
   }: Pick<PeerPorts, 'mesh' | 'clock' | 'random' | 'log'>,
   mesh: Mesh,
   store: Store,
-): Ties & { readonly stop: () => void } {
-  if (guests === undefined) return untied;
+): FederationLinks & { readonly stop: () => void } {
+  if (guests === undefined) return standaloneLinks;
   const { view } = store;
-  return createTies({
+  return createFederationLinks({
     ...federation,
     guests,
     mesh,
@@ -68,5 +74,8 @@ function ownState(store: Store, name: string): OwnState {
   };
 }
 
-export const newsOf = (mesh: Pick<Mesh, 'members'>, store: Store, name: string): ZoneNews =>
-  ownNews(mesh.members(), ownState(store, name));
+export const zoneStatusOf = (
+  mesh: Pick<Mesh, 'members'>,
+  store: Store,
+  name: string,
+): ZoneStatusReport => ownZoneReport(mesh.members(), ownState(store, name));

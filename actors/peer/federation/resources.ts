@@ -5,18 +5,18 @@ import type { PeerParts } from '../peer-parts.ts';
 import { evacuations } from './evacuation-resource.ts';
 import { zones, zoneTies } from './zone-resource.ts';
 import { acceptances } from './acceptance-resource.ts';
-import { lateEditResource } from './unreplicated-writes-resource.ts';
+import { unreplicatedWriteResource } from './unreplicated-writes-resource.ts';
 import { zoneChanges } from './zone-change-resource.ts';
-import { newsOf } from './open-links.ts';
-import type { TyingWish } from './federating.ts';
-import { tieToOthers } from './federating.ts';
+import { zoneStatusOf } from './open-links.ts';
+import type { FederationRequest } from './federating.ts';
+import { federate } from './federating.ts';
 import type { Prepared } from '../host/host-preparation.ts';
 
 export function zoneResources(prepared: Prepared, parts: PeerParts): readonly ExtraResource[] {
   const { identity, clock, kept } = prepared;
-  const tie = (wish: TyingWish) => tieToOthers(wish, parts, identity, clock);
-  const ownNews = () => newsOf(parts.mesh, parts.store, kept.current().zone);
+  const tie = (wish: FederationRequest) => federate(wish, parts, identity, clock);
+  const ownNews = () => zoneStatusOf(parts.mesh, parts.store, kept.current().zone);
   const ports = { ...parts, clock, zone: kept.current().zone, ownNews, tie };
   const ofCharter = [zones(ports), zoneTies(ports), zoneChanges(parts)];
-  return [...ofCharter, evacuations(parts), acceptances(ports), lateEditResource(ports)];
+  return [...ofCharter, evacuations(parts), acceptances(ports), unreplicatedWriteResource(ports)];
 }

@@ -3,10 +3,10 @@
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { parseStoreKey } from '../../objects/store/object-keys.ts';
-import { keptEdits } from '../../zone/federation/mirroring/unreplicated-writes.ts';
+import { storedUnreplicatedWrites } from '../../zone/federation/mirroring/unreplicated-writes.ts';
 import { apiVersion, reply, timeText } from '../resources/extra-replies.ts';
 
-export const lateEditResource = ({
+export const unreplicatedWriteResource = ({
   store,
 }: {
   readonly store: Pick<Store, 'view'>;
@@ -16,20 +16,22 @@ export const lateEditResource = ({
   kind: 'LateEdit',
   verbs: ['list'],
   handler: () => {
-    const items = keptEdits(store.view).flatMap(([at, { home, foundAtMs, before, after, why }]) => {
-      const key = parseStoreKey(at);
-      if (key === undefined) return [];
-      const { kind, namespace, name } = key;
-      return [
-        {
-          kind: 'LateEdit',
-          apiVersion,
-          metadata: { name: `${kind.toLowerCase()}.${namespace}.${name}` },
-          spec: { kind, namespace, name, before, after },
-          status: { home, foundAt: timeText(foundAtMs), why },
-        },
-      ];
-    });
+    const items = storedUnreplicatedWrites(store.view).flatMap(
+      ([at, { home, foundAtMs, before, after, why }]) => {
+        const key = parseStoreKey(at);
+        if (key === undefined) return [];
+        const { kind, namespace, name } = key;
+        return [
+          {
+            kind: 'LateEdit',
+            apiVersion,
+            metadata: { name: `${kind.toLowerCase()}.${namespace}.${name}` },
+            spec: { kind, namespace, name, before, after },
+            status: { home, foundAt: timeText(foundAtMs), why },
+          },
+        ];
+      },
+    );
     return reply({ kind: 'LateEditList', apiVersion, metadata: {}, items });
   },
 });

@@ -1,19 +1,19 @@
 // Replays the unreplicated writes of a former home zone in its successor, as an administrator of this zone.
 
-import { askZone } from '../../../mesh/index.ts';
-import type { Ties } from '../../../mesh/index.ts';
+import { requestFromZone } from '../../../mesh/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
-import { answeredWrite } from '../../api/federation/write-protocol.ts';
-import type { AskedWrite } from '../../api/federation/write-protocol.ts';
+import { writeResponse } from '../../api/federation/write-protocol.ts';
+import type { ForwardedWriteRequest } from '../../api/federation/write-protocol.ts';
 import { builtInKinds } from '../../kinds/served-kinds.ts';
-import type { LateWrite, WriteLate } from '../../zone/federation/mirroring/write-replay.ts';
+import type { ReplayedWrite, ReplayWrite } from '../../zone/federation/mirroring/write-replay.ts';
 
-const ANSWER_MS = 10_000;
+const REPLAY_TIMEOUT_MS = 10_000;
 /** The home zone sees this user with this zone's prefix, and its RBAC rules decide. */
 const USER = { name: 'late-edits', groups: ['system:masters'] };
 
-function askedOf({ key, object, revision, uid }: LateWrite): AskedWrite {
+function askedOf({ key, object, revision, uid }: ReplayedWrite): ForwardedWriteRequest {
   const { group, version, plural, namespaced } = builtInKinds.stored(key.kind)!.names;
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
   const place = namespaced ? `/namespaces/${key.namespace}` : '';
@@ -34,16 +34,16 @@ function askedOf({ key, object, revision, uid }: LateWrite): AskedWrite {
   };
 }
 
-export const createLateWriter =
-  (ties: Pick<Ties, 'open'>, clock: Clock): WriteLate =>
+export const createWriteReplayer =
+  (ties: Pick<FederationLinks, 'open'>, clock: Clock): ReplayWrite =>
   async (write) => {
-    const answered = await askZone(ties, clock, {
+    const answered = await requestFromZone(ties, clock, {
       zone: write.home,
       service: 'write',
       ask: {},
       message: askedOf(write),
-      answer: answeredWrite,
-      withinMs: ANSWER_MS,
+      answer: writeResponse,
+      withinMs: REPLAY_TIMEOUT_MS,
     });
     if (!answered.ok) return answered;
     const { status, body } = answered.value;

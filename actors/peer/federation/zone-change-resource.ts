@@ -1,13 +1,13 @@
 // Charter changes by an administrator, as an API resource: removing a zone, or recovering with one surviving zone.
 
-import type { CharterDesk } from '../../objects/federation/charter.ts';
+import type { CharterClient } from '../../objects/federation/charter.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 export const zoneChanges = ({
   charter,
 }: {
-  readonly charter: Pick<CharterDesk, 'remove' | 'recover'>;
+  readonly charter: Pick<CharterClient, 'remove' | 'recover'>;
 }): ExtraResource => ({
   plural: 'zonechanges',
   singular: 'zonechange',

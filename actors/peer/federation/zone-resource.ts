@@ -1,28 +1,28 @@
 // Zones as API resources: this peer's view of each zone, and federating this zone with others.
 
 import { withoutWildcards } from '../../../mesh/index.ts';
-import type { Ties, ZoneSight } from '../../../mesh/index.ts';
+import type { FederationLinks, ZoneObservation } from '../../../mesh/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraColumn, ExtraResource } from '../../api/extra-resources.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter } from '../../objects/federation/charter.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
-import { standingsOf } from '../../objects/federation/zone-records.ts';
-import type { Standing } from '../../objects/federation/zone-records.ts';
-import type { TyingWish } from './federating.ts';
+import { failoverStatesOf } from '../../objects/federation/zone-records.ts';
+import type { FailoverState } from '../../objects/federation/zone-records.ts';
+import type { FederationRequest } from './federating.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 
 export interface ZoneParts {
   readonly store: Pick<Store, 'view'>;
-  readonly ties: Pick<Ties, 'zones'>;
+  readonly ties: Pick<FederationLinks, 'zones'>;
   readonly clock: Clock;
   /** The name of this zone while it has no charter. */
   readonly zone: string;
   /** The status that this zone publishes to others. */
-  readonly ownNews: () => ZoneSight['news'];
+  readonly ownNews: () => ZoneObservation['news'];
   /** Returns the names of the other zones. */
-  readonly tie: (wish: TyingWish) => Promise<Result<readonly string[]>>;
+  readonly tie: (wish: FederationRequest) => Promise<Result<readonly string[]>>;
 }
 
 type ZoneState = 'here' | 'open' | 'silent' | 'returning' | 'drained';
@@ -39,7 +39,7 @@ export function zones(parts: ZoneParts): ExtraResource {
     const { view } = parts.store;
     const self = ownZone(view) ?? parts.zone;
     const charter = charterOf(view);
-    const standings = standingsOf(view);
+    const standings = failoverStatesOf(view);
     const sights = new Map(parts.ties.zones().map((sight) => [sight.name, sight]));
     const names = Object.keys(charter?.zones ?? { [self]: undefined }).sort();
     return names.map((name) =>
@@ -74,8 +74,8 @@ function zoneObject(
   name: string,
   isHere: boolean,
   charter: Charter | undefined,
-  sight: ZoneSight | undefined,
-  standing: Standing | undefined,
+  sight: ZoneObservation | undefined,
+  standing: FailoverState | undefined,
 ) {
   const entry = charter?.zones[name];
   const news = isHere ? ownNews() : sight?.news;

@@ -12,23 +12,23 @@ import { inNameOf } from '../../objects/store/object-store.ts';
 import { firingIn, idOf, isOrphan } from '../../zone/health/alert.ts';
 import type { Alert } from '../../zone/health/alert.ts';
 import { topicsOf } from '../../zone/health/pending-notifications.ts';
-import type { Told } from '../../zone/health/pending-notifications.ts';
-import { testNotice } from '../../zone/health/notification.ts';
-import type { Place } from '../../zone/health/notification.ts';
-import { QUORUM_PATIENCE_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
+import type { AlertDelivery } from '../../zone/health/pending-notifications.ts';
+import { testNotification } from '../../zone/health/notification.ts';
+import type { NotificationSource } from '../../zone/health/notification.ts';
+import { QUORUM_TIMEOUT_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
 import { receiverOf } from '../../zone/health/receivers/receiver.ts';
-import type { TellReceiver } from '../../zone/health/receivers/receiver.ts';
+import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import {
   silencedBy,
   silenceKey,
   SILENCES,
   SILENCES_LIMIT,
   silencesIn,
-  silenceWish,
+  silenceRequest,
   withdrawnNodes,
 } from '../../zone/health/silences.ts';
 import type { Silence } from '../../zone/health/silences.ts';
-import { toldIn } from '../../zone/health/delivery.ts';
+import { deliveriesIn } from '../../zone/health/delivery.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 
 export interface AlertParts {
@@ -36,8 +36,8 @@ export interface AlertParts {
   readonly mesh: Pick<Mesh, 'member' | 'self'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly clock: Clock;
-  readonly tell: TellReceiver;
-  readonly place: () => Place;
+  readonly tell: NotifyReceiver;
+  readonly place: () => NotificationSource;
 }
 
 export const alertResources = (parts: AlertParts): ExtraResources => [
@@ -75,13 +75,13 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
     );
     const { staleMs } = store.status();
     // This alert is not in the store, because nothing can be written without a quorum.
-    if (staleMs >= QUORUM_PATIENCE_MS) {
+    if (staleMs >= QUORUM_TIMEOUT_MS) {
       // A peer that has just started does not know when the quorum was lost.
-      const forMs = Number.isFinite(staleMs) ? staleMs : QUORUM_PATIENCE_MS;
+      const forMs = Number.isFinite(staleMs) ? staleMs : QUORUM_TIMEOUT_MS;
       const lost = quorumAlert({ store, mesh }, nowMs - forMs, nowMs);
       firing.set(idOf(lost), lost);
     }
-    const told = toldIn(store);
+    const told = deliveriesIn(store);
     const isSilenced = (alert: Alert): boolean => why(alert) !== undefined;
     const causes = new Map(
       topicsOf({ firing, isSilenced }).flatMap(({ id, followers }) =>
@@ -116,7 +116,7 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
 function alertObject(
   id: string,
   alert: Alert,
-  told: Told | undefined,
+  told: AlertDelivery | undefined,
   silenced: string | undefined,
   cause: string | undefined,
 ) {
@@ -175,7 +175,7 @@ function silences({ store, clock }: AlertParts): ExtraResource {
         'some peers may still run an earlier release, which knows no alerts: finish the upgrade first, skein upgrade';
       return refuse('invalid', why);
     }
-    const wish = silenceWish.safeParse(request.body['spec']);
+    const wish = silenceRequest.safeParse(request.body['spec']);
     if (!wish.success) {
       const [issue] = wish.error.issues;
       return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
@@ -240,7 +240,7 @@ function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
       const receiver = receiverOf(object, objects.view);
       if (!receiver.ok) return receiver;
       const isBeat = receiver.value.type === 'heartbeat';
-      const notice = isBeat ? undefined : testNotice(place(), user.name, clock.wallMs());
+      const notice = isBeat ? undefined : testNotification(place(), user.name, clock.wallMs());
       const told = await tell(receiver.value, notice, new AbortController().signal);
       if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
       // A receiver's error is not a server error of this API.

@@ -5,39 +5,39 @@ import { diagnose } from '../../node/health/diagnosis.ts';
 import { examine } from '../../node/health/examination.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
 import type { AlertWork } from '../../zone/health/alert-duties.ts';
-import type { Place } from '../../zone/health/notification.ts';
-import type { TellReceiver } from '../../zone/health/receivers/receiver.ts';
+import type { NotificationSource } from '../../zone/health/notification.ts';
+import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import { quorumWatchActor } from '../../zone/health/quorum-watch-actor.ts';
 import { examinationParts } from './doctor-dependencies.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
 
-const USUAL_ZONE = 'default';
+const DEFAULT_ZONE = 'default';
 
 /** The cluster's name for notifications, and the URL of its dashboard. */
-export function placeOf({
+export function clusterIdentityOf({
   store,
   mesh,
 }: {
   readonly store: Pick<OpenedParts['store'], 'view'>;
   readonly mesh: Pick<OpenedParts['mesh'], 'member' | 'self'>;
-}): Place {
+}): NotificationSource {
   const cluster = store.view.get(clusterKey);
   const { api = '', zone = '' } = mesh.member(mesh.self)?.facts ?? {};
   // The zone's name is used, unless it is the default.
-  const isNamed = cluster === undefined || zone !== USUAL_ZONE;
+  const isNamed = cluster === undefined || zone !== DEFAULT_ZONE;
   return { cluster: isNamed ? zone : parseCluster(cluster.value).name, dashboard: `${api}/ui/` };
 }
 
 export const alertWork = (
   parts: OpenedParts,
-  tell: TellReceiver,
+  tell: NotifyReceiver,
   readLog: AlertWork['readLog'],
   clock: Clock,
 ): AlertWork => ({
   tell,
   readLog,
-  place: () => placeOf(parts),
+  place: () => clusterIdentityOf(parts),
   examine: async () => {
     const examination = await examine(examinationParts(parts, clock));
     const { silent, dead, nameOf } = examination;
@@ -47,9 +47,9 @@ export const alertWork = (
 });
 
 /** Alerts on the loss of quorum, when no peer can hold the alert duty. */
-export function watchQuorum(parts: OpenedParts, tell: TellReceiver | undefined): void {
+export function watchQuorum(parts: OpenedParts, tell: NotifyReceiver | undefined): void {
   if (tell === undefined) return;
   const { system, mesh, store, objects } = parts;
-  const args = { store, mesh, view: objects.view, tell, place: () => placeOf(parts) };
+  const args = { store, mesh, view: objects.view, tell, place: () => clusterIdentityOf(parts) };
   system.spawn('quorum-watch', quorumWatchActor, args, supervision);
 }

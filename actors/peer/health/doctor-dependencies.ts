@@ -2,13 +2,13 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
-import type { ExaminationParts } from '../../node/health/examination.ts';
+import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
 import { parsePeer, peersEnd, peersPrefix } from '../../zone/pki/records.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
-import { troubleWith } from '../../zone/backup/backup-schedule.ts';
+import { backupTroubleOf } from '../../zone/backup/backup-schedule.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
-import { hardLosses } from '../../zone/federation/distribution/zone-loss-forecast.ts';
+import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
 /** Present and former members. */
@@ -19,8 +19,8 @@ export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
   recordsIn(store).filter(({ endedAtMs }) => endedAtMs === undefined);
 
 interface Examiner {
-  readonly system: ExaminationParts['system'];
-  readonly mesh: ExaminationParts['mesh'];
+  readonly system: ExaminationDependencies['system'];
+  readonly mesh: ExaminationDependencies['mesh'];
   readonly store: Pick<Store, 'status' | 'view'>;
   readonly objects: Pick<OpenedParts['objects'], 'view'>;
   readonly ties: Pick<OpenedParts['ties'], 'zones'>;
@@ -29,14 +29,14 @@ interface Examiner {
 export const examinationParts = (
   { system, mesh, store, objects, ties }: Examiner,
   clock: Clock,
-): ExaminationParts => ({
+): ExaminationDependencies => ({
   system,
   mesh,
   clock,
   view: objects.view,
   register: { status: store.status, members: () => membersIn(store) },
-  backup: () => troubleWith(store.view, clock.wallMs()),
-  losses: () => hardLosses(objects.view, store.view, ties),
+  backup: () => backupTroubleOf(store.view, clock.wallMs()),
+  losses: () => lossesExceedingCapacity(objects.view, store.view, ties),
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),
 });

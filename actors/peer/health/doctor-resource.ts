@@ -3,11 +3,11 @@
 import { ok } from '../../../runtime/index.ts';
 import { diagnose } from '../../node/health/diagnosis.ts';
 import { examine } from '../../node/health/examination.ts';
-import type { ExaminationParts } from '../../node/health/examination.ts';
+import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 
 /** Any name is accepted. The answer is always a new diagnosis of the whole cluster. */
-export const diagnoses = (parts: ExaminationParts): ExtraResource => ({
+export const diagnoses = (parts: ExaminationDependencies): ExtraResource => ({
   plural: 'diagnoses',
   singular: 'diagnosis',
   kind: 'Diagnosis',

@@ -1,6 +1,6 @@
 // The health feature: `skein doctor`, its probe, and alerts.
 
-import type { GatewayCounters } from '../../api/options.ts';
+import type { ApiCounters } from '../../api/options.ts';
 import { doctorActor, doctorProtocol } from '../../node/health/doctor-actor.ts';
 import type { SurveyMachine } from '../../node/health/machine-survey.ts';
 import { alertDuties, alertRules } from '../../zone/health/alert-duties.ts';
@@ -8,10 +8,10 @@ import type { Feature, RunningPeer } from '../feature.ts';
 import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { supervision } from '../supervision.ts';
 import { alertResources } from './alert-resources.ts';
-import { alertWork, placeOf, watchQuorum } from './alerts.ts';
+import { alertWork, clusterIdentityOf, watchQuorum } from './alerts.ts';
 import { examinationParts } from './doctor-dependencies.ts';
 import { diagnoses } from './doctor-resource.ts';
-import { surveyWork } from './node-survey.ts';
+import { surveyNode } from './node-survey.ts';
 import { probes } from './probe/probe-resource.ts';
 
 export const healthFeature: Feature = {
@@ -26,14 +26,15 @@ export const healthFeature: Feature = {
     const { tellReceiver: tell } = ports.api;
     spawnDoctor(peer);
     if (options.safeMode === undefined) watchQuorum(parts, tell);
-    const alerts = tell && alertResources({ ...parts, clock, tell, place: () => placeOf(parts) });
+    const alerts =
+      tell && alertResources({ ...parts, clock, tell, place: () => clusterIdentityOf(parts) });
     return {
       resources: [
         diagnoses(examinationParts(parts, clock)),
         probes({ ...parts, clock }),
         ...(alerts ?? []),
       ],
-      survey: () => surveyWork(options.name, parts.objects.view, node),
+      survey: () => surveyNode(options.name, parts.objects.view, node),
     };
   },
 };
@@ -47,7 +48,7 @@ function spawnDoctor(peer: RunningPeer): void {
     ...(safeMode !== undefined && { safeMode: safeModeReason(safeMode).slice(0, 1_024) }),
     ...(await peer.survey()),
   });
-  const watches = (): GatewayCounters['watchUse'] => peer.counters().watchUse;
+  const watches = (): ApiCounters['watchUse'] => peer.counters().watchUse;
   const source = { name, version, mesh, store, survey, watches, extensions: peer.extensions };
   system.spawn(doctorProtocol.path, doctorActor, source, supervision);
 }

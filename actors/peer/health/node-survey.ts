@@ -3,14 +3,14 @@
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
-import type { Work } from '../peer-parts.ts';
+import type { NodeParts } from '../peer-parts.ts';
 
 const VOLUMES_LIMIT = 64;
 
-export async function surveyWork(
+export async function surveyNode(
   node: string,
   view: Pick<ObjectView, 'get' | 'list'>,
-  work: Work | undefined,
+  work: NodeParts | undefined,
 ): Promise<Pick<MachineSurvey, 'lastProbe' | 'missingVolumes'>> {
   if (work === undefined) return {};
   // Only a volume that is older than its Node can belong to an earlier machine of this name.

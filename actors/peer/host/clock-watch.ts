@@ -2,7 +2,7 @@
 
 import type { Clock, Timer } from '../../../runtime/index.ts';
 
-const LOOK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 /** A time service that slews the clock never moves it this far between two checks. */
 const JUMP_MS = 2_000;
 
@@ -14,11 +14,11 @@ export function watchClock(clock: Clock, jumped: (byMs: number) => void): () => 
   let knownMs = ahead();
   let timer: Timer;
   const look = (): void => {
-    timer = clock.setTimer(LOOK_MS, look);
+    timer = clock.setTimer(CHECK_INTERVAL_MS, look);
     const byMs = ahead() - knownMs;
     knownMs += byMs;
     if (Math.abs(byMs) > JUMP_MS) jumped(byMs);
   };
-  timer = clock.setTimer(LOOK_MS, look);
+  timer = clock.setTimer(CHECK_INTERVAL_MS, look);
   return () => timer.cancel();
 }

@@ -8,7 +8,7 @@
 // The second way is for machines behind one announced address, where each may find only itself
 // (`mesh/identity/clone-detection.ts`).
 
-import { askWhoIsThere, generateIdentity } from '../../../mesh/index.ts';
+import { askIdentity, generateIdentity } from '../../../mesh/index.ts';
 import { SkeinError, wait } from '../../../runtime/index.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';
 import type { Prepared } from './host-preparation.ts';
@@ -19,9 +19,9 @@ type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> 
 };
 
 /** Two processes with one identity learn of each other within this time, through a peer that both are linked to. */
-const HEARD_MS = 10_000;
+const DETECTION_TIMEOUT_MS = 10_000;
 
-export interface TwinWatch {
+export interface CloneWatch {
   /** Reports addresses at which this peer is said to be, by a claim with its signature or by the member list. */
   readonly heard: (addresses: readonly string[]) => void;
   /** Reports that another live process, started at this time, has proven this identity. May be called repeatedly. */
@@ -31,10 +31,10 @@ export interface TwinWatch {
 }
 
 /** `mustEnd` is called once, with a message for the operator. */
-export function watchForTwin(
+export function watchForClone(
   { identity, kept, options, startedMs, meshAddress, clock }: Parts,
   mustEnd: (why: SkeinError) => void,
-): TwinWatch {
+): CloneWatch {
   const { log, dataDirectory } = options;
   let isAsking = false;
   let over: SkeinError | undefined;
@@ -60,7 +60,7 @@ export function watchForTwin(
   const ask = async (address: string): Promise<void> => {
     const authorityKey = Buffer.from(kept.current().membershipKey, 'base64');
     // Uses a new identity, because a peer refuses connections from its own.
-    const found = await askWhoIsThere({ address, identity: generateIdentity(), authorityKey });
+    const found = await askIdentity({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;
     judge(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);
   };
@@ -78,7 +78,7 @@ export function watchForTwin(
       judge(otherMs, `one of them at ${meshAddress}`);
     },
     settled: async () => {
-      const untilMs = clock.monotonicMs() + HEARD_MS;
+      const untilMs = clock.monotonicMs() + DETECTION_TIMEOUT_MS;
       while (over === undefined && clock.monotonicMs() < untilMs) await wait(clock, 100);
       if (over !== undefined) throw over;
     },

@@ -2,7 +2,7 @@
 
 import { nodeDisk } from '../../../consensus/index.ts';
 import {
-  askWhoIsThere,
+  askIdentity,
   createFileAddressBook,
   createPeerSigner,
   MESH_TIMINGS,
@@ -43,20 +43,20 @@ import { hostProbe } from '../health/probe/adapters.ts';
 import { createHostProxy } from '../ingress/adapters.ts';
 import { createHostVolumeDisk, createHostVolumeMounts } from '../storage/adapters.ts';
 import { sinceBootMs } from '../../node/containers/keeper/deadline.ts';
-import { keepSecretKeys } from '../../zone/pki/secret-key-distribution.ts';
+import { createSecretKeyring } from '../../zone/pki/secret-key-distribution.ts';
 import type { MeshPorts, PeerPorts, ServicePorts } from '../peer-ports.ts';
 import { createDrbdDevices } from '../../node/storage/drbd/drbd-devices.ts';
 import { createDiskBlobFiles } from '../../node/images/disk-blob-files.ts';
-import { createDiskKeptBlobs } from '../../node/images/disk-loaded-blobs.ts';
+import { createDiskLoadedBlobs } from '../../node/images/disk-loaded-blobs.ts';
 import { createHttpsRegistries } from '../../node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../node/images/loopback-image-server.ts';
+import { openLoopbackImageServer } from '../../node/images/loopback-image-server.ts';
 import { createNodeDnsSockets } from '../../node/routing/dns/node-dns-sockets.ts';
 import { openMachinePackets } from '../../node/routing/nftables/nftables-support.ts';
 import { openServiceRange } from '../../node/routing/ip-service-range.ts';
 import { createLanAddressAnnouncer } from '../../node/routing/networks/lan-address-announcer.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
-import { createUdpFrontListener } from '../../node/routing/udp-proxy-listener.ts';
-import { createNetFrontListener } from '../../node/routing/tcp-proxy-listener.ts';
+import { createUdpProxyListener } from '../../node/routing/udp-proxy-listener.ts';
+import { createTcpProxyListener } from '../../node/routing/tcp-proxy-listener.ts';
 import { measureProcess } from '../../node/metrics/telemetry/peer/process-metrics.ts';
 
 /** The ports that do not depend on the peer's membership. */
@@ -95,7 +95,7 @@ export function machinePorts({
       timing: MESH_TIMINGS[options.network ?? 'lan'],
       ...(options.join !== undefined && {
         findMember: () =>
-          askWhoIsThere({
+          askIdentity({
             address: options.join!.address,
             identity,
             authorityKey: Buffer.from(kept.current().membershipKey, 'base64'),
@@ -106,7 +106,7 @@ export function machinePorts({
       disk: nodeDisk(),
       directory: places.log,
       keepSecretKeys: (store) =>
-        keepSecretKeys({
+        createSecretKeyring({
           store,
           self: identity.peer,
           sealingKey: identity.sealing,
@@ -161,8 +161,8 @@ export function machinePorts({
         openNetwork: () => hostPodNetwork(drivers.socket!, identity),
         images: {
           files: createDiskBlobFiles(places.images),
-          kept: createDiskKeptBlobs(places.loadedImages),
-          openDoor: openLoopbackDoor,
+          kept: createDiskLoadedBlobs(places.loadedImages),
+          openDoor: openLoopbackImageServer,
           registries: createHttpsRegistries(),
         },
       }),
@@ -172,8 +172,8 @@ export function machinePorts({
     },
     ...(metrics !== undefined && { metrics }),
     services: {
-      listener: createNetFrontListener(),
-      datagramListener: createUdpFrontListener(),
+      listener: createTcpProxyListener(),
+      datagramListener: createUdpProxyListener(),
       ownPorts,
       hasLoopbackRange: hasLoopbackRange(),
       createProxy: (nodeAddress) =>

@@ -4,13 +4,13 @@ import { startHttpsServer } from '../../api/http/https-server.ts';
 import type { ApiServer, TlsMaterial } from '../../api/http/https-server.ts';
 import { frontProxyKeys } from '../../zone/pki/front-proxy/front-proxy-keys.ts';
 import { ageingWarning, trustedApis } from '../../zone/pki/rotation/rotation.ts';
-import { createTeller } from '../../zone/health/receivers/send-notification.ts';
+import { createNotificationSender } from '../../zone/health/receivers/send-notification.ts';
 import { createHttpsAcmeClient } from '../../zone/ingress/acme/https-acme-client.ts';
 import type { Peer } from '../peer.ts';
 import type { ApiPorts } from '../peer-ports.ts';
 import type { HostAdmission } from '../pki/joining.ts';
 import type { Prepared } from './host-preparation.ts';
-import { enterApi, guestAuthorities, waysToApis } from '../federation/api-adapters.ts';
+import { enterApi, remoteAuthorities, remoteApis } from '../federation/api-adapters.ts';
 
 export const tlsOf = (
   { kept }: Prepared,
@@ -20,7 +20,7 @@ export const tlsOf = (
   key: kept.current().servingKey,
   certificate: kept.current().servingCertificate,
   clientAuthority: trustedApis(cluster()),
-  guestAuthorities: guestAuthorities(store.view),
+  guestAuthorities: remoteAuthorities(store.view),
 });
 
 /** The ports of the API that depend on this machine alone. */
@@ -33,7 +33,7 @@ export const machineApi = ({
   audit,
   enter: () => enterApi(api),
   frontProxyKeys,
-  tellReceiver: createTeller(clock),
+  tellReceiver: createNotificationSender(clock),
 });
 
 export const serveApi = (
@@ -45,7 +45,7 @@ export const serveApi = (
     host: prepared.options.apiListen.host,
     port: prepared.apiPort,
     tls: tlsOf(prepared, admission, peer),
-    zones: waysToApis(peer.ties, prepared.clock),
+    zones: remoteApis(peer.ties, prepared.clock),
     warningFor: (issuer) => ageingWarning(admission.cluster(), issuer),
     gateway: peer.gateway,
     clock: prepared.clock,

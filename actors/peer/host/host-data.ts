@@ -5,7 +5,7 @@ import { nodeDisk } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 
 /** The paths of the parts of a data directory. */
-export const placesIn = (directory: string) => ({
+export const dataPaths = (directory: string) => ({
   identity: join(directory, 'identity.json'),
   credentials: join(directory, 'membership.json'),
   addressBook: join(directory, 'address-book.json'),
@@ -44,7 +44,7 @@ const OTHER_ENTRIES =
  * Filters the names in a data directory for those that a peer created. The directory may also hold files of its user.
  */
 export function dataEntries(names: readonly string[]): readonly string[] {
-  const own = Object.values(placesIn('')).map((path) => basename(path));
+  const own = Object.values(dataPaths('')).map((path) => basename(path));
   // Such as membership.json.left, or a file that was being written.
   const isOwn = (name: string): boolean => own.includes(name.replace(/(?<=\.json)\..+$/, ''));
   return names.filter((name) => isOwn(name) || OTHER_ENTRIES.test(name));

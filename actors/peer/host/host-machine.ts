@@ -14,7 +14,7 @@ import type { Machine } from '../../node/containers/node-status/node-object.ts';
 import type { DnsConfig } from '../../node/containers/driver/pod-config.ts';
 import { parseResolvConf } from '../../node/containers/manifest/pod-dns.ts';
 import type { MachineResolvers } from '../../node/routing/dns/upstream-servers.ts';
-import { USUAL_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
+import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { surveyMachine } from '../../node/health/node-machine-survey.ts';
 import { INGRESS_PORTS } from '../health/probe/probe-steps.ts';
@@ -71,7 +71,7 @@ export function surveyHost(
   while (!existsSync(directory)) directory = dirname(directory);
   return surveyMachine(driver, {
     directory,
-    sockets: criSocket === undefined ? USUAL_SOCKETS : [criSocket],
+    sockets: criSocket === undefined ? DEFAULT_SOCKETS : [criSocket],
     ports: [meshListen.port, apiListen.port, ...(driver?.includes('cri') ? INGRESS_PORTS : [])],
     memoryBytes: memoryLimit(),
   });

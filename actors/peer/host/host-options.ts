@@ -2,7 +2,7 @@
 
 import type { Logger } from '../../../runtime/index.ts';
 import type { AuditOptions } from '../../api/audit/sinks/open-audit.ts';
-import type { RangeWish } from '../../objects/routing/range-choice.ts';
+import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import type { Lifetimes } from '../../zone/pki/certificate-issuer.ts';
 
 export interface ListenAddress {
@@ -37,7 +37,7 @@ export interface HostOptions {
   /** How slow the network between peers may be. Default: `lan`. */
   readonly network?: 'lan' | 'wan';
   /** The address ranges of a new zone. Default: standard ranges that overlap no network of this machine. */
-  readonly ranges?: RangeWish;
+  readonly ranges?: RangeRequest;
   readonly apiListen: ListenAddress;
   readonly labels: Readonly<Record<string, string>>;
   /** A directory with manifests of pods that run here regardless of the zone. */

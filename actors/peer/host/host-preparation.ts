@@ -4,15 +4,15 @@ import { loadIdentity, parseToken } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { createSystemClock, createSystemRandom } from '../../../runtime/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
-import { keepCredentials } from '../../zone/pki/file-credentials.ts';
-import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
+import { createStoredCredentials } from '../../zone/pki/file-credentials.ts';
+import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { createIssuer } from '../../zone/pki/certificate-issuer.ts';
-import type { AuditDesk } from '../../api/audit/audit-trail.ts';
+import type { AuditRecorder } from '../../api/audit/audit-trail.ts';
 import { openAudit } from '../../api/audit/sinks/open-audit.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
 import { openCrashRecord } from '../safe-mode/crash-record.ts';
 import type { CrashRecord } from '../safe-mode/crash-record.ts';
-import { lockData, placesIn } from './host-data.ts';
+import { lockData, dataPaths } from './host-data.ts';
 import { hostDrivers } from '../containers/adapters.ts';
 import type { HostDrivers } from '../containers/adapters.ts';
 import { hostLogs } from '../logs/adapters.ts';
@@ -29,13 +29,13 @@ export interface Prepared {
   readonly random: Random;
   /** When this process started. It tells two processes with one identity apart. */
   readonly startedMs: number;
-  readonly places: ReturnType<typeof placesIn>;
+  readonly places: ReturnType<typeof dataPaths>;
   readonly identity: Identity;
   readonly drivers: HostDrivers;
   readonly logs: HostLogs;
   /** An address of this machine by which others reach it. */
   readonly address: string;
-  readonly kept: KeptCredentials;
+  readonly kept: StoredCredentials;
   readonly meshListen: string;
   readonly meshPort: number;
   /** `host:port` at which this machine accepts peers. Never a wildcard. */
@@ -46,7 +46,7 @@ export interface Prepared {
   readonly hosts: readonly string[];
   readonly apiPort: number;
   readonly api: string;
-  readonly audit: AuditDesk | undefined;
+  readonly audit: AuditRecorder | undefined;
   readonly crashRecord: CrashRecord;
   readonly unlock: () => Promise<void>;
 }
@@ -67,7 +67,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
   const options = asFounder(given);
   const clock = createSystemClock();
   const random = createSystemRandom();
-  const places = placesIn(options.dataDirectory);
+  const places = dataPaths(options.dataDirectory);
   const unlock = await lockData(options.dataDirectory);
   try {
     const audit =
@@ -114,7 +114,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       drivers,
       logs,
       address,
-      kept: keepCredentials(places.credentials, credentials),
+      kept: createStoredCredentials(places.credentials, credentials),
       meshListen: `${meshHost}:${meshPort}`,
       meshPort,
       meshAddress: addressText(local),

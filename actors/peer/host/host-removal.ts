@@ -7,22 +7,22 @@ import { createSystemClock, SkeinError } from '../../../runtime/index.ts';
 import type { Logger, Result } from '../../../runtime/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
-import { USUAL_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
+import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
 import { removeLeftPods } from '../../node/containers/found-pods.ts';
-import { killGroup, removeGroup } from '../../node/containers/keeper/cgroup.ts';
+import { killCgroup, deleteCgroup } from '../../node/containers/keeper/cgroup.ts';
 import { HELPERS_CGROUP } from '../../objects/containers/processes/peer-protection.ts';
 import { PODS_CGROUP } from '../../node/containers/manifest/pod-cgroup.ts';
 import { connectedDisks } from '../../node/storage/iscsi/iscsi-sessions.ts';
 import { mountsBelow, unmountBelow } from '../../node/containers/volumes/disk/mount-table.ts';
 import { createNodeIscsiDisks } from '../../node/storage/iscsi/node-iscsi-disks.ts';
-import { copyFiles } from '../../node/storage/drbd/replica-files.ts';
+import { listReplicaFiles } from '../../node/storage/drbd/replica-files.ts';
 import { createDrbdDevices } from '../../node/storage/drbd/drbd-devices.ts';
 import { CLOSE_SERVICE_RANGES } from '../../node/routing/ip-service-range.ts';
-import { LEAVE_FIREWALL } from '../../node/routing/nftables/firewall-openings.ts';
+import { REMOVE_FIREWALL_RULES } from '../../node/routing/nftables/firewall-openings.ts';
 import { TABLE_NAME } from '../../node/routing/nftables/table-state.ts';
 import { REMOVE_ALL } from '../../node/routing/pod-network/leftover-entries.ts';
 import { createShellNetworkLinks } from '../../node/routing/pod-network/shell-network-links.ts';
-import { placesIn } from './host-data.ts';
+import { dataPaths } from './host-data.ts';
 import { makerOf } from '../containers/adapters.ts';
 import { podWorkDirectory } from './host-machine.ts';
 import { createHostProxy } from '../ingress/adapters.ts';
@@ -48,7 +48,7 @@ async function runningEngines({
   socket: own,
 }: RemovalScope): Promise<ReadonlyMap<string, readonly string[]>> {
   const engines = new Map<string, readonly string[]>();
-  for (const socket of new Set([...(own === undefined ? [] : [own]), ...USUAL_SOCKETS])) {
+  for (const socket of new Set([...(own === undefined ? [] : [own]), ...DEFAULT_SOCKETS])) {
     if (!existsSync(socket)) continue;
     const owners = await podOwners(socket);
     if (owners.ok) engines.set(socket, owners.value);
@@ -71,7 +71,7 @@ export async function peersOnMachine(scope: RemovalScope): Promise<readonly stri
 /** Ends the pods and proxies of these peers, and removes the machine's pod network. No peer may run meanwhile. */
 export async function removePeerWork(peers: readonly string[], scope: RemovalScope): Promise<void> {
   const { dataDirectory, log } = scope;
-  const places = placesIn(dataDirectory);
+  const places = dataPaths(dataDirectory);
   const engines = await runningEngines(scope);
   for (const peer of peers) {
     const place = { peer, address: ADDRESS, places };
@@ -98,16 +98,16 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     await removeDirectory(podWorkDirectory(peer, places.pods));
   }
   // Such as a proxy that still has open connections.
-  killGroup(HELPERS_CGROUP);
-  removeGroup(PODS_CGROUP);
+  killCgroup(HELPERS_CGROUP);
+  deleteCgroup(PODS_CGROUP);
   for (const socket of engines.keys()) await createEngineNetwork(socket).remove();
   await removeNetwork();
-  removeGroup(HELPERS_CGROUP);
+  deleteCgroup(HELPERS_CGROUP);
 }
 
 async function removeNetwork(): Promise<void> {
   const tables = ['ip', 'ip6'].map((family) => `nft delete table ${family} ${TABLE_NAME}`);
-  const commands = [...tables, LEAVE_FIREWALL, CLOSE_SERVICE_RANGES, ...REMOVE_ALL];
+  const commands = [...tables, REMOVE_FIREWALL_RULES, CLOSE_SERVICE_RANGES, ...REMOVE_ALL];
   const shell = createShellNetworkLinks(['sh']);
   // Any of it may be missing, and so may the programs.
   const done = await shell.ask(`{ ${commands.join('; ')}; }`);
@@ -117,14 +117,14 @@ async function removeNetwork(): Promise<void> {
 
 /** Detaches the volumes of other machines and storage services, and deletes the data of this peer's own. */
 export async function removeVolumes(peers: readonly string[], scope: RemovalScope): Promise<void> {
-  const { volumes, copies } = placesIn(scope.dataDirectory);
+  const { volumes, copies } = dataPaths(scope.dataDirectory);
   for (const directory of [volumes, ...peers.map(openVolumeDirectory)]) {
     await removeDirectory(directory);
   }
   const disks = createNodeIscsiDisks(scope.log);
   for (const disk of connectedDisks()) valueOf(await disks.disconnect(disk));
   const devices = createDrbdDevices({ directory: copies, address: ADDRESS });
-  for (const { volume, number } of existsSync(copies) ? copyFiles(copies) : []) {
+  for (const { volume, number } of existsSync(copies) ? listReplicaFiles(copies) : []) {
     valueOf(await devices.act({ volume, number, sizeBytes: 0, secret: '' }, { type: 'remove' }));
   }
 }

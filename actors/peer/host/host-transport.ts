@@ -3,7 +3,7 @@
 import { createLibp2pTransport } from '../../../mesh/index.ts';
 import type { Identity, MembershipAuthority, MemberVerdict } from '../../../mesh/index.ts';
 import type { Clock, Random } from '../../../runtime/index.ts';
-import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
+import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { addressText } from './host-options.ts';
 import type { HostOptions } from './host-options.ts';
 
@@ -11,7 +11,7 @@ export function createMemberTransport(
   parts: {
     readonly options: HostOptions;
     readonly identity: Identity;
-    readonly kept: KeptCredentials;
+    readonly kept: StoredCredentials;
     readonly meshListen: string;
     readonly clock: Clock;
     readonly random: Random;

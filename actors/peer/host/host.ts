@@ -14,13 +14,13 @@ import { mayMakeTokens } from '../pki/token-permission.ts';
 import { warnOfOtherRanges } from '../routing/range-flags-check.ts';
 import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { version } from '../version.ts';
-import { watchForTwin } from './clone-watch.ts';
+import { watchForClone } from './clone-watch.ts';
 import { serveApi } from './host-api.ts';
 import { podWorkDirectory, removeIfEmpty } from './host-machine.ts';
 import type { HostOptions, HostedPeer } from './host-options.ts';
 import { prepare } from './host-preparation.ts';
 import type { Prepared } from './host-preparation.ts';
-import { endLeftWork } from './leftover-cleanup.ts';
+import { stopLeftovers } from './leftover-cleanup.ts';
 import { memberPorts } from './member-ports.ts';
 import type { Member } from './member-ports.ts';
 import { CLOSE_GRACE_MS, createPeerEnd } from './peer-end.ts';
@@ -67,7 +67,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
     throw error;
   });
   if (peer === undefined) {
-    if (end.isOver()) await endLeftWork(ports, options.log);
+    if (end.isOver()) await stopLeftovers(ports, options.log);
     release();
     throw (await end.ended) ?? new SkeinError('stopped', 'the peer was stopped while it started');
   }
@@ -119,7 +119,7 @@ function createMember(
     },
   });
   // A clone runs the same pods, so this peer ends its own.
-  const twin = watchForTwin(
+  const twin = watchForClone(
     prepared,
     (why) => void end.endMembership(why).then(() => admission.stop()),
   );

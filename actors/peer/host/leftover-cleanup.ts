@@ -5,7 +5,7 @@ import { haltLeftPods } from '../../node/containers/found-pods.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** Pods of a previous run continue under their keepers, and so does the proxy. */
-export async function endLeftWork(
+export async function stopLeftovers(
   { pods, services }: Pick<PeerPorts, 'pods' | 'services'>,
   log: Logger,
 ): Promise<void> {

@@ -4,11 +4,11 @@ import { isFenced } from '../../../consensus/index.ts';
 import { peerOfUser } from '../../zone/pki/signing-rights.ts';
 import { subjectOf } from '../../zone/pki/x509-authority.ts';
 import { scheduledBackups } from '../backup/scheduled-backups.ts';
-import { federationPorts, zonePass } from '../federation/federating.ts';
+import { federationPorts, zoneCertificate } from '../federation/federating.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import type { Peer } from '../peer.ts';
 import type { HostAdmission } from '../pki/joining.ts';
-import { watchForTwin } from './clone-watch.ts';
+import { watchForClone } from './clone-watch.ts';
 import { machinePorts } from './host-adapters.ts';
 import { machineApi } from './host-api.ts';
 import { claimAddress } from './host-machine.ts';
@@ -19,7 +19,7 @@ import type { PeerEnd } from './peer-end.ts';
 
 export interface Member {
   readonly admission: HostAdmission;
-  readonly twin: ReturnType<typeof watchForTwin>;
+  readonly twin: ReturnType<typeof watchForClone>;
   readonly end: PeerEnd;
   /** Undefined until the peer is composed. */
   readonly peer: () => Peer | undefined;
@@ -34,7 +34,7 @@ export function memberPorts(
   const machine = machinePorts(prepared);
   const pass = (): Uint8Array | undefined => {
     const authority = admission.authority();
-    return authority && zonePass(authority, kept.current(), prepared.identity.peer, clock);
+    return authority && zoneCertificate(authority, kept.current(), prepared.identity.peer, clock);
   };
   const transport = createMemberTransport(prepared, admission, admission.heard, pass, twin.met);
   return {

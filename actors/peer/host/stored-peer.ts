@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { loadIdentity, parseToken } from '../../../mesh/index.ts';
 import { hasLeft, readCredentials } from '../../zone/pki/file-credentials.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';
-import { placesIn } from './host-data.ts';
+import { dataPaths } from './host-data.ts';
 import { readChoice } from '../containers/adapters.ts';
 import type { Choice } from '../containers/adapters.ts';
 import { pinOf } from '../pki/membership.ts';
@@ -25,7 +25,7 @@ export interface StoredPeer {
 
 /** Rejects when one of its files is damaged. */
 export async function readStoredPeer(dataDirectory: string): Promise<StoredPeer> {
-  const places = placesIn(dataDirectory);
+  const places = dataPaths(dataDirectory);
   const id = existsSync(places.identity) ? (await loadIdentity(places.identity)).peer : undefined;
   const choice = await readChoice(places);
   if (await hasLeft(places.credentials)) return { id, choice, state: 'left' };

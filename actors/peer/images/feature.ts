@@ -2,8 +2,8 @@
 
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
-import { keptImagesActor } from '../../node/images/loaded-images-actor.ts';
-import type { KeptImagesOptions } from '../../node/images/loaded-images-actor.ts';
+import { loadedImagesActor } from '../../node/images/loaded-images-actor.ts';
+import type { LoadedImagesOptions } from '../../node/images/loaded-images-actor.ts';
 import { openImages } from '../../node/images/open-images.ts';
 import type { SharedImages } from '../../node/images/open-images.ts';
 import { imageSettingsRule } from '../../objects/images/image-settings.ts';
@@ -16,7 +16,7 @@ import {
 } from '../../objects/images/loaded-images.ts';
 import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import type { Feature } from '../feature.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 import { imageResource } from './image-resource.ts';
@@ -26,7 +26,7 @@ import { imageSettingsResource } from './settings-resource.ts';
 export const imagesFeature: Feature = {
   recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],
   start: ({ parts, node }) => {
-    if (node !== undefined) spawnKeptImages(parts, node);
+    if (node !== undefined) spawnLoadedImages(parts, node);
     return {
       resources: [imageSettingsResource(parts), imageResource(parts), loadedImagesResource(parts)],
       stop: () => node?.images?.close(),
@@ -57,9 +57,9 @@ export async function shareImages(
 }
 
 /** Keeps replicas of the images that users have loaded. */
-function spawnKeptImages({ system, mesh, store }: OpenedParts, { images }: Work): void {
+function spawnLoadedImages({ system, mesh, store }: OpenedParts, { images }: NodeParts): void {
   if (images === undefined) return;
-  const options: KeptImagesOptions = {
+  const options: LoadedImagesOptions = {
     self: mesh.self,
     kept: images.kept,
     loaded: () => loadedImages(store.view),
@@ -75,7 +75,7 @@ function spawnKeptImages({ system, mesh, store }: OpenedParts, { images }: Work)
         skipped: changed,
       }),
   };
-  system.spawn('kept-images', keptImagesActor, options, supervision);
+  system.spawn('kept-images', loadedImagesActor, options, supervision);
 }
 
 function withImages(driver: ContainerDriver, images: ImageStore): ContainerDriver {

@@ -3,9 +3,9 @@
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
-import { askForImages } from '../../node/images/image-lists.ts';
+import { requestImageList } from '../../node/images/image-lists.ts';
 import type { ImageList } from '../../node/images/image-lists.ts';
-import type { Work } from '../peer-parts.ts';
+import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, reply } from '../resources/extra-replies.ts';
 
 interface Shown {
@@ -17,14 +17,14 @@ interface Shown {
 export interface ImagesParts {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'openStream'>;
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'images'> | undefined;
+  readonly work: Pick<NodeParts, 'images'> | undefined;
 }
 
 const kind = 'Image';
 
 export function imageResource({ mesh, work }: ImagesParts): ExtraResource {
   const ask = (peer: string): Promise<Result<ImageList>> | undefined => {
-    if (peer !== mesh.self) return askForImages(mesh, peer);
+    if (peer !== mesh.self) return requestImageList(mesh, peer);
     return work?.images?.list();
   };
   const list = async (): Promise<object> => {

@@ -8,7 +8,7 @@ import { ok } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
-import { blobsOf, takePiece } from '../../node/images/image-loading.ts';
+import { blobsOf, receiveChunk } from '../../node/images/image-loading.ts';
 import { isDigest } from '../../objects/images/engine-content.ts';
 import {
   BLOBS_LIMIT,
@@ -19,7 +19,7 @@ import {
 } from '../../objects/images/loaded-images.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { Work } from '../peer-parts.ts';
+import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 const kind = 'LoadedImage';
@@ -41,7 +41,7 @@ export interface LoadedImagesParts {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly mesh: Pick<Mesh, 'members'>;
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'images'> | undefined;
+  readonly work: Pick<NodeParts, 'images'> | undefined;
 }
 
 /** Names in the API have neither slashes nor colons: `app-1-5b1f09c2`. */
@@ -83,7 +83,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     if (kept === undefined) return elsewhere();
     if ('piece' in asked.data) {
       const { data, ...place } = asked.data.piece;
-      const taken = await takePiece(kept, { ...place, bytes: Buffer.from(data, 'base64') });
+      const taken = await receiveChunk(kept, { ...place, bytes: Buffer.from(data, 'base64') });
       if (!taken.ok) return taken;
       return reply({ kind, apiVersion, metadata: {}, status: { hereBytes: taken.value } });
     }

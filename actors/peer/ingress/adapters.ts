@@ -5,7 +5,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import { createHaproxy } from '../../node/ingress/haproxy/haproxy-http-proxy.ts';
 import type { HttpProxy } from '../../node/ingress/http-proxy.ts';
 import { createApiAuthority, validity } from '../../zone/pki/x509-authority.ts';
-import type { placesIn } from '../host/host-data.ts';
+import type { dataPaths } from '../host/host-data.ts';
 import { runtimePath } from '../host/runtime-directory.ts';
 
 /** Interfaces of containers and tunnels, which external clients do not reach. */
@@ -20,7 +20,7 @@ export interface HostProxyOptions {
   /** Whether other machines must reach the proxy. */
   readonly isOpen: boolean;
   readonly peer: string;
-  readonly places: Pick<ReturnType<typeof placesIn>, 'ingress'>;
+  readonly places: Pick<ReturnType<typeof dataPaths>, 'ingress'>;
   readonly clock: Clock;
   /** Where the peer itself listens. */
   readonly ownPorts: readonly number[];

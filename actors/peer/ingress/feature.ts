@@ -2,11 +2,11 @@
 
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
 import type { IngressOptions } from '../../node/ingress/ingress-actor.ts';
-import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { hostClaimsRule } from '../../zone/ingress/claim-recording.ts';
 import { gatewayRule } from '../../zone/ingress/gateway/definitions-bootstrap.ts';
-import { gatewayClassFounding } from '../../zone/ingress/gateway/gateway-controller.ts';
-import { ingressClassFounding } from '../../zone/ingress/ingress-class-bootstrap.ts';
+import { gatewayClassBootstrap } from '../../zone/ingress/gateway/gateway-controller.ts';
+import { ingressClassBootstrap } from '../../zone/ingress/ingress-class-bootstrap.ts';
 import { ingressDuties } from '../../zone/ingress/ingress-duties.ts';
 import type { Feature, RunningNode } from '../feature.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -15,8 +15,8 @@ import { supervision } from '../supervision.ts';
 export const ingressFeature: Feature = {
   duties: ({ parts, ports }) => ingressDuties(parts.store, parts.objects, ports.api.acme),
   recordRules: () => [
-    foundingRule(ingressClassFounding),
-    foundingRule(gatewayClassFounding),
+    bootstrapRule(ingressClassBootstrap),
+    bootstrapRule(gatewayClassBootstrap),
     gatewayRule,
     hostClaimsRule,
   ],

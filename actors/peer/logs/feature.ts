@@ -8,11 +8,11 @@ import { exporterActor } from '../../node/logs/exports/exporter-actor.ts';
 import type { LogArchive } from '../../node/logs/log-archive.ts';
 import { createLogSearch } from '../../node/logs/log-search.ts';
 import type { LogSearch, SearchHere } from '../../node/logs/log-search.ts';
-import { copiesActor } from '../../node/logs/replicas/receiver-actor.ts';
-import { copiesProtocol } from '../../node/logs/replicas/replica-protocol.ts';
-import { copierActor } from '../../node/logs/replicas/sender-actor.ts';
+import { logReceiverActor } from '../../node/logs/replicas/receiver-actor.ts';
+import { logReplicationProtocol } from '../../node/logs/replicas/replica-protocol.ts';
+import { logSenderActor } from '../../node/logs/replicas/sender-actor.ts';
 import type { Feature } from '../feature.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
 import { logResource } from './resources.ts';
 
@@ -32,7 +32,7 @@ export const logsFeature: Feature = {
 };
 
 /** The logs of all containers that are still here. */
-async function liveLogs({ driver }: Pick<Work, 'driver'>): Promise<readonly LiveLog[]> {
+async function liveLogs({ driver }: Pick<NodeParts, 'driver'>): Promise<readonly LiveLog[]> {
   const listed = await driver.containers();
   if (!listed.ok) throw listed.error;
   return listed.value
@@ -45,7 +45,7 @@ async function liveLogs({ driver }: Pick<Work, 'driver'>): Promise<readonly Live
     }));
 }
 
-function searchHere({ driver, logs }: Work): SearchHere | undefined {
+function searchHere({ driver, logs }: NodeParts): SearchHere | undefined {
   if (logs === undefined) return undefined;
   return async function* (question) {
     yield* logs.search(question, await liveLogs({ driver }));
@@ -55,7 +55,7 @@ function searchHere({ driver, logs }: Work): SearchHere | undefined {
 const openLogSearch = (
   node: string,
   { mesh }: OpenedParts,
-  work: Work | undefined,
+  work: NodeParts | undefined,
   clock: Clock,
 ): LogSearch =>
   createLogSearch({
@@ -70,17 +70,17 @@ const openLogSearch = (
 function spawnArchive(
   node: string,
   { system, mesh, objects }: OpenedParts,
-  { logs, driver }: Work,
+  { logs, driver }: NodeParts,
 ): void {
   if (logs === undefined) return;
   const { copies, own, target, watch } = logs;
   const sending = own && { node, own, watch, liveLogs: () => liveLogs({ driver }) };
   if (sending !== undefined && copies !== undefined) {
     const { held, keptMs } = copies;
-    system.spawn(copiesProtocol.path, copiesActor, { mesh, held }, supervision);
+    system.spawn(logReplicationProtocol.path, logReceiverActor, { mesh, held }, supervision);
     const hasPods = (): boolean => objects.view.podsOnNode(node).length > 0;
     const copying = { ...sending, mesh, system, keptMs, hasPods };
-    system.spawn('log-copier', copierActor, copying, supervision);
+    system.spawn('log-copier', logSenderActor, copying, supervision);
   }
   if (sending !== undefined && target !== undefined) {
     system.spawn('log-exporter', exporterActor, { ...sending, target }, supervision);

@@ -7,12 +7,12 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { tenantOf } from '../../api/flow/tenant.ts';
 import { createQuerySlots } from '../../api/query-slots.ts';
-import type { LogQuestion } from '../../node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../node/logs/peer-query.ts';
 import { readLogQuery } from '../../node/logs/log-query.ts';
 import type { LogQuery } from '../../node/logs/log-query.ts';
 import type { FoundLogs, LogSearch } from '../../node/logs/log-search.ts';
 import type { NodeLine } from '../../node/logs/merged-results.ts';
-import type { Deed } from '../../objects/store/write-origin.ts';
+import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { timeText } from '../resources/extra-replies.ts';
 
@@ -77,9 +77,9 @@ function scopeOf(
   view: LogsParts['view'],
   { question }: LogQuery,
   may: ExtraRequest['may'],
-): Result<LogQuestion['scope']> {
+): Result<PeerLogQuery['scope']> {
   const { what, namespace: wanted, pod } = question;
-  const deed = (namespace: string, name = ''): Deed =>
+  const deed = (namespace: string, name = ''): UserAction =>
     what === 'events'
       ? { verb: 'list', group: '', resource: 'events', subresource: '', namespace, name }
       : { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace, name };

@@ -7,11 +7,11 @@ import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { createCollector } from '../../node/metrics/collector.ts';
 import type { Collector } from '../../node/metrics/collector.ts';
 import { metricsActor } from '../../node/metrics/metrics-actor.ts';
-import { createPeerAnswers } from '../../node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../node/metrics/queries/local-results.ts';
 import { createSeriesSource } from '../../node/metrics/queries/series-source.ts';
 import type { SeriesSource } from '../../node/metrics/queries/series-source.ts';
 import { scrapeTargets } from '../../node/metrics/scrape/scrape-targets.ts';
-import type { PodPlace } from '../../node/metrics/scrape/scrape-targets.ts';
+import type { PodScrapeAddress } from '../../node/metrics/scrape/scrape-targets.ts';
 import { openSeriesStore } from '../../node/metrics/store/series-store.ts';
 import type { SeriesStore } from '../../node/metrics/store/series-store.ts';
 import { eventLoopActor } from '../../node/metrics/telemetry/event-loop-actor.ts';
@@ -25,7 +25,7 @@ import { createOwnExports } from '../../node/metrics/telemetry/exporters/own-exp
 import { usageActor, usageProtocol } from '../../node/metrics/telemetry/usage-actor.ts';
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { MetricsPorts, PeerPorts } from '../peer-ports.ts';
 import { allocated, allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
 import type { StoreView } from '../../../consensus/index.ts';
@@ -41,7 +41,7 @@ export interface Measuring {
 }
 
 export interface MeasuredParts extends OpenedParts {
-  readonly work: Work | undefined;
+  readonly work: NodeParts | undefined;
   readonly webhooks: ExpositionOptions['webhooks'];
   readonly counters: () => Parameters<Exposition['print']>[0];
 }
@@ -85,7 +85,7 @@ export function startMeasuring(
 
 interface KeptSeries {
   readonly collector: Collector;
-  readonly answers: ReturnType<typeof createPeerAnswers>;
+  readonly answers: ReturnType<typeof createLocalQueryEngine>;
   readonly close: () => Promise<void>;
 }
 
@@ -94,7 +94,7 @@ function keepSeries(
   node: string,
   ports: PeerPorts,
   { system, mesh, store, objects }: OpenedParts,
-  { driver, volumes }: Work,
+  { driver, volumes }: NodeParts,
   printPeer: () => string,
 ): KeptSeries | undefined {
   const { clock, metrics } = ports;
@@ -118,7 +118,7 @@ function keepSeries(
       measureMachine: metrics.measureMachine,
       measureClaims: metrics.measureClaims,
       claimsInUse: volumes.claimsInUse,
-      tellsZone: () => tellsZone(mesh, store.status().leader),
+      tellsZone: () => exportsZoneSeries(mesh, store.status().leader),
       printPeer,
       tellUsage: (sample) => usage.tell({ type: 'told', sample }),
       clock,
@@ -128,14 +128,14 @@ function keepSeries(
       let isAsked = false;
       const plan = scrapeTargets(node, view, () => void (isAsked = true));
       if (!isAsked) return plan;
-      const places = await podPlaces(driver);
+      const places = await podEndpoints(driver);
       return scrapeTargets(node, view, (uid) => places.get(uid));
     },
     scrape: metrics.scrape,
     clock,
   });
   system.spawn('metrics', metricsActor, { collector }, supervision);
-  const answers = createPeerAnswers({
+  const answers = createLocalQueryEngine({
     store: series.get,
     description: collector.description,
     clock,
@@ -144,7 +144,10 @@ function keepSeries(
 }
 
 /** Whether this peer exports the zone-wide series: the leader does, or else the first peer that stores series. */
-function tellsZone(mesh: Pick<Mesh, 'self' | 'members'>, leader: string | undefined): boolean {
+function exportsZoneSeries(
+  mesh: Pick<Mesh, 'self' | 'members'>,
+  leader: string | undefined,
+): boolean {
   const able = mesh
     .members()
     .filter(({ status, facts }) => status === 'alive' && facts.keepsSeries === true)
@@ -174,7 +177,9 @@ function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock 
 }
 
 /** If pods share an address, an undeclared port could belong to another pod. */
-async function podPlaces(driver: ContainerDriver): Promise<ReadonlyMap<string, PodPlace>> {
+async function podEndpoints(
+  driver: ContainerDriver,
+): Promise<ReadonlyMap<string, PodScrapeAddress>> {
   const pods = await driver.pods();
   if (!pods.ok) throw pods.error;
   const isShared = driver.capabilities.addresses === 'mapped';

@@ -2,11 +2,11 @@
 
 import type { ApiServer } from '../../api/http/https-server.ts';
 import { ensureAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
-import type { KubeconfigPlace } from '../../zone/pki/file-kubeconfig.ts';
+import type { KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import { parsePeer, peerKey, rightsOf } from '../../zone/pki/records.ts';
 import { followRotation } from '../../zone/pki/rotation/rotation-follower.ts';
 import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
-import { followCharter, zoneHosts } from '../federation/api-adapters.ts';
+import { watchCharter, zoneHosts } from '../federation/api-adapters.ts';
 import { watchClock } from '../host/clock-watch.ts';
 import { tlsOf } from '../host/host-api.ts';
 import type { Prepared } from '../host/host-preparation.ts';
@@ -81,7 +81,7 @@ export async function keepCertificates({
   await hurryAll();
   stops.push(
     followRotation({ store, self: prepared.identity.peer, clock, take }),
-    followCharter(store, () => {
+    watchCharter(store, () => {
       renewTls();
       void hurryAll();
     }),
@@ -96,7 +96,7 @@ async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Pr
 function kubeconfigPlace(
   { places, kept, api }: Prepared,
   admission: HostAdmission,
-): KubeconfigPlace {
+): KubeconfigLocation {
   const { cluster, name } = kept.current();
   const apiAuthority = trustedApis(admission.cluster());
   return { path: places.kubeconfig, cluster, name, server: api, apiAuthority };

@@ -1,7 +1,7 @@
 // The PKI feature: signs certificate requests, and renews the front proxy's keys.
 
 import { frontProxyDuty } from '../../zone/pki/front-proxy/front-proxy-actor.ts';
-import { admissionRules } from '../../zone/pki/record-rules.ts';
+import { pkiRules } from '../../zone/pki/record-rules.ts';
 import { signingDuty } from '../../zone/pki/signing/signing-actor.ts';
 import type { Feature } from '../feature.ts';
 
@@ -15,5 +15,5 @@ export const pkiFeature: Feature = {
     ...(certificates === undefined ? [] : [signingDuty(objects, certificates)]),
     ...(frontProxyKeys === undefined ? [] : [frontProxyDuty(objects, frontProxyKeys)]),
   ],
-  recordRules: ({ nodeOf, authorization }) => admissionRules(nodeOf, authorization.mayAll),
+  recordRules: ({ nodeOf, authorization }) => pkiRules(nodeOf, authorization.mayAll),
 };

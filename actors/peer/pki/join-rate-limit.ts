@@ -8,13 +8,13 @@ import { failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 
 /** This many may be joining at once, or in a large zone this fraction of its size. */
-const PLACES = 4;
+const SLOTS = 4;
 const SHARE = 1 / 8;
 /** A machine that has not started after this time has failed, and its slot is freed. */
 const ARRIVAL_MS = 30_000;
 /** After this time a waiting machine is told to retry, because its request has a timeout. */
 const WAIT_MS = 8_000;
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 type Joiner = Pick<JoinRequest, 'peer' | 'name'>;
 
@@ -24,15 +24,18 @@ export interface PacedZone {
 }
 
 /** Errors: overloaded, and those of `admit`. */
-export type JoinPace = <T>(joiner: Joiner, admit: () => Promise<Result<T>>) => Promise<Result<T>>;
+export type JoinLimiter = <T>(
+  joiner: Joiner,
+  admit: () => Promise<Result<T>>,
+) => Promise<Result<T>>;
 
-export function createJoinPace(clock: Clock, zone: PacedZone): JoinPace {
+export function createJoinLimiter(clock: Clock, zone: PacedZone): JoinLimiter {
   const coming = new Map<string, { readonly joiner: Joiner; readonly untilMs: number }>();
   const hasPlace = ({ peer }: Joiner): boolean => {
     for (const [id, { joiner, untilMs }] of coming) {
       if (untilMs <= clock.monotonicMs() || zone.isAtWork(joiner)) coming.delete(id);
     }
-    return coming.has(peer) || coming.size < Math.max(PLACES, zone.size() * SHARE);
+    return coming.has(peer) || coming.size < Math.max(SLOTS, zone.size() * SHARE);
   };
   return async (joiner, admit) => {
     const giveUpAtMs = clock.monotonicMs() + WAIT_MS;
@@ -41,7 +44,7 @@ export function createJoinPace(clock: Clock, zone: PacedZone): JoinPace {
         const sentence = `${coming.size} other machines are joining here first: try again`;
         return failed(new SkeinError('overloaded', sentence));
       }
-      await wait(clock, LOOK_MS);
+      await wait(clock, POLL_INTERVAL_MS);
     }
     coming.set(joiner.peer, { joiner, untilMs: clock.monotonicMs() + ARRIVAL_MS });
     const admitted = await admit();

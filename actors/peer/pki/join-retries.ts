@@ -4,27 +4,27 @@ import { wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result, SkeinError } from '../../../runtime/index.ts';
 
 /** How often the member may drop the connection, or its store may time out. */
-const MISHAPS_LIMIT = 8;
+const FAILURES_LIMIT = 8;
 /** How long a machine waits for its turn behind others. */
-const PATIENCE_MS = 600_000;
+const JOIN_TIMEOUT_MS = 600_000;
 /** The longest first backoff. Each later one may be longer by as much, with jitter. */
 const PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 8_000;
 
-const isMishap = ({ code, details }: SkeinError): boolean =>
+const isTransient = ({ code, details }: SkeinError): boolean =>
   code === 'timeout' || details['isBusy'] === true;
 
 /** A join may be repeated: the zone counts one use of the token for each peer. */
-export async function triedWhileBusy<T>(
+export async function retryWhileBusy<T>(
   join: () => Promise<Result<T>>,
   { clock, random, log }: { readonly clock: Clock; readonly random: Random; readonly log: Logger },
 ): Promise<Result<T>> {
-  const giveUpAtMs = clock.monotonicMs() + PATIENCE_MS;
+  const giveUpAtMs = clock.monotonicMs() + JOIN_TIMEOUT_MS;
   let mishaps = 0;
   const mayGoOn = (error: SkeinError): boolean =>
     error.code === 'overloaded'
       ? clock.monotonicMs() < giveUpAtMs
-      : isMishap(error) && ++mishaps < MISHAPS_LIMIT;
+      : isTransient(error) && ++mishaps < FAILURES_LIMIT;
   for (let tries = 1; ; tries++) {
     const joined = await join();
     if (joined.ok || !mayGoOn(joined.error)) return joined;

@@ -2,42 +2,47 @@
 // the log is open.
 
 import { speaks } from '../../../consensus/index.ts';
-import { admissionProtocol } from '../../zone/pki/joining-protocol.ts';
-import { isJoinProven, isTieProven, readCertificate, verifyEd25519 } from '../../../mesh/index.ts';
+import { joiningProtocol } from '../../zone/pki/joining-protocol.ts';
+import {
+  isJoinProven,
+  isFederationProven,
+  readCertificate,
+  verifyEd25519,
+} from '../../../mesh/index.ts';
 import type { Identity, MembershipAuthority, MemberVerdict, PeerId } from '../../../mesh/index.ts';
 import { failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
 import { readAccountToken } from '../../zone/pki/account-token.ts';
-import { admissionActor } from '../../zone/pki/joining-actor.ts';
+import { joiningActor } from '../../zone/pki/joining-actor.ts';
 import type { Authority } from '../../zone/pki/certificate-authority.ts';
-import { createAdmission } from '../../zone/pki/joining.ts';
-import type { Admission } from '../../zone/pki/joining.ts';
-import type { AuthorityKeeping } from '../../zone/pki/authority-holders.ts';
-import { holdersOf, keepAuthority } from '../../zone/pki/authority-holders.ts';
+import { createJoiningService } from '../../zone/pki/joining.ts';
+import type { JoiningService } from '../../zone/pki/joining.ts';
+import type { AuthorityHolder } from '../../zone/pki/authority-holders.ts';
+import { holdersOf, holdAuthority } from '../../zone/pki/authority-holders.ts';
 import { readBearerToken } from '../../zone/pki/bearer-token.ts';
 import { watchEndedMembers } from '../../zone/pki/ended-members.ts';
 import type { EndedMembers } from '../../zone/pki/ended-members.ts';
-import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
+import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { foundingAuthority, writeFounding } from '../../zone/pki/bootstrap.ts';
-import { createAuthority, prolonged } from '../../zone/pki/new-authority.ts';
+import { createAuthority, prolongAuthority } from '../../zone/pki/new-authority.ts';
 import type { Issuer } from '../../zone/pki/certificate-issuer.ts';
 import { createJoinToken, listJoinTokens, revokeJoinToken } from '../../zone/pki/join-tokens.ts';
-import type { NewToken, TokenNote, TokenWish } from '../../zone/pki/join-tokens.ts';
+import type { NewToken, TokenSummary, TokenRequest } from '../../zone/pki/join-tokens.ts';
 import { endMemberships } from '../../zone/pki/membership-ending.ts';
 import { removePeer } from '../../zone/pki/peer-removal.ts';
 import { clusterKey } from '../../zone/pki/records.ts';
-import type { PeerRecord, PublicAuthority, RotationWish } from '../../zone/pki/records.ts';
-import { conductRotation } from '../../zone/pki/rotation/rotation-leader.ts';
+import type { PeerRecord, PublicAuthority, RotationRequest } from '../../zone/pki/records.ts';
+import { leadRotation } from '../../zone/pki/rotation/rotation-leader.ts';
 import { keysOf, signersOf } from '../../zone/pki/rotation/rotation.ts';
 import {
   lastRead,
   rotationStatus,
-  wishRotation,
+  requestRotation,
 } from '../../zone/pki/rotation/rotation-requests.ts';
 import type { RotationStatus, TrustedCluster } from '../../zone/pki/rotation/rotation-requests.ts';
 import { createRefusalWatch } from '../../zone/pki/refusal-watch.ts';
-import { createSigningDesk } from '../../zone/pki/signer.ts';
-import type { SigningDeskOptions } from '../../zone/pki/signer.ts';
+import { createSigner } from '../../zone/pki/signer.ts';
+import type { SignerOptions } from '../../zone/pki/signer.ts';
 import { collectTokens } from '../../zone/pki/token-collection.ts';
 import { openAccountKey, ownAccountKey } from '../../objects/pki/account-claims.ts';
 import type {
@@ -48,8 +53,8 @@ import type {
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { generationOf, pointOf, verifyEs256 } from '../../zone/pki/x509-authority.ts';
 import { pinOf } from './membership.ts';
-import { createJoinPace } from './join-rate-limit.ts';
-import { takeZoneIn } from '../federation/federating.ts';
+import { createJoinLimiter } from './join-rate-limit.ts';
+import { acceptZone } from '../federation/federating.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { MeshPorts } from '../peer-ports.ts';
 
@@ -61,14 +66,14 @@ const STRANGER_NOTE_MS = 600_000;
  * The links to a removed member are closed this long after this peer learns of the removal. By then that member has
  * read it in the store, and stops by itself.
  */
-const LAST_WORD_MS = 300;
+const DISCONNECT_DELAY_MS = 300;
 
 type Revocations = NonNullable<MeshPorts['revocations']>;
 
 export interface HostAdmission
   extends
     MembershipAuthority,
-    Pick<Admission, 'signClient' | 'signBearer' | 'signAccount'>,
+    Pick<JoiningService, 'signClient' | 'signBearer' | 'signAccount'>,
     Revocations {
   /** Activates admission once the log is open. Resolves when the first records of a new cluster are written. */
   readonly begin: (parts: OpenedParts) => Promise<void>;
@@ -86,14 +91,14 @@ export interface HostAdmission
   readonly cluster: () => TrustedCluster;
   readonly rotation: () => RotationStatus;
   /** Errors: forbidden (nothing to finish yet), conflict. */
-  readonly wishRotation: (wish: RotationWish['wish'], behalf: Behalf) => Promise<Result<void>>;
+  readonly wishRotation: (wish: RotationRequest['wish'], behalf: Behalf) => Promise<Result<void>>;
   /** The keys of the cluster, while this peer holds them. */
   readonly authority: () => Authority | undefined;
   /** The other peers that hold them, best first. */
   readonly holders: () => readonly PeerId[];
-  readonly createToken: (wish: TokenWish) => Promise<Result<NewToken>>;
-  readonly tokens: () => readonly TokenNote[];
-  readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenNote>>;
+  readonly createToken: (wish: TokenRequest) => Promise<Result<NewToken>>;
+  readonly tokens: () => readonly TokenSummary[];
+  readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenSummary>>;
   /** Ends the membership of the peer with this name. Errors: as removePeer. */
   readonly remove: (name: string, behalf: Behalf) => Promise<Result<PeerId>>;
   readonly stop: () => void;
@@ -102,12 +107,12 @@ export interface HostAdmission
 export interface HostAdmissionOptions {
   readonly log: Logger;
   readonly identity: Identity;
-  readonly kept: KeptCredentials;
+  readonly kept: StoredCredentials;
   readonly addresses: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
   readonly issuer: Issuer;
-  readonly mayMakeTokens: SigningDeskOptions['mayMakeTokens'];
+  readonly mayMakeTokens: SignerOptions['mayMakeTokens'];
   readonly isLinked: (peer: PeerId) => boolean;
   /** Called once when the membership of this peer is over. `why` is the message for its owner. */
   readonly onEnded: (why: SkeinError) => void;
@@ -122,9 +127,9 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
   const founded = foundingAuthority(kept.current());
   let working:
     | {
-        readonly admission: Admission;
+        readonly admission: JoiningService;
         readonly parts: OpenedParts;
-        readonly keeping: AuthorityKeeping;
+        readonly keeping: AuthorityHolder;
       }
     | undefined;
   let endedMembers: EndedMembers | undefined;
@@ -155,8 +160,8 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     const sealingKey = identity.sealing;
     const isAlive = (peer: PeerId): boolean =>
       peer === identity.peer || mesh.member(peer)?.status === 'alive';
-    const keeping = keepAuthority({ store, self: identity.peer, sealingKey, log, clock, founded });
-    const desk = createSigningDesk({
+    const keeping = holdAuthority({ store, self: identity.peer, sealingKey, log, clock, founded });
+    const desk = createSigner({
       self: identity.peer,
       store,
       objects: objects.view,
@@ -166,12 +171,12 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       mayMakeTokens: options.mayMakeTokens,
       secretKeys: () => parts.secretKeys?.all() ?? [],
     });
-    const admission = createAdmission({
+    const admission = createJoiningService({
       store,
       system,
       clock,
       checkProof: isJoinProven,
-      checkTieProof: isTieProven,
+      checkTieProof: isFederationProven,
       issuer,
       desk,
       authority: keeping.current,
@@ -180,10 +185,10 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     });
     working = { admission, parts, keeping };
     parts.secretKeys?.begin(admission.secretKeys);
-    system.spawn(admissionProtocol.path, admissionActor, { admission, desk });
+    system.spawn(joiningProtocol.path, joiningActor, { admission, desk });
     endedMembers = watchEndedMembers(store, (record) => {
       if (record.peer === identity.peer) return selfEnded(record);
-      const cut = clock.setTimer(LAST_WORD_MS, () => {
+      const cut = clock.setTimer(DISCONNECT_DELAY_MS, () => {
         for (const told of revokedListeners) told(record.peer);
       });
       stops.push(cut.cancel);
@@ -191,13 +196,13 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     stops.push(keeping.stop, endMemberships(store, mesh, clock), collectTokens(store, clock));
     stops.push(
       endedMembers.stop,
-      conductRotation({
+      leadRotation({
         ...parts,
         clock,
         log,
         authority: keeping.current,
         create: createAuthority,
-        prolong: prolonged,
+        prolong: prolongAuthority,
         isAlive,
       }),
     );
@@ -276,7 +281,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     ask: (at: NonNullable<typeof working>) => Promise<Result<T>>,
   ): Promise<Result<T>> => (working === undefined ? Promise.resolve(starting()) : ask(working));
 
-  const inPace = createJoinPace(clock, {
+  const inPace = createJoinLimiter(clock, {
     size: () => working?.parts.mesh.members().length ?? 0,
     isAtWork: ({ peer, name }) =>
       working?.parts.objects.view.get('Node', '', name) !== undefined ||
@@ -288,7 +293,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     heard,
     redeem: (request) =>
       atWork(({ admission }) => inPace(request, () => admission.redeem(request))),
-    redeemTie: (request) => atWork(({ admission, parts }) => takeZoneIn(request, admission, parts)),
+    redeemTie: (request) => atWork(({ admission, parts }) => acceptZone(request, admission, parts)),
     renew: (wish) => atWork(({ admission }) => admission.renew(wish)),
     signClient: (request, subject, lifeMs) =>
       atWork(({ admission }) => admission.signClient(request, subject, lifeMs)),
@@ -305,7 +310,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
         ];
       }),
     rotation: () => rotationStatus(working?.parts, cluster()),
-    wishRotation: (wish, behalf) => atWork(({ parts }) => wishRotation(wish, parts, behalf)),
+    wishRotation: (wish, behalf) => atWork(({ parts }) => requestRotation(wish, parts, behalf)),
     signBearer: (claims) => atWork(({ admission }) => admission.signBearer(claims)),
     standing: (peer, certifiedAtMs) =>
       working?.admission.standing(peer, certifiedAtMs) ?? 'unknown',

@@ -22,12 +22,12 @@ import { createRequest } from '../../zone/pki/x509-authority.ts';
 import { hostLabel } from '../host/host-machine.ts';
 import type { HostOptions } from '../host/host-options.ts';
 import { assertRestored, restoreZone } from '../backup/restore.ts';
-import { triedWhileBusy } from './join-retries.ts';
+import { retryWhileBusy } from './join-retries.ts';
 
 /** The zone of a new cluster, if none is given. */
 const firstZone = 'default';
 
-export interface MembershipWish {
+export interface MembershipRequest {
   readonly path: string;
   readonly identity: Identity;
   /** Default: the previous name, or the host's name. */
@@ -49,7 +49,7 @@ export interface MembershipWish {
 }
 
 /** The credentials are on disk when they are returned. Rejects as joinCluster and readCredentials do. */
-export async function findMembership(wish: MembershipWish): Promise<Credentials> {
+export async function findMembership(wish: MembershipRequest): Promise<Credentials> {
   const existing = await readCredentials(wish.path);
   const isNew = wish.join === undefined && wish.restore === undefined;
   if (existing === undefined && wish.ranges !== undefined && !isNew) {
@@ -62,7 +62,7 @@ export async function findMembership(wish: MembershipWish): Promise<Credentials>
     if (existing === undefined) return restoreZone(wish, wish.restore);
     await assertRestored(existing, wish.restore.file);
   }
-  if (existing !== undefined) return comeBack(checked(existing, wish), wish);
+  if (existing !== undefined) return resumeMembership(checked(existing, wish), wish);
   if (wish.isWitness && wish.join === undefined) {
     throw new SkeinError(
       'invalid',
@@ -84,7 +84,7 @@ export async function findMembership(wish: MembershipWish): Promise<Credentials>
 }
 
 /** A member keeps its zone and its role. Different values on the command line are a mistake, and are refused. */
-function checked(existing: Credentials, wish: MembershipWish): Credentials {
+function checked(existing: Credentials, wish: MembershipRequest): Credentials {
   if (wish.zone !== undefined && wish.zone !== existing.zone) {
     throw new SkeinError(
       'conflict',
@@ -106,7 +106,10 @@ function checked(existing: Credentials, wish: MembershipWish): Credentials {
  * With an address and a token, it first asks there whether it is still a member. If not, it joins again with the same
  * key, name and log. The zone makes it discard the log if that is no longer valid.
  */
-async function comeBack(existing: Credentials, wish: MembershipWish): Promise<Credentials> {
+async function resumeMembership(
+  existing: Credentials,
+  wish: MembershipRequest,
+): Promise<Credentials> {
   const { cluster, name, ended } = existing;
   if (wish.join === undefined) {
     if (ended !== undefined) throw new SkeinError('forbidden', ended);
@@ -146,7 +149,7 @@ const mayPass: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 /** Why the membership is over. Undefined if the peer at the address admits this one or does not answer. */
 async function whyOver(
   existing: Credentials,
-  wish: MembershipWish,
+  wish: MembershipRequest,
   address: string,
 ): Promise<string | undefined> {
   const asked = await askMembership({
@@ -181,7 +184,7 @@ function valueOf<T>(result: Result<T>): T {
  * keeps its name by default.
  */
 async function joinBy(
-  wish: MembershipWish,
+  wish: MembershipRequest,
   { address, token }: NonNullable<HostOptions['join']>,
   before: Credentials | undefined,
 ): Promise<Result<Credentials>> {
@@ -207,7 +210,7 @@ async function joinBy(
       ...(before !== undefined && { cluster: before.cluster }),
       wallMs: wish.clock.wallMs(),
     });
-  const joined = await triedWhileBusy(ask, wish);
+  const joined = await retryWhileBusy(ask, wish);
   if (!joined.ok) return joined;
   const { grant, authority, acceptor } = joined.value;
   const others = grant.peers.filter(({ peer }) => peer !== acceptor.peer);

@@ -4,11 +4,11 @@ import { readCertificate, verifyEd25519 } from '../../../mesh/index.ts';
 import type { Identity } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
-import type { Admission } from '../../zone/pki/joining.ts';
+import type { JoiningService } from '../../zone/pki/joining.ts';
 import { base64 } from '../../zone/pki/base64.ts';
-import type { KeptCredentials } from '../../zone/pki/file-credentials.ts';
+import type { StoredCredentials } from '../../zone/pki/file-credentials.ts';
 import { adminPeriod, renewAdminKubeconfig } from '../../zone/pki/file-kubeconfig.ts';
-import type { KubeconfigPlace } from '../../zone/pki/file-kubeconfig.ts';
+import type { KubeconfigLocation } from '../../zone/pki/file-kubeconfig.ts';
 import type { MemberRights } from '../../zone/pki/records.ts';
 import { keepRenewed } from '../../zone/pki/certificate-renewal.ts';
 import type { Renewable, Renewing } from '../../zone/pki/certificate-renewal.ts';
@@ -25,8 +25,8 @@ import {
 
 export interface RenewalParts {
   readonly identity: Identity;
-  readonly kept: KeptCredentials;
-  readonly admission: Pick<Admission, 'renew' | 'signClient'>;
+  readonly kept: StoredCredentials;
+  readonly admission: Pick<JoiningService, 'renew' | 'signClient'>;
   /** The authorities that sign now. */
   readonly cluster: () => TrustedCluster;
   readonly clock: Clock;
@@ -48,7 +48,7 @@ export const keepServing = (
 /** Renews the administrator's certificate. */
 export const keepAdministrator = (
   parts: RenewalParts,
-  place: () => KubeconfigPlace,
+  place: () => KubeconfigLocation,
   rights: () => MemberRights,
 ): Renewing =>
   keepRenewed(

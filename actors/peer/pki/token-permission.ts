@@ -2,11 +2,11 @@
 
 import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import type { AccountClaims } from '../../objects/pki/account-claims.ts';
-import type { Gateway } from '../../api/api-server.ts';
+import type { ApiHandler } from '../../api/api-server.ts';
 
 /** The peer that asks for a signature passes on its user's token, because its own word is not trusted. */
 export async function mayMakeTokens(
-  gateway: Gateway,
+  gateway: ApiHandler,
   proof: string,
   claims: AccountClaims,
 ): Promise<boolean> {

@@ -2,7 +2,7 @@
 
 import type { Result } from '../../../runtime/index.ts';
 import { failed } from '../../../runtime/index.ts';
-import type { TokenNote } from '../../zone/pki/join-tokens.ts';
+import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
 import { rightsOf } from '../../zone/pki/records.ts';
 import type { MemberRights } from '../../zone/pki/records.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
@@ -21,9 +21,9 @@ export interface TokenPorts {
     readonly createdBy: string;
     readonly behalf: Behalf;
   }) => Promise<Result<{ readonly token: string; readonly expiresAtMs: number }>>;
-  readonly tokens: () => readonly TokenNote[];
+  readonly tokens: () => readonly TokenSummary[];
   /** Errors: not-found. */
-  readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenNote>>;
+  readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenSummary>>;
   /** Creates a bearer token for the API, for this user and these groups. */
   readonly createBearer: (wish: {
     readonly user: string;
@@ -118,7 +118,7 @@ function getToken(ports: TokenPorts, id: string) {
 }
 
 /** The text of the token is omitted because it is not stored. */
-const tokenObject = (token: TokenNote): unknown => ({
+const tokenObject = (token: TokenSummary): unknown => ({
   kind: 'JoinToken',
   apiVersion,
   metadata: { name: token.id, creationTimestamp: timeText(token.createdAtMs) },

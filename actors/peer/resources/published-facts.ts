@@ -3,7 +3,7 @@
 import type { NodeFacts } from '../../../mesh/index.ts';
 
 /** These become fields of a Peer's status. */
-export function toldFacts(facts: NodeFacts, factsMs: number | undefined): object {
+export function publishedFacts(facts: NodeFacts, factsMs: number | undefined): object {
   const { unready, isCordoned } = facts;
   return {
     api: facts.api,

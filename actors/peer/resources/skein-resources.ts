@@ -6,7 +6,7 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { recordsIn } from '../health/doctor-dependencies.ts';
-import type { Work } from '../peer-parts.ts';
+import type { NodeParts } from '../peer-parts.ts';
 import { authorityRotations } from '../pki/rotation-resource.ts';
 import type { RotationPorts } from '../pki/rotation-resource.ts';
 import { bearerTokens, joinTokens } from '../pki/token-resource.ts';
@@ -14,14 +14,14 @@ import type { TokenPorts } from '../pki/token-resource.ts';
 import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
 import { listPeers, peerNamed } from './peer-listing.ts';
 import type { ListedPeer } from './peer-listing.ts';
-import { toldFacts } from './published-facts.ts';
+import { publishedFacts } from './published-facts.ts';
 
 /** The parts of the peer that the resources need. */
 export interface ResourceParts {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly store: Pick<Store, 'status' | 'view'>;
   /** Undefined on a witness. */
-  readonly work: Pick<Work, 'fronts' | 'place'> | undefined;
+  readonly work: Pick<NodeParts, 'fronts' | 'place'> | undefined;
 }
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {
@@ -128,7 +128,7 @@ function peerObject(
       state,
       role,
       endedAt: timeText(endedAtMs),
-      ...toldFacts(facts, factsMs),
+      ...publishedFacts(facts, factsMs),
     },
   };
 }

@@ -10,7 +10,7 @@ import {
 } from '../../node/routing/pod-network/cni-configuration.ts';
 import { createShellNetworkLinks } from '../../node/routing/pod-network/shell-network-links.ts';
 import { openUdpFrameSocket } from '../../node/routing/pod-network/udp-frame-socket.ts';
-import { openUdpWayProbes } from '../../node/routing/pod-network/udp-path-probes.ts';
+import { openUdpPathProbes } from '../../node/routing/pod-network/udp-path-probes.ts';
 import type { MachinePodNetwork } from '../../node/routing/pod-network/open-pod-network.ts';
 import { RUNTIME_ROOT, runtimePath } from '../host/runtime-directory.ts';
 
@@ -23,14 +23,14 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
   return {
     links,
     openFrames: openUdpFrameSocket,
-    openProbes: openUdpWayProbes,
+    openProbes: openUdpPathProbes,
     isEngineFree: engine.isFree,
     hasEngineNetwork: engine.isReady,
     configureEngine: async (ranges) => {
       const reserved = await engine.reserveAddresses(`${addresses}/${NETWORK_NAME}`);
       return reserved.ok ? engine.configure(engineConfiguration(ranges, addresses)) : reserved;
     },
-    wireKeys: wireKeysOf(identity),
+    wireKeys: wireGuardKeysOf(identity),
     remove: async () => {
       await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);
       await engine.remove();
@@ -39,7 +39,7 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
 }
 
 /** The WireGuard keys are derived from the identity, so a restart of the peer interrupts no traffic. */
-function wireKeysOf({ signing }: Identity): MachinePodNetwork['wireKeys'] {
+function wireGuardKeysOf({ signing }: Identity): MachinePodNetwork['wireKeys'] {
   const secret = sha256(Buffer.concat([signing.seed, Buffer.from('skein pod network')]));
   const { privateKey, publicKey } = sealingKeyFrom(secret);
   const textOf = (key: Uint8Array): string => Buffer.from(key).toString('base64');

@@ -11,7 +11,7 @@ import {
   plainAddress,
 } from '../../node/routing/policies/policies-in-view.ts';
 import { partyAt, refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
-import type { Party, Refusal } from '../../node/routing/policies/verdict.ts';
+import type { ConnectionEnd, PolicyDenial } from '../../node/routing/policies/verdict.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 
@@ -20,12 +20,12 @@ interface Refused {
   readonly why: string;
 }
 
-interface Door {
+interface TargetPort {
   readonly port: number;
   readonly protocol: string;
 }
 
-interface Caller extends Party {
+interface Caller extends ConnectionEnd {
   /** The name in messages. */
   readonly called: string;
 }
@@ -40,7 +40,7 @@ export function explainConnection(
   const { name = '', namespace = '' } = pod.metadata ?? {};
   const caller = callerNamed(view, namespace, from, may);
   if ('code' in caller) return caller;
-  const doors = port === null ? declaredDoors(pod) : doorNamed(port);
+  const doors = port === null ? declaredPorts(pod) : portNamed(port);
   if (doors.length === 0) {
     const why =
       port === null
@@ -62,7 +62,7 @@ export function explainConnection(
 }
 
 function refusalText(
-  { direction, policies }: Refusal,
+  { direction, policies }: PolicyDenial,
   caller: string,
   target: string,
   at: string,
@@ -102,12 +102,12 @@ const podsAt = (view: ObjectView, address: string): readonly string[] =>
     .filter((pod) => pod.spec?.hostNetwork !== true && addressesOfPod(pod).includes(address))
     .map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
 
-const declaredDoors = ({ spec }: Stored<'Pod'>): readonly Door[] =>
+const declaredPorts = ({ spec }: Stored<'Pod'>): readonly TargetPort[] =>
   lastingContainers(spec).flatMap(({ ports = [] }) =>
     ports.map(({ containerPort: port, protocol = 'TCP' }) => ({ port, protocol })),
   );
 
-function doorNamed(text: string): readonly Door[] {
+function portNamed(text: string): readonly TargetPort[] {
   const [number = '', protocol = 'TCP'] = text.toUpperCase().split('/');
   const port = /^\d{1,5}$/.test(number) ? Number(number) : 0;
   return port > 0 && port < 65_536 && PROTOCOLS.includes(protocol) ? [{ port, protocol }] : [];

@@ -7,11 +7,11 @@ import { networkRule } from '../../objects/routing/network-change.ts';
 import { nodeRangeRule } from '../../objects/routing/node-ranges.ts';
 import { portOrderRule } from '../../objects/routing/port-order.ts';
 import { addressRules } from '../../objects/routing/service-addresses.ts';
-import { founder, foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { bootstrapController, bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { controllerDuty } from '../../zone/duties/controller-actor.ts';
 import { nameKey } from '../../zone/pki/records.ts';
 import { addressingDuties } from '../../zone/routing/addressing/addressing-duties.ts';
-import { clusterPolicyFounding } from '../../zone/routing/policies/cluster-policy-bootstrap.ts';
+import { clusterPolicyBootstrap } from '../../zone/routing/policies/cluster-policy-bootstrap.ts';
 import type { Feature } from '../feature.ts';
 import { networks } from './network-resource.ts';
 import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
@@ -23,7 +23,7 @@ export const routingFeature: Feature = {
     const members = { isMember, prefix: nameKey('') };
     return [
       ...addressingDuties(store, objects, members, ports.services.ownPorts),
-      controllerDuty(founder(clusterPolicyFounding, store.view), objects),
+      controllerDuty(bootstrapController(clusterPolicyBootstrap, store.view), objects),
     ];
   },
   recordRules: () => [
@@ -33,7 +33,7 @@ export const routingFeature: Feature = {
     addedRangesRule,
     poolRule,
     portOrderRule,
-    foundingRule(clusterPolicyFounding),
+    bootstrapRule(clusterPolicyBootstrap),
     ...addressRules,
   ],
   start: ({ options, ports, parts, node }) => {

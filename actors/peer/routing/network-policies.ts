@@ -6,19 +6,19 @@ import { createAnnouncingDriver } from '../../node/containers/driver/announcing-
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { createPolicyMemory, policiesActor } from '../../node/routing/policies/policies-actor.ts';
 import { policyBudget } from '../../node/routing/policies/policy-budget.ts';
-import { FRONTS, NAMES } from '../../node/routing/policies/base-rules.ts';
+import { PROXY_LISTENERS, DNS_ADDRESSES } from '../../node/routing/policies/base-rules.ts';
 import { familyOf } from '../../node/routing/services/frontends.ts';
-import { createPodWayBoard } from '../../node/routing/pod-network/pod-paths.ts';
+import { createPodPathTable } from '../../node/routing/pod-network/pod-paths.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import type { TrafficPolicy } from '../../node/routing/policies/traffic-policy.ts';
 import { writeEvent } from '../../objects/event-recording.ts';
 import type { Objects } from '../../objects/objects.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
 /** If a pod's rules are not in place after this time, its start fails with that reason and is retried. */
-const RULES_LIMIT_MS = 20_000;
+const RULES_TIMEOUT_MS = 20_000;
 /** The most policies that get an Event at a time. */
 const REPORTED_LIMIT = 20;
 
@@ -26,11 +26,11 @@ const REPORTED_LIMIT = 20;
  * Wraps the driver so that a pod's rules are in place before its containers start. `node` is the name of this peer's
  * Node. `listed` is called once the container engine has listed its pods.
  */
-export function obeyPolicies(
+export function enforcePolicies(
   node: string,
   ports: PeerPorts,
   { system, store, objects }: OpenedParts,
-  { driver, packets, podNetwork, runningPods }: Work,
+  { driver, packets, podNetwork, runningPods }: NodeParts,
   listed: () => void,
 ): ContainerDriver {
   const { view } = objects;
@@ -45,9 +45,9 @@ export function obeyPolicies(
   const put = (set: string, key: string): void =>
     packets.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);
   // Connections that reach a cluster IP undiverted go to the userspace proxy, which evaluates policies itself.
-  for (const key of network.services) put(FRONTS, key);
-  put(NAMES, dnsAddressOf(network));
-  const ways = podNetwork?.ways ?? createPodWayBoard();
+  for (const key of network.services) put(PROXY_LISTENERS, key);
+  put(DNS_ADDRESSES, dnsAddressOf(network));
+  const ways = podNetwork?.ways ?? createPodPathTable();
   const budget = policyBudget(ports.zoneLog.memory?.bytes ?? Infinity);
   const limits = { budget, processing: ports.processing ?? untraced };
   const policies = system.spawn(
@@ -67,7 +67,7 @@ export function obeyPolicies(
     const answer = await system.ask(
       policies,
       (replyTo: ActorRef<Result<void>>) => ({ type: 'starts', uid, addresses, replyTo }),
-      RULES_LIMIT_MS,
+      RULES_TIMEOUT_MS,
     );
     if (answer.ok) return answer.value;
     const why = `the kernel has no rules for the pod yet: ${answer.error.message}`;

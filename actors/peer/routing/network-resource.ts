@@ -5,7 +5,7 @@ import type { Store } from '../../../consensus/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
 import { addedRanges } from '../../objects/routing/added-ranges.ts';
-import { heldOfPool, isInPool } from '../../objects/routing/address-pool.ts';
+import { poolAllocations, isInPool } from '../../objects/routing/address-pool.ts';
 import { networkChange, NETWORKS, refuseChange } from '../../objects/routing/network-change.ts';
 import { freeNodeRanges, heldRanges } from '../../objects/routing/node-ranges.ts';
 import {
@@ -50,7 +50,7 @@ export function networks({
         notGiven: [...takenByMachines(objects.view).keys()]
           .filter((address) => isInPool(network.pool, address))
           .sort(),
-        balanced: [...heldOfPool(view)].map(([address, service]) => ({ address, service })),
+        balanced: [...poolAllocations(view)].map(([address, service]) => ({ address, service })),
       },
     };
   };
@@ -79,7 +79,7 @@ export function networks({
         ),
     );
     const services = Object.keys(addedRanges(view));
-    const held = { nodes: heldRanges(view), machines, pool: heldOfPool(view), services };
+    const held = { nodes: heldRanges(view), machines, pool: poolAllocations(view), services };
     const refusal = refuseChange(old, next, held);
     if (refusal !== undefined) return refuse('invalid', refusal);
     const to = view.get(networkKey)?.modRevision ?? 0;

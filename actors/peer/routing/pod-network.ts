@@ -3,12 +3,12 @@
 import type { ContainerDriver } from '../../node/containers/driver/container-driver.ts';
 import { createNetworkedDriver } from '../../node/containers/driver/networked-driver.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
-import { createNetworkDoor } from '../../node/routing/pod-network/network-gate.ts';
+import { createNetworkGate } from '../../node/routing/pod-network/network-gate.ts';
 import type { WorkingPodNetwork } from '../../node/routing/pod-network/open-pod-network.ts';
 import { podNetworkActor } from '../../node/routing/pod-network/pod-network-actor.ts';
 import { createPodNetworkMemory } from '../../node/routing/pod-network/pod-network-state.ts';
-import { createPodWayBoard } from '../../node/routing/pod-network/pod-paths.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import { createPodPathTable } from '../../node/routing/pod-network/pod-paths.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
@@ -16,7 +16,7 @@ import { supervision } from '../supervision.ts';
 /** Undefined where pods are processes. */
 export function openPodNetwork({ pods, clock }: PeerPorts): WorkingPodNetwork | undefined {
   const machine = pods.openNetwork?.();
-  return machine && { ...machine, door: createNetworkDoor(clock), ways: createPodWayBoard() };
+  return machine && { ...machine, door: createNetworkGate(clock), ways: createPodPathTable() };
 }
 
 /** Pods wait until there is a network for them. */
@@ -29,7 +29,7 @@ export const joinPods = (
 export function spawnPodNetwork(
   { name: node }: PeerOptions,
   { system, mesh, store, objects }: OpenedParts,
-  { podNetwork, packets, place }: Work,
+  { podNetwork, packets, place }: NodeParts,
 ): void {
   if (podNetwork === undefined) return;
   const around = {
@@ -45,7 +45,7 @@ export function spawnPodNetwork(
 }
 
 /** The most machines that one peer reports on. */
-const TOLD_LIMIT = 64;
+const REPORTED_LIMIT = 64;
 
 /** For the doctor: why pods cannot start, and which machines are unreachable or reached only through the mesh. */
 export async function surveyPodNetwork(
@@ -57,6 +57,6 @@ export async function surveyPodNetwork(
   const podWays = reports.filter(({ isOpen, link }) => !isOpen || link === 'skein-mesh');
   return {
     ...(podNetwork !== undefined && { podNetwork }),
-    ...(podWays.length > 0 && { podWays: podWays.slice(0, TOLD_LIMIT) }),
+    ...(podWays.length > 0 && { podWays: podWays.slice(0, REPORTED_LIMIT) }),
   };
 }

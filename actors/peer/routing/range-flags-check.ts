@@ -1,7 +1,7 @@
 // Warns when a member is started with flags for other address ranges than its zone has.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import type { RangeWish } from '../../objects/routing/range-choice.ts';
+import type { RangeRequest } from '../../objects/routing/range-choice.ts';
 import { familyOf } from '../../objects/routing/range-rules.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import type { HostOptions } from '../host/host-options.ts';
@@ -13,7 +13,7 @@ export function warnOfOtherRanges(
 ): void {
   const { services, pods } = networkOf(records);
   const present = { services, pods, families: services.map(familyOf) };
-  const others = (Object.keys(present) as (keyof RangeWish)[]).filter(
+  const others = (Object.keys(present) as (keyof RangeRequest)[]).filter(
     (key) => wish?.[key] !== undefined && wish[key].join() !== present[key].join(),
   );
   if (others.length === 0) return;

@@ -1,14 +1,14 @@
 // Makes the cluster addresses of Services local on this machine, and opens its nftables rules.
 
-import { openPackets } from '../../node/routing/nftables/open-nftables.ts';
-import { troubleWithPods } from '../../objects/routing/range-choice.ts';
+import { openNftables } from '../../node/routing/nftables/open-nftables.ts';
+import { podRangeConflict } from '../../objects/routing/range-choice.ts';
 import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 export type ServiceNetwork = Pick<
-  Work,
+  NodeParts,
   'hasClusterAddresses' | 'packets' | 'podRangeTrouble' | 'rangeTrouble'
 > & {
   /** Addresses of the machine's networks that no Service may claim. */
@@ -34,8 +34,8 @@ export async function openServiceNetwork(
   }
   const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
   const packets =
-    openMachine && (await openPackets(openMachine, () => networkOf(store.view), clock, log));
-  const podRangeTrouble = troubleWithPods(network.pods, used);
+    openMachine && (await openNftables(openMachine, () => networkOf(store.view), clock, log));
+  const podRangeTrouble = podRangeConflict(network.pods, used);
   if (podRangeTrouble !== undefined) {
     log.warn('this machine does not reach all pods of others', { why: podRangeTrouble });
   }

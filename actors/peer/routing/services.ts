@@ -5,21 +5,21 @@ import { dial } from '../../node/containers/streams/local-pod-streams.ts';
 import { addedRangesActor } from '../../node/routing/added-ranges-actor.ts';
 import { createBalancer } from '../../node/routing/balancer.ts';
 import { dnsActor } from '../../node/routing/dns/dns-actor.ts';
-import { nameReliefActor } from '../../node/routing/dns/dns-failover-actor.ts';
-import { createElsewhere } from '../../node/routing/federation/serving-zones.ts';
+import { dnsFailoverActor } from '../../node/routing/dns/dns-failover-actor.ts';
+import { createRemoteZoneRouter } from '../../node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../node/routing/forwarder.ts';
 import { podRangesOf } from '../../node/routing/pod-network/remote-machines.ts';
 import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
 import { routingActor } from '../../node/routing/routing-actor.ts';
 import { createKernelServices } from '../../node/routing/services/kernel-services.ts';
-import { isLedByOthers } from '../../node/routing/services/proxied-services.ts';
+import { isProxiedByOthers } from '../../node/routing/services/proxied-services.ts';
 import { createServiceRanges } from '../../objects/routing/added-ranges.ts';
 import { createPortWatch } from '../../objects/routing/port-watch.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
 import { poolActor } from '../../zone/routing/addressing/pool-actor.ts';
 import { rangeOwnerOf } from '../../objects/routing/foreign-addresses.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
@@ -27,12 +27,12 @@ export function spawnRouting(
   { name: node }: PeerOptions,
   ports: PeerPorts,
   { system, mesh, ties, store, objects }: OpenedParts,
-  { place, fronts, packets, podNetwork, hasClusterAddresses, streams, judge }: Work,
+  { place, fronts, packets, podNetwork, hasClusterAddresses, streams, judge }: NodeParts,
 ): void {
   const network = networkOf(store.view);
   const ranges = createServiceRanges(store.view);
   const balancer = createBalancer();
-  const elsewhere = createElsewhere(store, ties, ports.clock);
+  const elsewhere = createRemoteZoneRouter(store, ties, ports.clock);
   const reach = { streams, dial, dialDatagrams, elsewhere, judge };
   const { listener, datagramListener, ownPorts = [] } = ports.services;
   system.spawn(
@@ -59,7 +59,7 @@ export function spawnRouting(
           ...packets,
           network,
           isService: ranges.has,
-          isLedByOthers: (address) => isLedByOthers(objects.view, address),
+          isLedByOthers: (address) => isProxiedByOthers(objects.view, address),
         }),
       }),
       ...(podNetwork !== undefined && { ways: podNetwork.ways }),
@@ -84,7 +84,7 @@ export function spawnRouting(
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.
   const address = dnsAddressOf(network);
   const relief = { node, address, ways: podNetwork.ways, rules: packets.rules };
-  system.spawn('name-relief', nameReliefActor, relief, supervision);
+  system.spawn('name-relief', dnsFailoverActor, relief, supervision);
   const reliefAddress = (): string | undefined =>
     podRangesOf(objects.view.get('Node', '', node), network.pods)
       .map(tunnelAddress)

@@ -1,6 +1,6 @@
 // What a node runs in safe mode instead of its work. It starts and stops no pod, and writes no kernel rule.
 
-import { takePlace } from '../../node/containers/node-status/node-registration.ts';
+import { allocateNodeAddresses } from '../../node/containers/node-status/node-registration.ts';
 import { endpointHealthActor } from '../../node/metrics/telemetry/endpoint-health-actor.ts';
 import { openPodAccess, registrationOf } from '../containers/node-basics.ts';
 import type { PodAccess } from '../containers/node-basics.ts';
@@ -21,7 +21,7 @@ export async function startSafeNode(
 ): Promise<PodAccess | undefined> {
   const { system, mesh, objects } = parts;
   const self = { name: node, peerId: mesh.self };
-  const place = await takePlace(registrationOf(ports, parts, signal), self);
+  const place = await allocateNodeAddresses(registrationOf(ports, parts, signal), self);
   if (place === undefined) return undefined;
   mesh.setFacts({ nodeAddress: place.nodeAddress });
   const access = openPodAccess(node, parts, ports.pods.createDriver(place.loopbackRange));

@@ -6,18 +6,23 @@ import type { Clock } from '../../../runtime/index.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { createClusterReader } from '../../zone/scheduling/cluster-reader.ts';
 import type { ClusterView } from '../../zone/scheduling/cluster-view.ts';
-import { createCensus } from '../../zone/scheduling/affinity/pod-counts.ts';
+import { createPodCounts } from '../../zone/scheduling/affinity/pod-counts.ts';
 
-export interface PictureParts {
+export interface SnapshotDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly store: Pick<Store, 'view'>;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
   readonly clock: Clock;
 }
 
-export function pictureOf({ objects, store, mesh, clock }: PictureParts): ClusterView {
+export function clusterSnapshot({
+  objects,
+  store,
+  mesh,
+  clock,
+}: SnapshotDependencies): ClusterView {
   const { view } = objects;
-  const census = createCensus(view);
+  const census = createPodCounts(view);
   const sources = { objects: view, records: store.view, mesh, census, nominated: () => [] };
   return createClusterReader(sources).read(clock.wallMs());
 }

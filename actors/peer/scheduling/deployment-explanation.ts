@@ -3,13 +3,13 @@
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import { explainShares } from '../../zone/federation/distribution/distribution-explanation.ts';
+import { explainDistribution } from '../../zone/federation/distribution/distribution-explanation.ts';
 import type { ZoneShare } from '../../zone/federation/distribution/distribution-explanation.ts';
 import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
 import { explainPod } from '../../zone/scheduling/explanation.ts';
 import type { Explanation } from '../../zone/scheduling/explanation.ts';
-import { pictureOf } from './cluster-snapshot.ts';
-import type { PictureParts } from './cluster-snapshot.ts';
+import { clusterSnapshot } from './cluster-snapshot.ts';
+import type { SnapshotDependencies } from './cluster-snapshot.ts';
 
 export interface DeploymentExplanation extends Explanation {
   /** Present if the Deployment is spread over zones. */
@@ -23,7 +23,7 @@ const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly 
 
 /** Includes why the first pending pod fits on no node of this zone. */
 export function explainDeployment(
-  parts: PictureParts,
+  parts: SnapshotDependencies,
   namespace: string,
   name: string,
 ): { readonly uids: readonly string[]; readonly explanation: DeploymentExplanation } | undefined {
@@ -34,8 +34,8 @@ export function explainDeployment(
   const waiting = podsOf(view, deployment).filter(isPending);
   const [first] = waiting;
   const found =
-    first && explainPod(pictureOf(parts), pendingPod(first, runtimeHandlerOf(first, view)));
-  const shares = explainShares(parts.store.view, deployment);
+    first && explainPod(clusterSnapshot(parts), pendingPod(first, runtimeHandlerOf(first, view)));
+  const shares = explainDistribution(parts.store.view, deployment);
   const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} copies are ready.`;
   const here =
     found &&

@@ -9,15 +9,15 @@ import { isPending, pendingPod } from '../../zone/scheduling/demand.ts';
 import type { PendingPod } from '../../zone/scheduling/demand.ts';
 import { explainPod } from '../../zone/scheduling/explanation.ts';
 import type { Explanation } from '../../zone/scheduling/explanation.ts';
-import { pictureOf } from './cluster-snapshot.ts';
-import type { PictureParts } from './cluster-snapshot.ts';
+import { clusterSnapshot } from './cluster-snapshot.ts';
+import type { SnapshotDependencies } from './cluster-snapshot.ts';
 import { explainConnection } from '../routing/connection-explanation.ts';
 import { explainDeployment } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 /** Undefined when there is no such object. */
 type Explainer = (
-  parts: PictureParts,
+  parts: SnapshotDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
@@ -34,7 +34,7 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
-export const explanations = (parts: PictureParts): ExtraResource => ({
+export const explanations = (parts: SnapshotDependencies): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
@@ -81,20 +81,20 @@ const pendingIn =
     pendingPod(pod, runtimeHandlerOf(pod, view));
 
 function explainPodNamed(
-  parts: PictureParts,
+  parts: SnapshotDependencies,
   namespace: string,
   name: string,
 ): ReturnType<Explainer> {
   const { view } = parts.objects;
   const pod = view.get('Pod', namespace, name);
   if (pod === undefined) return undefined;
-  const explanation = explainPod(pictureOf(parts), pendingIn(view)(pod));
+  const explanation = explainPod(clusterSnapshot(parts), pendingIn(view)(pod));
   return { uids: [pod.metadata?.uid ?? ''], explanation };
 }
 
 /** Includes the Events of its pending pods, which show when scheduling last failed. */
 function explainJobNamed(
-  parts: PictureParts,
+  parts: SnapshotDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
@@ -104,7 +104,7 @@ function explainJobNamed(
   if (job === undefined) return undefined;
   const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
   const question = {
-    view: pictureOf(parts),
+    view: clusterSnapshot(parts),
     pods: view.list('Pod'),
     pendingPod: pendingIn(view),
     maySee: (other: string) => may({ ...jobs, namespace: other }),
@@ -118,7 +118,7 @@ function explainJobNamed(
 const lastTime = ({ series, lastTimestamp, eventTime, metadata }: Stored<'Event'>): string =>
   series?.lastObservedTime ?? lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
 
-interface ToldEvent {
+interface ExplainedEvent {
   readonly time: string;
   readonly type?: string;
   readonly reason?: string;
@@ -131,18 +131,18 @@ function eventsAbout(
   view: ObjectView,
   namespace: string,
   uids: readonly string[],
-): readonly ToldEvent[] {
+): readonly ExplainedEvent[] {
   const events = view
     .list('Event', namespace)
     .filter(({ involvedObject }) => uids.includes(involvedObject?.uid ?? ''))
     .sort((a, b) => (lastTime(a) < lastTime(b) ? -1 : 1));
-  const told = new Map<string, ToldEvent>();
+  const told = new Map<string, ExplainedEvent>();
   for (const event of events) {
     const { type, reason, message, series } = event;
     const text = JSON.stringify([type, reason, message]);
     const count = (told.get(text)?.count ?? 0) + (series?.count ?? event.count ?? 1);
     told.delete(text);
-    told.set(text, { time: lastTime(event), type, reason, message, count } as ToldEvent);
+    told.set(text, { time: lastTime(event), type, reason, message, count } as ExplainedEvent);
   }
   return [...told.values()].slice(-EVENTS_LIMIT);
 }

@@ -1,9 +1,9 @@
 // The scheduling feature: the scheduler, the rebalancer, and the explanations of `skein why`.
 
-import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
+import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { rebalanceDuty } from '../../zone/scheduling/rebalance/rebalance-actor.ts';
 import { rebalanceRule } from '../../zone/scheduling/rebalance/setting.ts';
-import { runtimeClassFounding } from '../../zone/scheduling/runtime-class-bootstrap.ts';
+import { runtimeClassBootstrap } from '../../zone/scheduling/runtime-class-bootstrap.ts';
 import { schedulingDuties } from '../../zone/scheduling/scheduler-actor.ts';
 import { allocationRule } from '../../zone/write-guard/shared-records.ts';
 import type { Feature } from '../feature.ts';
@@ -19,7 +19,7 @@ export const schedulingFeature: Feature = {
   recordRules: ({ duties }) => [
     allocationRule(duties),
     rebalanceRule,
-    foundingRule(runtimeClassFounding),
+    bootstrapRule(runtimeClassBootstrap),
   ],
   start: ({ parts, ports: { clock } }) => ({
     resources: [

@@ -5,7 +5,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { movablePods } from '../../zone/scheduling/rebalance/candidates.ts';
-import type { CandidateParts } from '../../zone/scheduling/rebalance/candidates.ts';
+import type { CandidateDependencies } from '../../zone/scheduling/rebalance/candidates.ts';
 import { planMoves } from '../../zone/scheduling/rebalance/plan.ts';
 import {
   isRebalanced,
@@ -20,7 +20,7 @@ const kind = 'Rebalance';
 /** Limits the work of one response to some hundred milliseconds in a large zone. */
 const LIMITS = { moves: 50, judgements: 50_000 };
 
-export interface RebalancePorts extends CandidateParts {
+export interface RebalancePorts extends CandidateDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly clock: Clock;
 }

@@ -2,27 +2,27 @@
 
 import { createNodeVolumes } from '../../node/containers/volumes/node-volumes.ts';
 import { localProvisioner } from '../../node/storage/local/local-provisioner.ts';
-import { copiesRule } from '../../objects/storage/replica-decisions.ts';
-import { foundingRule } from '../../zone/duties/bootstrap-controller.ts';
-import { storageClassFounding } from '../../zone/storage/class-bootstrap.ts';
-import { replicatedClassFounding } from '../../zone/storage/replicated/class-bootstrap.ts';
+import { volumeReplicasRule } from '../../objects/storage/replica-decisions.ts';
+import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
+import { storageClassBootstrap } from '../../zone/storage/class-bootstrap.ts';
+import { replicatedClassBootstrap } from '../../zone/storage/replicated/class-bootstrap.ts';
 import { snapshotRule } from '../../zone/storage/snapshots/definitions-bootstrap.ts';
 import { storageDuties } from '../../zone/storage/storage-duties.ts';
 import { signersBy } from '../containers/pod-signers.ts';
 import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
-import type { OpenedParts, Work } from '../peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
-import { openBroughtVolumes } from './volume-attachers.ts';
-import { openCopies } from './volume-replicas.ts';
+import { openAttachedVolumes } from './volume-attachers.ts';
+import { openVolumeReplicas } from './volume-replicas.ts';
 
 export const storageFeature: Feature = {
   duties: ({ parts }) => storageDuties(parts.store, parts.objects),
   recordRules: ({ view }) => [
-    foundingRule(storageClassFounding),
-    foundingRule(replicatedClassFounding),
-    copiesRule(view),
+    bootstrapRule(storageClassBootstrap),
+    bootstrapRule(replicatedClassBootstrap),
+    volumeReplicasRule(view),
     snapshotRule,
   ],
   start: ({ options: { name: nodeName }, parts: { system, store, objects }, node }) => {
@@ -38,12 +38,12 @@ export function openVolumes(
   { name: nodeName }: PeerOptions,
   ports: PeerPorts,
   parts: OpenedParts,
-  { driver, place }: Pick<Work, 'driver' | 'place'>,
-): Pick<Work, 'disk' | 'leaveCopies' | 'volumes'> {
+  { driver, place }: Pick<NodeParts, 'driver' | 'place'>,
+): Pick<NodeParts, 'disk' | 'leaveCopies' | 'volumes'> {
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
-  const copies = openCopies(nodeName, ports, parts);
-  const brought = openBroughtVolumes(nodeName, ports, parts, driver, copies.bringers);
+  const copies = openVolumeReplicas(nodeName, ports, parts);
+  const brought = openAttachedVolumes(nodeName, ports, parts, driver, copies.bringers);
   const { createPodKey } = ports.pods;
   const volumes = createNodeVolumes({
     nodeName,

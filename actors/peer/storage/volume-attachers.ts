@@ -6,24 +6,24 @@ import type { ContainerDriver } from '../../node/containers/driver/container-dri
 import { createCsiNode } from '../../node/storage/csi/csi-node.ts';
 import { createCsiVolumes } from '../../node/storage/csi/csi-volumes.ts';
 import type { CsiVolumesOptions } from '../../node/storage/csi/csi-volumes.ts';
-import { createBroughtVolumes } from '../../node/containers/volumes/attached-volumes.ts';
-import type { BroughtVolumes } from '../../node/containers/volumes/attached-volumes.ts';
+import { createAttachedVolumes } from '../../node/containers/volumes/attached-volumes.ts';
+import type { AttachedVolumes } from '../../node/containers/volumes/attached-volumes.ts';
 import { createIscsiVolumes } from '../../node/storage/iscsi/iscsi-volumes.ts';
 import { createNfsVolumes } from '../../node/storage/nfs/nfs-volumes.ts';
 import { createPodTokens } from '../../node/containers/volumes/pod-tokens.ts';
 import { createVolumeHolding } from '../../node/containers/volumes/volume-holding.ts';
-import type { VolumeBringer } from '../../objects/storage/volume-attacher.ts';
+import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
 /** Undefined where volumes are only directories of the machine. */
-export function openBroughtVolumes(
+export function openAttachedVolumes(
   nodeName: string,
   ports: PeerPorts,
   { objects }: OpenedParts,
   driver: ContainerDriver,
-  others: readonly VolumeBringer[],
-): BroughtVolumes | undefined {
+  others: readonly VolumeAttacher[],
+): AttachedVolumes | undefined {
   const { clock, random, pods } = ports;
   const {
     broughtVolumes: records,
@@ -32,7 +32,7 @@ export function openBroughtVolumes(
     openStorageDrivers,
   } = pods;
   if (records === undefined) return undefined;
-  const bringers: VolumeBringer[] = [...others];
+  const bringers: VolumeAttacher[] = [...others];
   const holding = createVolumeHolding({ nodeName, objects, clock });
   const mounts = createVolumeMounts?.(driver);
   if (mounts !== undefined) bringers.push(createNfsVolumes(mounts));
@@ -52,7 +52,7 @@ export function openBroughtVolumes(
       }),
     );
   }
-  return createBroughtVolumes(bringers, records);
+  return createAttachedVolumes(bringers, records);
 }
 
 const SHORTEST_SECONDS = 600;

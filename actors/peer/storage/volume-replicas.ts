@@ -2,29 +2,29 @@
 
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import { copiesActor } from '../../node/storage/drbd/replicas-actor.ts';
-import { createCopiesBringer } from '../../node/storage/drbd/drbd-attacher.ts';
-import type { VolumeBringer } from '../../objects/storage/volume-attacher.ts';
+import { replicasActor } from '../../node/storage/drbd/replicas-actor.ts';
+import { createDrbdAttacher } from '../../node/storage/drbd/drbd-attacher.ts';
+import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
 
-export interface Copies {
-  readonly bringers: readonly VolumeBringer[];
+export interface VolumeReplicas {
+  readonly bringers: readonly VolumeAttacher[];
   /** Removes this machine's replicas, once another machine has the data. */
   readonly leave: () => Promise<Result<void>>;
 }
 
 /** Does nothing if the machine has no DRBD adapter. */
-export function openCopies(
+export function openVolumeReplicas(
   node: string,
   { pods: { copies: devices } }: PeerPorts,
   { system, store, objects }: OpenedParts,
-): Copies {
+): VolumeReplicas {
   if (devices === undefined) return { bringers: [], leave: () => Promise.resolve(ok(undefined)) };
   const args = { node, store, objects, devices };
-  const keeper = system.spawn('copies', copiesActor, args, supervision);
-  const bringer = createCopiesBringer(
+  const keeper = system.spawn('copies', replicasActor, args, supervision);
+  const bringer = createDrbdAttacher(
     (volume, wish) =>
       new Promise<Result<void>>((settle) => keeper.tell({ type: 'wish', volume, wish, settle })),
   );

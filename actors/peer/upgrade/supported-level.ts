@@ -10,5 +10,5 @@ const AHEAD = 1;
 export const protocolAt = (level: number): number => level + AHEAD;
 
 /** The level that a peer has published; undefined if its facts have not arrived yet. */
-export const spokenLevel = ({ name, protocol }: NodeFacts): number | undefined =>
+export const supportedLevel = ({ name, protocol }: NodeFacts): number | undefined =>
   name === undefined ? undefined : Math.max(FIRST_LEVEL, (protocol ?? 0) - AHEAD);

@@ -10,7 +10,7 @@ import type { ExtraReply, ExtraResource } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
-import { spokenLevel } from './supported-level.ts';
+import { supportedLevel } from './supported-level.ts';
 import { finishing, missingFor } from './upgrade.ts';
 import type { UpgradingPeer } from './upgrade.ts';
 import { apiVersion, reply } from '../resources/extra-replies.ts';
@@ -28,7 +28,7 @@ export function upgrades({ store, mesh, members }: UpgradeParts): ExtraResource 
   const peers = (): readonly UpgradingPeer[] =>
     members().map(({ peer, name }) => {
       const { facts = {}, status } = mesh.member(peer) ?? {};
-      const level = spokenLevel(facts);
+      const level = supportedLevel(facts);
       return { name, version: facts.version, level, isAlive: status === 'alive' };
     });
   const show = (): Promise<Result<ExtraReply>> => {

@@ -6,7 +6,7 @@ import { chosenLabels, labelsKey, withLabel, type Labels } from '../labels.ts';
 import { FOLDS, NO_VALUE, SERIES_LIMIT, VALUES_LIMIT } from '../leaf.ts';
 import { plainText } from '../numbers.ts';
 import { labelBytes, seriesWork } from '../query-budget.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import { quantileOf } from '../quantile.ts';
 import type { AggregationNode, Grouping } from '../syntax/expression.ts';
 import { planSelector } from './calls.ts';
@@ -69,7 +69,7 @@ async function countedValues(
       const known = counts.get(key) ?? { labels, values: emptyValues(count), nameless: false };
       counts.set(key, known);
       if (counts.size > limit) {
-        throw new QuestionError(
+        throw new QueryError(
           `count_values finds more than ${limit} values: round them, or ask for a shorter time`,
         );
       }

@@ -3,7 +3,7 @@
 import { labelsKey, type Labels } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
 import { seriesWork } from '../query-budget.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import type { AggregationNode } from '../syntax/expression.ts';
 import type { Planner } from './planner.ts';
 import { emptyValues, type Row } from './rows.ts';
@@ -44,7 +44,7 @@ function firstOf(
 }
 
 /** A hash of the labels between 0 and 1, independent of other series. */
-function placeOf(labels: Labels): number {
+function hashFractionOf(labels: Labels): number {
   let hash = 2_166_136_261;
   for (const letter of labelsKey(labels)) {
     hash = Math.imul(hash ^ letter.codePointAt(0)!, 16_777_619);
@@ -74,7 +74,7 @@ function chosenAt(
 
 export function requireNumbers(name: string, wanted: Float64Array): void {
   if (wanted.some(Number.isNaN)) {
-    throw new QuestionError(`${name} needs a number of series, not NaN`);
+    throw new QueryError(`${name} needs a number of series, not NaN`);
   }
 }
 
@@ -88,7 +88,9 @@ export async function chosenRows(
   const results = new Map<Row, Float64Array>();
   const hashed = name === 'limit_ratio' ? rows : [];
   const hashWork = (row: Row): number => 8 * seriesWork(row);
-  const places = new Map(await budget.each(hashed, hashWork, (row) => [row, placeOf(row.labels)]));
+  const places = new Map(
+    await budget.each(hashed, hashWork, (row) => [row, hashFractionOf(row.labels)]),
+  );
   for (let step = 0; step < count; step++) {
     // The more series are chosen, the more comparisons each one needs.
     const rest = budget.spend(rows.length * Math.min(8, 1 + Math.abs(wanted[step]!) / 10));

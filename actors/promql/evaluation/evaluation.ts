@@ -5,7 +5,7 @@ import {
   NO_VALUE,
   stepCount,
   type Leaf,
-  type LeafQuestion,
+  type LeafQuery,
   type LeafSeries,
   type LeafSource,
   type Missing,
@@ -13,7 +13,7 @@ import {
 } from '../leaf.ts';
 import type { Matcher } from '../matchers.ts';
 import { labelBytes, seriesWork, type QueryBudget } from '../query-budget.ts';
-import { placeIn, QuestionError, shortened } from '../query-error.ts';
+import { positionIn, QueryError, shortened } from '../query-error.ts';
 import type { Row } from './rows.ts';
 import { sortedByLabels } from './sorting.ts';
 
@@ -69,7 +69,7 @@ function joinedAnswers(answers: readonly LeafSeries[]): LeafSeries {
 
 export function requireRows(count: number): void {
   if (count <= ROWS_LIMIT) return;
-  throw new QuestionError(
+  throw new QueryError(
     `an operator or function returns too many series, the limit is ${ROWS_LIMIT}: aggregate earlier`,
   );
 }
@@ -79,7 +79,7 @@ export class Evaluation {
   readonly lookbackMs: number;
   readonly budget: QueryBudget;
   readonly #options: EvaluationOptions;
-  readonly #questions = new Map<string, LeafQuestion>();
+  readonly #questions = new Map<string, LeafQuery>();
   readonly #answers = new Map<string, readonly LeafSeries[]>();
   /** The labels and values in `#answers`. Rows that share them need no memory of their own. */
   readonly #stored = new Set<object>();
@@ -160,7 +160,7 @@ export class Evaluation {
   requireSteps(steps: Steps): number {
     const count = stepCount(steps);
     if (count > STEPS_LIMIT) {
-      throw new QuestionError(
+      throw new QueryError(
         `${count} steps are too many, ${STEPS_LIMIT} are the limit: take larger steps or a shorter time`,
       );
     }
@@ -178,7 +178,7 @@ export class Evaluation {
   #note(notes: Map<string, string>, at: number, sentence: string): void {
     const key = `${at} ${sentence}`;
     if (notes.size >= NOTES_LIMIT || notes.has(key)) return;
-    notes.set(key, shortened(`${placeIn(this.#options.text, at)}: ${sentence}`));
+    notes.set(key, shortened(`${positionIn(this.#options.text, at)}: ${sentence}`));
   }
 
   get notes(): Notes {

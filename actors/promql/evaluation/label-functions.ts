@@ -3,7 +3,7 @@
 import { labelPattern, matchWork } from '../label-pattern.ts';
 import { labelValue, METRIC_NAME, withLabel, type Labels } from '../labels.ts';
 import { labelBytes, seriesWork, type QueryBudget } from '../query-budget.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import type { CallNode } from '../syntax/expression.ts';
 import type { Later } from './evaluation.ts';
 import type { Planner } from './planner.ts';
@@ -14,7 +14,7 @@ const VALUE_LIMIT = 65_536;
 
 function requireLength({ name }: CallNode, length: number): void {
   if (length <= VALUE_LIMIT) return;
-  throw new QuestionError(
+  throw new QueryError(
     `${name} builds a label value that is too long, the limit is ${VALUE_LIMIT} characters`,
   );
 }
@@ -66,8 +66,7 @@ function jointed(node: CallNode, budget: QueryBudget): (labels: Labels) => strin
 export function planLabelFunction(planner: Planner, node: CallNode): Later<readonly Row[]> {
   const rows = planner.vector(node.arguments[0]!);
   const [target] = textsOf(node);
-  if (target === '')
-    throw new QuestionError(`${node.name} needs the name of a label to write into`);
+  if (target === '') throw new QueryError(`${node.name} needs the name of a label to write into`);
   const { budget } = planner;
   const valueOf = (node.name === 'label_replace' ? replaced : jointed)(node, budget);
   return async () => {

@@ -11,7 +11,7 @@ import {
 } from '../labels.ts';
 import { NO_VALUE } from '../leaf.ts';
 import { labelBytes, labelWork, seriesWork } from '../query-budget.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import { isComparison } from '../syntax/construction.ts';
 import type { Matching, OperationNode } from '../syntax/expression.ts';
 import { workOf } from './arithmetic.ts';
@@ -58,7 +58,7 @@ async function requireSingle(
     if (found.length < 2) continue;
     const names = found.slice(0, 2).map((row) => labelsText(row.labels));
     const way = on ? `on(${labels.join(', ')})` : `ignoring(${labels.join(', ')})`;
-    throw new QuestionError(
+    throw new QueryError(
       `${names.join(' and ')} both match by ${way}: add labels that tell them apart, or sum them up first`,
     );
   }

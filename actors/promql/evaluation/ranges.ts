@@ -10,7 +10,7 @@ import {
   type Steps,
 } from '../leaf.ts';
 import { stepsInTurn, valuesAtSteps, visitsPerStep } from '../leaf-answer.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import { rangeFunctions } from '../range-functions.ts';
 import type { CallNode, Expression, SelectorNode, SubqueryNode } from '../syntax/expression.ts';
 import type { Later } from './evaluation.ts';
@@ -98,7 +98,7 @@ function checkNumbers(planner: Planner, node: CallNode, numbers: readonly number
     planner.evaluation.warn(node.at, `integral takes ${ways}; ${numbers[0]} counts as 2`);
   }
   if (node.name === 'double_exponential_smoothing' && !numbers.every((one) => one > 0 && one < 1)) {
-    throw new QuestionError('both factors of double_exponential_smoothing lie between 0 and 1');
+    throw new QueryError('both factors of double_exponential_smoothing lie between 0 and 1');
   }
 }
 

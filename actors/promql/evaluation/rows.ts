@@ -2,7 +2,7 @@
 
 import { chosenLabels, isNameLabel, labelsKey, labelsText, type Labels } from '../labels.ts';
 import { NO_VALUE, type Samples } from '../leaf.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import { seriesWork, type QueryBudget } from '../query-budget.ts';
 
 export interface Row {
@@ -44,7 +44,7 @@ function join(into: Float64Array, row: Row): void {
   for (const [step, value] of row.values.entries()) {
     if (value === NO_VALUE) continue;
     if (into[step] !== NO_VALUE) {
-      throw new QuestionError(
+      throw new QueryError(
         `the answer would have two series ${labelsText(row.labels)}: ask for fewer metrics at once, or add labels`,
       );
     }
@@ -68,7 +68,7 @@ export async function groupedRows(
   return groups;
 }
 
-/** The same rows, those with equal labels as one. Throws a `QuestionError` if they contradict each other. */
+/** The same rows, those with equal labels as one. Throws a `QueryError` if they contradict each other. */
 export async function joined(budget: QueryBudget, rows: readonly Row[]): Promise<readonly Row[]> {
   const known = new Map<string, Row>();
   await budget.each(rows, seriesWork, (row) => {

@@ -11,7 +11,7 @@ import { readSelector } from './selectors.ts';
 import { isAggregation } from './signatures.ts';
 import { TEXT_LIMIT } from './tokens.ts';
 import { matcherSize, type Matcher } from '../matchers.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 
 const SELECTORS_LIMIT = 500;
 
@@ -191,8 +191,8 @@ function readExpression(cursor: Cursor, least = 1): Expression {
   }
 }
 
-/** Throws a `QuestionError` that names the position. */
-export function parseQuestion(text: string, steps: Steps): Expression {
+/** Throws a `QueryError` that names the position. */
+export function parseQuery(text: string, steps: Steps): Expression {
   const cursor = new Cursor(text, steps);
   if (cursor.next.kind === 'end')
     cursor.refuse('the question is empty: ask for a metric, such as up');
@@ -207,7 +207,7 @@ export function parseQuestion(text: string, steps: Steps): Expression {
 export function parseSelectors(texts: readonly string[]): readonly (readonly Matcher[])[] {
   const length = texts.reduce((sum, text) => sum + text.length, 0);
   if (texts.length > SELECTORS_LIMIT || length > TEXT_LIMIT) {
-    throw new QuestionError(
+    throw new QueryError(
       `match[] is too long, the limit is ${SELECTORS_LIMIT} selectors with ${TEXT_LIMIT} characters together`,
     );
   }

@@ -2,7 +2,7 @@
 
 import { METRIC_NAME } from '../labels.ts';
 import { labelsTest, matcherSize, type Matcher } from '../matchers.ts';
-import { QuestionError } from '../query-error.ts';
+import { QueryError } from '../query-error.ts';
 import type { Cursor } from './cursor.ts';
 import type { SelectorNode } from './expression.ts';
 
@@ -33,7 +33,7 @@ function acceptsEmpty(cursor: Cursor, matcher: Matcher, at: number): boolean {
   try {
     return labelsTest([matcher])([]);
   } catch (error) {
-    if (error instanceof QuestionError) cursor.refuse(error.message, at);
+    if (error instanceof QueryError) cursor.refuse(error.message, at);
     throw error;
   }
 }

@@ -10,30 +10,30 @@ import type { ObjectChange, Objects } from '../../objects/objects.ts';
 import { servicesOfChange } from '../../objects/routing/service-slices.ts';
 import {
   discoveryPath,
-  placeOfServer,
-  questionToServer,
+  serviceOfServer,
+  requestToServer,
 } from '../../objects/routing/services/extension-server.ts';
-import type { AskService } from '../../objects/routing/services/service-client.ts';
+import type { CallService } from '../../objects/routing/services/service-client.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
-import { judged, LOCAL, verdictOn } from './availability.ts';
-import type { Verdict } from './availability.ts';
+import { withAvailability, LOCAL, verdictOn } from './availability.ts';
+import type { AvailabilityVerdict } from './availability.ts';
 
 const NAME = 'api-availability';
-const REST_MS = 30_000;
+const PROBE_INTERVAL_MS = 30_000;
 /** A failing server is probed more often, since it may be starting. */
-const AGAIN_MS = 2_000;
-const ANSWER_MS = 5_000;
+const RETRY_MS = 2_000;
+const PROBE_TIMEOUT_MS = 5_000;
 
 interface AvailabilityArguments {
   readonly objects: Objects;
-  readonly ask: AskService;
+  readonly ask: CallService;
   readonly fence: Fence;
 }
 
 type AvailabilityMessage =
   | { readonly type: 'look'; readonly name: string }
-  | { readonly type: 'done'; readonly name: string; readonly outcome: Result<Verdict> };
+  | { readonly type: 'done'; readonly name: string; readonly outcome: Result<AvailabilityVerdict> };
 
 interface AvailabilityState extends AvailabilityArguments {
   /** The APIServices with a probe in flight, by name, and whether something has changed since it began. */
@@ -44,22 +44,22 @@ interface AvailabilityState extends AvailabilityArguments {
 async function verdictFor(
   { objects: { view }, ask }: AvailabilityArguments,
   service: Stored<'APIService'>,
-): Promise<Verdict> {
+): Promise<AvailabilityVerdict> {
   const path = discoveryPath(service);
-  const question = questionToServer(view, service, path, ANSWER_MS);
+  const question = requestToServer(view, service, path, PROBE_TIMEOUT_MS);
   return question === undefined ? LOCAL : verdictOn(path, await ask(question));
 }
 
-async function judge(
+async function probe(
   args: AvailabilityArguments,
   name: string,
   nowMs: () => number,
-): Promise<Result<Verdict>> {
+): Promise<Result<AvailabilityVerdict>> {
   const { objects, fence } = args;
   const service = objects.view.get('APIService', '', name);
   if (service === undefined) return ok(LOCAL);
   const verdict = await verdictFor(args, service);
-  const object = judged(service, verdict, timestamp(nowMs()));
+  const object = withAvailability(service, verdict, timestamp(nowMs()));
   if (object === service) return ok(verdict);
   const write = { type: 'update', kind: 'APIService', object } as const;
   const also = { compare: [fenceCompare(fence)], success: [] };
@@ -72,12 +72,16 @@ function concerned({ view }: Objects, change: ObjectChange): readonly string[] {
   if (change.kind === 'APIService') return [change.key.name];
   const services = new Set(servicesOfChange(change));
   return view.list('APIService').flatMap((one) => {
-    const { namespace, name } = placeOfServer(one) ?? {};
+    const { namespace, name } = serviceOfServer(one) ?? {};
     return services.has(`${namespace}/${name}`) ? [one.metadata?.name ?? ''] : [];
   });
 }
 
-function look(state: AvailabilityState, name: string, ctx: Context<AvailabilityMessage>): void {
+function startProbe(
+  state: AvailabilityState,
+  name: string,
+  ctx: Context<AvailabilityMessage>,
+): void {
   if (state.asked.has(name)) {
     state.asked.set(name, true);
     return;
@@ -86,7 +90,7 @@ function look(state: AvailabilityState, name: string, ctx: Context<AvailabilityM
   if (state.objects.view.get('APIService', '', name) === undefined) return;
   state.asked.set(name, false);
   ctx.run(
-    () => judge(state, name, () => ctx.clock.wallMs()),
+    () => probe(state, name, () => ctx.clock.wallMs()),
     (outcome) => ({ type: 'done', name, outcome }),
   );
 }
@@ -104,21 +108,21 @@ const availabilityActor: Actor<AvailabilityMessage, AvailabilityState, Availabil
   receive: (state, message, ctx) => {
     const { name } = message;
     if (message.type === 'look') {
-      look(state, name, ctx);
+      startProbe(state, name, ctx);
       return state;
     }
     const { outcome } = message;
     const hasChanged = state.asked.get(name) === true;
     state.asked.delete(name);
     const isWell = outcome.ok && outcome.value.status === 'True';
-    if (hasChanged) look(state, name, ctx);
-    else ctx.after(name, isWell ? REST_MS : AGAIN_MS, { type: 'look', name });
+    if (hasChanged) startProbe(state, name, ctx);
+    else ctx.after(name, isWell ? PROBE_INTERVAL_MS : RETRY_MS, { type: 'look', name });
     return state;
   },
   stopped: ({ stop }) => stop(),
 };
 
-export const availabilityDuty = (objects: Objects, ask: AskService): DutyDefinition => ({
+export const availabilityDuty = (objects: Objects, ask: CallService): DutyDefinition => ({
   name: NAME,
   writes: { APIService: ['update-status'] },
   need: {

@@ -4,22 +4,22 @@ import type { Result } from '../../../runtime/index.ts';
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import { AVAILABLE } from '../../kinds/apiregistration/api-service.ts';
 import { findCondition, withCondition } from '../../kinds/meta/conditions.ts';
-import type { ServiceAnswer } from '../../objects/routing/services/service-client.ts';
+import type { ServiceResponse } from '../../objects/routing/services/service-client.ts';
 
-export interface Verdict {
+export interface AvailabilityVerdict {
   readonly status: 'True' | 'False';
   readonly reason: string;
   readonly message: string;
 }
 
-export const LOCAL: Verdict = {
+export const LOCAL: AvailabilityVerdict = {
   status: 'True',
   reason: 'Local',
   message: 'Local APIServices are always available',
 };
 
-export function verdictOn(path: string, answer: Result<ServiceAnswer>): Verdict {
-  const failed = (message: string, reason = 'FailedDiscoveryCheck'): Verdict => ({
+export function verdictOn(path: string, answer: Result<ServiceResponse>): AvailabilityVerdict {
+  const failed = (message: string, reason = 'FailedDiscoveryCheck'): AvailabilityVerdict => ({
     status: 'False',
     reason,
     message,
@@ -41,9 +41,9 @@ export function verdictOn(path: string, answer: Result<ServiceAnswer>): Verdict 
  * The object with the verdict; the same object if nothing changed. A new message alone is no change, since it may
  * differ each time.
  */
-export function judged(
+export function withAvailability(
   service: Readonly<APIService>,
-  verdict: Verdict,
+  verdict: AvailabilityVerdict,
   now: string,
 ): Readonly<APIService> {
   const known = service.status?.conditions ?? [];

@@ -15,7 +15,11 @@ import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import type { BackupLabel } from './backup-file.ts';
 import type { BackupLock } from './backup-key.ts';
-import type { BackupPlace, BucketAccess, OpenBackupPlace } from './backup-destination.ts';
+import type {
+  BackupDestination,
+  BucketAccess,
+  OpenBackupDestination,
+} from './backup-destination.ts';
 import {
   BACKUP_DUTY,
   fileName,
@@ -31,10 +35,10 @@ import { saveVolumes } from './volume-backups.ts';
 import type { ReadClaim } from './volume-backups.ts';
 
 /** The delay before a failed backup is retried. It doubles each time. */
-const AGAIN_MS = 5_000;
-const AGAIN_LIMIT_MS = 300_000;
+const RETRY_MS = 5_000;
+const RETRY_LIMIT_MS = 300_000;
 /** Timers are capped, since the wall clock may be changed meanwhile. */
-const LOOK_MS = 600_000;
+const CHECK_INTERVAL_MS = 600_000;
 
 export interface BackupWork {
   /** Whether this peer holds the cluster's keys, which a backup must include. */
@@ -42,7 +46,7 @@ export interface BackupWork {
   readonly take: (
     lock: BackupLock,
   ) => Promise<Result<{ readonly label: BackupLabel; readonly bytes: AsyncIterable<Uint8Array> }>>;
-  readonly open: OpenBackupPlace;
+  readonly open: OpenBackupDestination;
   readonly readClaim: ReadClaim;
   /** The name of this peer. */
   readonly name: string;
@@ -75,27 +79,27 @@ interface BackupState extends BackupArguments {
 }
 
 const BEHALF = { type: 'duty', duty: BACKUP_DUTY } as const;
-const LOOK: BackupMessage = { type: 'look' };
+const CHECK: BackupMessage = { type: 'look' };
 
-function look(state: BackupState, ctx: Context<BackupMessage>): BackupState {
+function checkSchedule(state: BackupState, ctx: Context<BackupMessage>): BackupState {
   const { view } = state.store;
   const [schedule, kv] = [scheduleIn(view), view.get(scheduleKey)];
   if (state.isBusy || schedule === undefined || kv === undefined) return state;
   const restMs = state.restsUntilMs - ctx.clock.monotonicMs();
   const leftMs = Math.max(restMs, waitMs(schedule, reportIn(view), ctx.clock.wallMs()));
   if (leftMs > 0) {
-    ctx.after('look', Math.min(leftMs, LOOK_MS), LOOK);
+    ctx.after('look', Math.min(leftMs, CHECK_INTERVAL_MS), CHECK);
     return state;
   }
   ctx.run(
-    (signal) => make(state, kv, schedule, { clock: ctx.clock, signal }),
+    (signal) => makeBackup(state, kv, schedule, { clock: ctx.clock, signal }),
     (outcome) => ({ type: 'done', schedule: kv, outcome }),
   );
   return { ...state, isBusy: true };
 }
 
 /** Writes a report, provided that its schedule is still current: it would be meaningless for another schedule. */
-function note(
+function writeReport(
   { store, fence }: BackupArguments,
   schedule: KeyValue,
   report: BackupReport,
@@ -106,7 +110,7 @@ function note(
   return store.transact(transaction, inNameOf(BEHALF));
 }
 
-async function make(
+async function makeBackup(
   work: BackupArguments,
   kv: KeyValue,
   schedule: BackupSchedule,
@@ -143,14 +147,18 @@ async function writeState(
   work: BackupArguments,
   kv: KeyValue,
   { lock, volumes }: BackupSchedule,
-  place: BackupPlace,
+  place: BackupDestination,
 ): Promise<Result<MadeBackup>> {
   const taken = await work.take(lock);
   if (!taken.ok) return taken;
   const { label, bytes } = taken.value;
   const atMs = Date.parse(label.createdAt);
   const making = { name: fileName(label.cluster, atMs), atMs, ...(volumes === true && { label }) };
-  const noted = await note(work, kv, { ...reportIn(work.store.view), making, by: work.name });
+  const noted = await writeReport(work, kv, {
+    ...reportIn(work.store.view),
+    making,
+    by: work.name,
+  });
   if (!noted.ok) return noted;
   if (!noted.value.succeeded) return failed(overtaken());
   await place.write(making.name, bytes);
@@ -183,15 +191,15 @@ function done(
     ? { madeAtMs: outcome.value.atMs, name: outcome.value.name, by }
     : { ...reportIn(store.view), failedAtMs, why: outcome.error.message, by };
   ctx.run(
-    () => note(state, schedule, report),
-    () => LOOK,
+    () => writeReport(state, schedule, report),
+    () => CHECK,
   );
   if (outcome.ok) {
     ctx.log.info('a backup is made', { name: outcome.value.name });
     return { ...state, isBusy: false, failures: 0 };
   }
   ctx.log.warn('a backup failed, and is tried again', { why: outcome.error.message });
-  const restMs = Math.min(AGAIN_LIMIT_MS, AGAIN_MS * 2 ** state.failures);
+  const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** state.failures);
   const restsUntilMs = ctx.clock.monotonicMs() + restMs;
   return { ...state, isBusy: false, failures: state.failures + 1, restsUntilMs };
 }
@@ -202,7 +210,7 @@ const watchSchedule = ({ watch, view }: Store, changed: () => void): (() => void
 const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
   start: (args, ctx) => {
     const stop = watchSchedule(args.store, () => ctx.self.tell({ type: 'changed' }));
-    ctx.self.tell(LOOK);
+    ctx.self.tell(CHECK);
     return { ...args, isBusy: false, failures: 0, restsUntilMs: -Infinity, stop };
   },
   receive: (state, message, ctx) => {
@@ -210,8 +218,8 @@ const backupActor: Actor<BackupMessage, BackupState, BackupArguments> = {
     // Another peer takes over the duty, or it is no longer needed.
     const isNeeded = scheduleIn(state.store.view) !== undefined && state.isFit();
     if (!isNeeded && !state.isBusy) ctx.stop(ctx.self);
-    if (message.type === 'look') return look(state, ctx);
-    return look({ ...state, failures: 0, restsUntilMs: -Infinity }, ctx);
+    if (message.type === 'look') return checkSchedule(state, ctx);
+    return checkSchedule({ ...state, failures: 0, restsUntilMs: -Infinity }, ctx);
   },
   stopped: ({ stop }) => stop(),
 };

@@ -34,22 +34,22 @@ export const TAG_BYTES = 16;
 const PURPOSE = 'backup';
 
 /** Anyone who has a backup could guess a shorter passphrase. */
-const PASSPHRASE_LETTERS = 12;
+const PASSPHRASE_MIN_LENGTH = 12;
 /** Omits characters that are easily confused. */
-const LETTERS = 'abcdefghjkmnpqrstuvwxyz23456789';
+const ALPHABET = 'abcdefghjkmnpqrstuvwxyz23456789';
 
 /** Twenty random characters in groups: 99 bits. */
 export function newPassphrase(): string {
-  const letters = Array.from({ length: 20 }, () => LETTERS[randomInt(LETTERS.length)]!).join('');
+  const letters = Array.from({ length: 20 }, () => ALPHABET[randomInt(ALPHABET.length)]!).join('');
   return letters.match(/.{5}/g)!.join('-');
 }
 
 /** Derives the lock (public key and salt) that this passphrase opens. Throws `invalid` for a short passphrase. */
 export async function lockFor(passphrase: string): Promise<BackupLock> {
-  if (passphrase.length < PASSPHRASE_LETTERS) {
+  if (passphrase.length < PASSPHRASE_MIN_LENGTH) {
     throw new SkeinError(
       'invalid',
-      `the passphrase has ${passphrase.length} characters: take at least ${PASSPHRASE_LETTERS}, since whoever has a backup can try as many as he likes`,
+      `the passphrase has ${passphrase.length} characters: take at least ${PASSPHRASE_MIN_LENGTH}, since whoever has a backup can try as many as he likes`,
     );
   }
   const salt = randomBytes(SALT_BYTES);

@@ -11,7 +11,7 @@ export interface BucketAccess {
 }
 
 /** Every method rejects with a message for users. */
-export interface BackupPlace {
+export interface BackupDestination {
   /** The file appears under its name only once it is complete. The name may begin with one folder. */
   readonly write: (name: string, bytes: AsyncIterable<Uint8Array>) => Promise<void>;
   /** The names at the top level, or in a folder. A missing folder is empty. */
@@ -22,8 +22,8 @@ export interface BackupPlace {
   readonly clear: (name: string) => Promise<void>;
 }
 
-export type OpenBackupPlace = (
+export type OpenBackupDestination = (
   to: string,
   access: BucketAccess,
   signal: AbortSignal,
-) => BackupPlace;
+) => BackupDestination;

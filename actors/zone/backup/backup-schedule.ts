@@ -18,7 +18,7 @@ export const reportKey = `${PREFIX}report`;
 
 const LEAST_SECONDS = 300;
 const MOST_SECONDS = 31 * 86_400;
-const KEPT_LIMIT = 500;
+const RETENTION_LIMIT = 500;
 
 export const backupSchedule = z.object({
   /** A directory, or `s3://BUCKET/PREFIX`. */
@@ -29,7 +29,7 @@ export const backupSchedule = z.object({
   /** Seconds after midnight, UTC. */
   atSeconds: z.number().int().min(0).max(86_399),
   /** How many backups are retained. */
-  keep: z.number().int().min(1).max(KEPT_LIMIT),
+  keep: z.number().int().min(1).max(RETENTION_LIMIT),
   lock: backupLock,
   /** Whether the files of all claims are saved too. From format level 3 on. */
   volumes: z.boolean().optional(),
@@ -108,7 +108,7 @@ export interface BackupTrouble {
 const GRACE_MS = 3_600_000;
 
 /** Undefined while all is well, or nothing is scheduled. */
-export function troubleWith(view: Records, nowMs: number): BackupTrouble | undefined {
+export function backupTroubleOf(view: Records, nowMs: number): BackupTrouble | undefined {
   const schedule = scheduleIn(view);
   if (schedule === undefined) return undefined;
   const report = reportIn(view);

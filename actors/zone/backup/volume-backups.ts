@@ -8,7 +8,7 @@ import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import { isRestorePending } from '../../objects/storage/pending-restore.ts';
 import { inLargeChunks, volumeFile, volumeFolder, writeBackup } from './backup-file.ts';
 import type { BackupLabel } from './backup-file.ts';
-import type { BackupPlace } from './backup-destination.ts';
+import type { BackupDestination } from './backup-destination.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
 
 export interface ClaimReading {
@@ -28,7 +28,7 @@ export interface VolumeBackup extends Pick<ClaimReading, 'write' | 'signal'> {
   readonly name: string;
   readonly label: BackupLabel;
   readonly schedule: Pick<BackupSchedule, 'lock' | 'freeze'>;
-  readonly place: BackupPlace;
+  readonly place: BackupDestination;
   readonly view: Pick<ObjectView, 'list'>;
   readonly readClaim: ReadClaim;
 }

@@ -9,7 +9,7 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { NO_PLAN } from './controller.ts';
 import type { Controller, Moment, Plan } from './controller.ts';
 
-export interface Founding<K extends KindName = KindName> {
+export interface BootstrapObject<K extends KindName = KindName> {
   /** The name of the duty that creates the object. */
   readonly duty: string;
   /** This key exists in the store once the object has been created, even if the object is deleted later. */
@@ -20,7 +20,10 @@ export interface Founding<K extends KindName = KindName> {
   readonly object: (view: ObjectView) => ObjectTypes[K];
 }
 
-export const foundingRule = ({ duty, key }: Pick<Founding, 'duty' | 'key'>): RecordRule => ({
+export const bootstrapRule = ({
+  duty,
+  key,
+}: Pick<BootstrapObject, 'duty' | 'key'>): RecordRule => ({
   prefix: key,
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === duty
@@ -28,8 +31,8 @@ export const foundingRule = ({ duty, key }: Pick<Founding, 'duty' | 'key'>): Rec
       : `the duty ${duty} alone writes it`,
 });
 
-export const founder = <K extends KindName>(
-  founding: Founding<K>,
+export const bootstrapController = <K extends KindName>(
+  founding: BootstrapObject<K>,
   records: Pick<StoreView, 'get'>,
 ): Controller => ({
   name: founding.duty,
@@ -38,11 +41,11 @@ export const founder = <K extends KindName>(
   keysOf: () => [],
   allKeys: () => [founding.name],
   reconcile: (view, _key, moment) =>
-    records.get(founding.key) === undefined ? found(founding, view, moment) : NO_PLAN,
+    records.get(founding.key) === undefined ? planBootstrap(founding, view, moment) : NO_PLAN,
 });
 
-function found<K extends KindName>(
-  { key, kind, name, object }: Founding<K>,
+function planBootstrap<K extends KindName>(
+  { key, kind, name, object }: BootstrapObject<K>,
   view: ObjectView,
   { nowMs, random }: Moment,
 ): Plan {

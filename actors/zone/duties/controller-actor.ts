@@ -8,11 +8,11 @@
 import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { unreachable } from '../../../runtime/index.ts';
 import type { KindId } from '../../kinds/kinds.ts';
-import type { Objects, Proposed, RefusedWrite } from '../../objects/objects.ts';
+import type { Objects, ProposedWrite, RefusedWrite } from '../../objects/objects.ts';
 import type { Controller, Moment, Plan } from './controller.ts';
 import type { DutyDefinition, DutyNeed, Fence } from './duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from './duty.ts';
-import { isMadeInVain, lawfulPlan } from './plan-rules.ts';
+import { createsInTerminatingNamespace, validPlan } from './plan-rules.ts';
 import { noteWrites, refusalNotes } from './event-notes.ts';
 import { HALVINGS_LIMIT } from './plan-size.ts';
 import { repeatableRandom } from './repeatable-random.ts';
@@ -114,10 +114,10 @@ function write(
   const { controller, objects, fence } = state.args;
   const behalf = { type: 'duty', duty: controller.name } as const;
   const isOurs = fenceCompare(fence);
-  const proposed = ({ writes, notes = [], also }: Plan): Proposed => {
+  const proposed = ({ writes, notes = [], also }: Plan): ProposedWrite => {
     const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
     const told = noteWrites(objects.view, notes, controller.name, moment).filter(
-      (note) => !isMadeInVain(note, objects.view),
+      (note) => !createsInTerminatingNamespace(note, objects.view),
     );
     const compare = [isOurs, ...(also?.compare ?? [])];
     return { writes: [...writes, ...told], also: { compare, success: also?.success ?? [] } };
@@ -125,7 +125,7 @@ function write(
   let plan = decided;
   const { writes, also } = proposed(plan);
   const waits = (): void => ctx.self.tell({ type: 'waits', key });
-  const without = (refused: readonly RefusedWrite[]): Proposed | undefined => {
+  const without = (refused: readonly RefusedWrite[]): ProposedWrite | undefined => {
     if (!refused.every(isNewPod)) return undefined;
     plan = decide(new Map(refused.map(({ write: one, why }) => [one.object.metadata!.uid!, why])));
     return proposed(plan);
@@ -212,7 +212,7 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     const random = repeatableRandom(ctx.random);
     const decide: Decide = (refusedPods) => {
       const moment = { nowMs, random: random(), refusedPods, tooLarge: state.tooLarge.get(key) };
-      const plan = lawfulPlan(controller.reconcile(objects.view, key, moment), objects.view, nowMs);
+      const plan = validPlan(controller.reconcile(objects.view, key, moment), objects.view, nowMs);
       if (!isEmpty(plan)) return plan;
       state.tooLarge.delete(key);
       return { ...plan, writes: recoveryWrites(controller, key, objects.view) };

@@ -3,10 +3,10 @@
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Controller } from './controller.ts';
-import { founder } from './bootstrap-controller.ts';
-import type { Founding } from './bootstrap-controller.ts';
+import { bootstrapController } from './bootstrap-controller.ts';
+import type { BootstrapObject } from './bootstrap-controller.ts';
 
-export interface FoundedDefinitions {
+export interface BootstrapDefinitions {
   /** The name of the duty. */
   readonly duty: string;
   /** The prefix of the records of which definitions have been created. */
@@ -15,18 +15,18 @@ export interface FoundedDefinitions {
   readonly definitions: readonly string[];
 }
 
-export function definitionsFounder(
-  { duty, prefix, definitions }: FoundedDefinitions,
+export function definitionsBootstrapController(
+  { duty, prefix, definitions }: BootstrapDefinitions,
   records: Pick<StoreView, 'get'>,
 ): Controller {
-  const foundingOf = (text: string): Founding<'CustomResourceDefinition'> => {
+  const foundingOf = (text: string): BootstrapObject<'CustomResourceDefinition'> => {
     const definition = JSON.parse(text) as CustomResourceDefinition;
     const name = definition.metadata?.name ?? '';
     const kind = 'CustomResourceDefinition';
     return { duty, key: `${prefix}${name}`, kind, name, object: () => definition };
   };
   const founders = new Map(
-    definitions.map(foundingOf).map((one) => [one.name, founder(one, records)]),
+    definitions.map(foundingOf).map((one) => [one.name, bootstrapController(one, records)]),
   );
   return {
     name: duty,

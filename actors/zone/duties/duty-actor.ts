@@ -25,17 +25,17 @@ import { rendezvousOrder } from './placement.ts';
  * The interval and the timeout of renewals, as a fraction of the lease's term. So there are three attempts within a
  * term.
  */
-const RENEW_PART = 1 / 4;
+const RENEW_FRACTION = 1 / 4;
 /**
  * Work stops this fraction of the term before the lease may expire at the leader, because clocks drift and turns take
  * time.
  */
-const SAFETY_PART = 1 / 10;
+const SAFETY_FRACTION = 1 / 10;
 const RETRY_MS = 300;
 /** If the lock stays free, the peer of rank n takes the duty after n times this. */
-const STAND_IN_MS = 1_000;
+const TAKEOVER_DELAY_MS = 1_000;
 
-export interface DutySeat {
+export interface DutyArguments {
   readonly definition: DutyDefinition;
   readonly store: Store;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'onMember'>;
@@ -68,7 +68,7 @@ interface Tenure extends Lease {
 }
 
 interface DutyState {
-  readonly seat: DutySeat;
+  readonly seat: DutyArguments;
   readonly unsubscribe: () => void;
   readonly phase: 'idle' | 'acquiring' | 'holding' | 'resigned';
   /** The lease of the lock and, during a change of the term, the lease to which the lock is moving. */
@@ -84,10 +84,10 @@ interface DutyState {
 
 type DutyContext = Context<DutyMessage>;
 
-const LOOK: DutyMessage = { type: 'look' };
+const CHECK: DutyMessage = { type: 'look' };
 
 /** The live peers of this zone that are not witnesses. This peer always counts, even before its facts have spread. */
-function candidates(mesh: DutySeat['mesh']): readonly string[] {
+function candidates(mesh: DutyArguments['mesh']): readonly string[] {
   const members = mesh.members();
   const zone = members.find(({ peer }) => peer === mesh.self)?.facts.zone;
   return members
@@ -106,7 +106,7 @@ function idle(state: DutyState): DutyState {
 const tenureOf = ({ id, ttlMs }: Lease, askedAtMs: number): Tenure => ({
   id,
   ttlMs,
-  validUntilMs: askedAtMs + ttlMs * (1 - SAFETY_PART),
+  validUntilMs: askedAtMs + ttlMs * (1 - SAFETY_FRACTION),
 });
 
 const renewAfter = (delayMs: number, leaseId: number, ctx: DutyContext): void =>
@@ -159,7 +159,7 @@ const acquire = (state: DutyState, ctx: DutyContext): DutyState =>
 
 /** Binds the lock to a lease if the comparisons hold. */
 function lockTransaction(
-  seat: DutySeat,
+  seat: DutyArguments,
   leaseId: number,
   compare: readonly Compare[],
 ): Transaction {
@@ -174,7 +174,7 @@ function moveLock({ seat, fence, leases: [from, to] }: DutyState, ctx: DutyConte
   const isUnmoved: Compare = { target: 'lease', key: fence.key, is: '=', to: from.id };
   ctx.run(
     () => seat.store.transact(lockTransaction(seat, to.id, [fenceCompare(fence), isUnmoved])),
-    () => LOOK,
+    () => CHECK,
   );
 }
 
@@ -187,31 +187,31 @@ function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): Duty
 }
 
 /** The lock is free, or may be. Takes it now, or later if peers with a better rank do not. */
-function lookAtFree(state: DutyState, ctx: DutyContext): DutyState {
+function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
   const { definition, mesh } = state.seat;
   if (definition.need?.exists() === false) return state;
   const rank = rendezvousOrder(definition.name, candidates(mesh)).indexOf(mesh.self);
   if (rank === 0) return acquire(state, ctx);
   if (state.standingIn) return state;
-  ctx.after('stand-in', rank * STAND_IN_MS, { type: 'stand-in' });
+  ctx.after('stand-in', rank * TAKEOVER_DELAY_MS, { type: 'stand-in' });
   return { ...state, standingIn: true };
 }
 
-function look(state: DutyState, ctx: DutyContext): DutyState {
+function checkLock(state: DutyState, ctx: DutyContext): DutyState {
   const lock = state.seat.store.view.get(dutyKey(state.seat.definition.name));
   if (state.phase === 'holding') {
     const isOurs = lock !== undefined && lock.createRevision === state.fence?.createRevision;
     if (isOurs) return finishMove(state, lock.lease, ctx);
-    return look(giveUp(state, 'the lock was taken away', ctx), ctx);
+    return checkLock(giveUp(state, 'the lock was taken away', ctx), ctx);
   }
   if (state.phase !== 'idle') return state;
-  if (lock === undefined) return lookAtFree(state, ctx);
+  if (lock === undefined) return checkFreeLock(state, ctx);
   ctx.cancel('stand-in');
   const holder = parseHolder(lock.value);
   // Left by an earlier run of this peer. Nobody renews it, so it is ended now instead of waiting.
   if (holder?.peer === state.seat.mesh.self) {
     revoke(state, holder.leaseId, ctx);
-    ctx.after('look', DUTY_LEASE_MS, LOOK);
+    ctx.after('look', DUTY_LEASE_MS, CHECK);
   }
   return { ...state, standingIn: false };
 }
@@ -231,7 +231,7 @@ function granted(
   const { seat } = state;
   const tenure = tenureOf(outcome.value, askedAtMs);
   if (state.phase === 'holding') {
-    renewAfter(tenure.ttlMs * RENEW_PART, tenure.id, ctx);
+    renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
     const moving = holdWith(state, [...state.leases, tenure], ctx);
     moveLock(moving, ctx);
     return moving;
@@ -255,7 +255,7 @@ function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState 
   if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not taken', ctx), ctx);
   const fence = { key, createRevision: lock.createRevision };
   const work = seat.definition.spawn(ctx.spawn, fence);
-  renewAfter(tenure.ttlMs * RENEW_PART, tenure.id, ctx);
+  renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
   ctx.log.info('duty taken', { duty: seat.definition.name, fence: fence.createRevision });
   return { ...state, phase: 'holding', fence, work };
@@ -267,7 +267,7 @@ function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState 
   if (lease === undefined) return before;
   const askedAtMs = ctx.clock.monotonicMs();
   ctx.run(
-    () => seat.store.keepLease(leaseId, lease.ttlMs * RENEW_PART),
+    () => seat.store.keepLease(leaseId, lease.ttlMs * RENEW_FRACTION),
     (outcome) => ({ type: 'renewed', leaseId, askedAtMs, outcome }),
   );
   const state = withCurrentTerm(before, ctx);
@@ -292,21 +292,21 @@ function renewed(
     return state;
   }
   const tenure = tenureOf(outcome.value, askedAtMs);
-  renewAfter(tenure.ttlMs * RENEW_PART, leaseId, ctx);
+  renewAfter(tenure.ttlMs * RENEW_FRACTION, leaseId, ctx);
   // If a move is still under way, its write may have failed.
   moveLock(state, ctx);
   return holdWith(state, state.leases.with(index, tenure), ctx);
 }
 
 function retry(state: DutyState, ctx: DutyContext): DutyState {
-  ctx.after('look', RETRY_MS + ctx.random.integer(RETRY_MS), LOOK);
+  ctx.after('look', RETRY_MS + ctx.random.integer(RETRY_MS), CHECK);
   return state.phase === 'acquiring' ? idle(state) : state;
 }
 
 /** Competes for one duty on this peer. Start one for each duty on every peer. */
-export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
+export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
   start: (seat, ctx) => {
-    const wake = (): void => ctx.self.tell(LOOK);
+    const wake = (): void => ctx.self.tell(CHECK);
     const key = dutyKey(seat.definition.name);
     const view = seat.store.view;
     const stopWatch = seat.store.watch(key, `${key}\0`, view.revision(), {
@@ -337,7 +337,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
     if (state.phase === 'resigned') return state;
     switch (message.type) {
       case 'look':
-        return look(state, ctx);
+        return checkLock(state, ctx);
       case 'stand-in': {
         const lock = state.seat.store.view.get(dutyKey(state.seat.definition.name));
         const rested = { ...state, standingIn: false };
@@ -357,7 +357,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutySeat> = {
           : state;
       case 'revoked':
         // Without a leader the request fails at once, and would fail again.
-        return message.isDone ? look(state, ctx) : retry(state, ctx);
+        return message.isDone ? checkLock(state, ctx) : retry(state, ctx);
       case 'resign':
         ctx.cancel('look');
         ctx.cancel('stand-in');

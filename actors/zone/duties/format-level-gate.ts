@@ -32,7 +32,7 @@ const FIRST_DUTIES: ReadonlySet<string> = new Set([
 ]);
 
 /** The same duty, except that a new duty is not needed until the zone's format level allows new duties. */
-export function fromItsLevelOn(
+export function gatedByFormatLevel(
   definition: DutyDefinition,
   { view, watch }: Pick<Store, 'view' | 'watch'>,
 ): DutyDefinition {

@@ -4,7 +4,7 @@ import type { Store } from '../../../consensus/index.ts';
 import { charterKey } from '../../objects/federation/charter.ts';
 import type { DutyNeed } from '../duties/duty.ts';
 
-export const whileTied = ({ view, watch }: Pick<Store, 'view' | 'watch'>): DutyNeed => ({
+export const whileFederated = ({ view, watch }: Pick<Store, 'view' | 'watch'>): DutyNeed => ({
   exists: () => view.get(charterKey) !== undefined,
   watch: (changed) =>
     watch(charterKey, `${charterKey}\0`, view.revision(), { events: changed, ended: changed }),

@@ -17,29 +17,34 @@ import {
   firingIn,
   firingKey,
   firingPrefix,
-  hasRoom,
+  hasAlertCapacity,
   idOf,
   isOrphan,
   parseAlert,
 } from './alert.ts';
-import type { Alert, Symptom, Thing } from './alert.ts';
+import type { Alert, Symptom, AlertSubject } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
-import { allThings, createSymptoms, LOOKED_AT, thingsOfChange } from './symptoms/symptoms.ts';
+import {
+  allSubjects,
+  createSymptoms,
+  CHECKED_KINDS,
+  subjectsOfChange,
+} from './symptoms/symptoms.ts';
 
 export const ALERT_DUTY = 'alerts';
 /** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
-const WELL_MS = 120_000;
+const RESOLVE_AFTER_MS = 120_000;
 /** The effects of a lost machine take longer to fix. */
-const MACHINE_WELL_MS = 300_000;
+const MACHINE_RESOLVE_AFTER_MS = 300_000;
 /** Timestamps of objects have a resolution of one second. */
 const LEAST_MS = 1_000;
 /** Timers cannot be longer than a few weeks. */
 const LONGEST_MS = 86_400_000;
 const FULL_MS = 60_000;
 
-const keyOf = ({ kind, namespace, name }: Thing): string => `${kind}/${namespace}/${name}`;
+const keyOf = ({ kind, namespace, name }: AlertSubject): string => `${kind}/${namespace}/${name}`;
 
-function thingOf(key: string): Thing {
+function subjectOf(key: string): AlertSubject {
   const [kind = '', namespace = '', name = ''] = key.split('/');
   return { kind, namespace, name };
 }
@@ -55,13 +60,13 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
   const wellMs = new Map<string, number>();
 
   const allKeys = (view: ObjectView): readonly string[] => {
-    const firing = [...firingIn(records).values()].filter(({ kind }) => isLookedAt(kind));
-    const things = hasReceivers(view) ? allThings(view) : [];
+    const firing = [...firingIn(records).values()].filter(({ kind }) => isChecked(kind));
+    const things = hasReceivers(view) ? allSubjects(view) : [];
     return [...new Set([...firing, ...things].map(keyOf))];
   };
 
   const reconcile = (view: ObjectView, key: string, { nowMs }: Moment): Plan => {
-    const thing = thingOf(key);
+    const thing = subjectOf(key);
     const recordKey = firingKey(idOf(thing));
     const kv = records.get(recordKey);
     const before = kv && parseAlert(kv);
@@ -76,7 +81,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
         compare: [{ target: 'mod', key: recordKey, is: '=', to: kv?.modRevision ?? 0 }],
         success: [operation],
       },
-      requeueAfterMs: nextLook(symptoms, ages, nowMs),
+      requeueAfterMs: nextCheck(symptoms, ages, nowMs),
     });
     if (before !== undefined && isOrphan(before, view)) {
       // A problem in a new namespace of the same name gets an alert of its own.
@@ -85,24 +90,24 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
     if (found === undefined) {
       if (before === undefined) {
         wellMs.delete(key);
-        return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
+        return { ...NO_PLAN, requeueAfterMs: nextCheck(symptoms, ages, nowMs) };
       }
       const sinceMs = wellMs.get(key) ?? nowMs;
       wellMs.set(key, sinceMs);
-      const pauseMs = before.rule === MACHINE_LOST ? MACHINE_WELL_MS : WELL_MS;
+      const pauseMs = before.rule === MACHINE_LOST ? MACHINE_RESOLVE_AFTER_MS : RESOLVE_AFTER_MS;
       const leftMs = sinceMs + pauseMs - nowMs;
       if (leftMs > 0) return { ...NO_PLAN, requeueAfterMs: Math.max(leftMs, LEAST_MS) };
       return write({ type: 'delete', key: recordKey });
     }
     wellMs.delete(key);
     if (before?.rule === found.rule && before.severity === found.severity) {
-      return { ...NO_PLAN, requeueAfterMs: nextLook(symptoms, ages, nowMs) };
+      return { ...NO_PLAN, requeueAfterMs: nextCheck(symptoms, ages, nowMs) };
     }
     // A user who creates many broken pods must not crowd out alerts about lost machines.
     if (
       before === undefined &&
       thing.namespace !== '' &&
-      !hasRoom(records, thing.namespace, LOOKED_AT)
+      !hasAlertCapacity(records, thing.namespace, CHECKED_KINDS)
     ) {
       return { ...NO_PLAN, requeueAfterMs: FULL_MS };
     }
@@ -117,9 +122,9 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
     name: ALERT_DUTY,
     writes: {},
     awaits: ['AlertReceiver'],
-    kinds: [...LOOKED_AT, 'AlertReceiver'],
+    kinds: [...CHECKED_KINDS, 'AlertReceiver'],
     keysOf: (change, view) => {
-      if (change.kind !== 'AlertReceiver') return thingsOfChange(change, view).map(keyOf);
+      if (change.kind !== 'AlertReceiver') return subjectsOfChange(change, view).map(keyOf);
       const isSame = change.object !== undefined && change.previous !== undefined;
       return isSame ? [] : allKeys(view);
     },
@@ -128,7 +133,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
   };
 }
 
-const isLookedAt = (kind: string): boolean => (LOOKED_AT as readonly string[]).includes(kind);
+const isChecked = (kind: string): boolean => (CHECKED_KINDS as readonly string[]).includes(kind);
 
 /** The start time of each symptom. A symptom without one counts from when it was first seen here. */
 function agesOf(
@@ -143,7 +148,7 @@ function agesOf(
 }
 
 /** The next time at which the result changes by itself: a symptom will have lasted long enough, or will expire. */
-function nextLook(
+function nextCheck(
   symptoms: readonly Symptom[],
   ages: ReadonlyMap<Symptom, number>,
   nowMs: number,

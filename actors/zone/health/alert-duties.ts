@@ -6,14 +6,14 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import { ALERT_DUTY, alertController, firingRule } from './alert-controller.ts';
-import { TELLING_DUTY, toldRule } from './delivery.ts';
-import type { TellingWork } from './delivery.ts';
+import { NOTIFIER_DUTY, deliveryRule } from './delivery.ts';
+import type { NotifierWork } from './delivery.ts';
 import { EXAMINATION_DUTY, examinationDuty } from './doctor-alerts-actor.ts';
 import type { Examine } from './doctor-alerts-actor.ts';
 import { silenceRule } from './silences.ts';
-import { tellingDuty } from './notifier-actor.ts';
+import { notifierDuty } from './notifier-actor.ts';
 
-export interface AlertWork extends TellingWork {
+export interface AlertWork extends NotifierWork {
   readonly examine: Examine;
 }
 
@@ -24,11 +24,11 @@ export const alertDuties = (
 ): readonly DutyDefinition[] => [
   controllerDuty(alertController(store.view), objects),
   examinationDuty(store, objects, work.examine),
-  tellingDuty(store, objects, work),
+  notifierDuty(store, objects, work),
 ];
 
 export const alertRules: readonly RecordRule[] = [
   firingRule([ALERT_DUTY, EXAMINATION_DUTY]),
-  silenceRule(TELLING_DUTY),
-  toldRule,
+  silenceRule(NOTIFIER_DUTY),
+  deliveryRule,
 ];

@@ -11,7 +11,7 @@ import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 
 /** The subject of an alert. */
-export interface Thing {
+export interface AlertSubject {
   readonly kind: string;
   /** Empty for a subject without a namespace. */
   readonly namespace: string;
@@ -19,14 +19,14 @@ export interface Thing {
 }
 
 /** The log of a container. */
-export interface LogPlace {
+export interface ContainerLogRef {
   readonly node: string;
   /** The pod's uid. */
   readonly uid: string;
   readonly container: string;
 }
 
-export interface Trouble extends Thing {
+export interface AlertProblem extends AlertSubject {
   /**
    * The rule that detected the problem, such as `machine-lost`. Alerts with the same rule and namespace are sent
    * together.
@@ -40,12 +40,12 @@ export interface Trouble extends Thing {
   /** The machines concerned. */
   readonly machines?: readonly string[] | undefined;
   /** The container log whose last lines explain more. */
-  readonly log?: LogPlace | undefined;
+  readonly log?: ContainerLogRef | undefined;
   /** The ids of alerts that explain this one, if they are firing. */
   readonly because?: readonly string[] | undefined;
 }
 
-export interface Symptom extends Trouble {
+export interface Symptom extends AlertProblem {
   /** When the symptom began; undefined if unknown. */
   readonly sinceMs?: number | undefined;
   /** The symptom becomes an alert when it has lasted this long. */
@@ -54,7 +54,7 @@ export interface Symptom extends Trouble {
   readonly untilMs?: number | undefined;
 }
 
-export interface Alert extends Trouble {
+export interface Alert extends AlertProblem {
   readonly sinceMs: number;
   readonly firedAtMs: number;
   /** Distinguishes the namespace from a later one of the same name. */
@@ -63,13 +63,13 @@ export interface Alert extends Trouble {
 
 const PREFIX = '/skein/alerts/';
 export const firingPrefix = `${PREFIX}firing/`;
-export const toldPrefix = `${PREFIX}told/`;
+export const deliveriesPrefix = `${PREFIX}told/`;
 export const silencesPrefix = `${PREFIX}silences/`;
 export const alertsEnd = prefixEnd(PREFIX);
 export const alertsPrefix = PREFIX;
 
 /** Such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so ids are unique. */
-export const idOf = ({ kind, namespace, name }: Thing): string =>
+export const idOf = ({ kind, namespace, name }: AlertSubject): string =>
   [kind.toLowerCase(), namespace, name].filter((part) => part !== '').join('.');
 
 export const firingKey = (id: string): string => `${firingPrefix}${id}`;
@@ -95,7 +95,7 @@ const RESERVED_ALERTS = 10;
 const TEXT_LIMIT = 2_000;
 
 /** Whether the namespace may have one more alert. `kinds` are those that alerts can be about. */
-export function hasRoom(
+export function hasAlertCapacity(
   records: Pick<StoreView, 'count'>,
   namespace: string,
   kinds: readonly string[],

@@ -11,40 +11,43 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { Fence } from '../duties/duty.ts';
 import { fenceCompare } from '../duties/duty.ts';
-import { toldPrefix } from './alert.ts';
-import { toldAfter } from './pending-notifications.ts';
-import type { Listener, News, Told } from './pending-notifications.ts';
+import { deliveriesPrefix } from './alert.ts';
+import { deliveriesAfter } from './pending-notifications.ts';
+import type { Listener, PendingNotification, AlertDelivery } from './pending-notifications.ts';
 import { detailsOf } from './notification-details.ts';
-import { noticeOf } from './notification.ts';
-import type { Place } from './notification.ts';
+import { notificationOf } from './notification.ts';
+import type { NotificationSource } from './notification.ts';
 import { receiverOf } from './receivers/receiver.ts';
-import type { TellReceiver } from './receivers/receiver.ts';
+import type { NotifyReceiver } from './receivers/receiver.ts';
 import { reachedWrite } from './receivers/receiver-status.ts';
 
-export const TELLING_DUTY = 'alert-telling';
+export const NOTIFIER_DUTY = 'alert-telling';
 
-const NOTE_AGAIN_MS = 2_000;
+const RECORD_RETRY_MS = 2_000;
 /** The maximum number of writes in one transaction. */
 const WRITES_LIMIT = 50;
 
-export interface TellingWork {
-  readonly tell: TellReceiver;
-  readonly place: () => Place;
+export interface NotifierWork {
+  readonly tell: NotifyReceiver;
+  readonly place: () => NotificationSource;
   readonly readLog: PodStreams['logs'];
 }
 
-export interface Teller extends TellingWork {
+export interface Notifier extends NotifierWork {
   readonly store: Store;
   readonly objects: Objects;
   readonly fence: Fence;
 }
 
 /** The delivery records, by alert id. */
-export const toldIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, Told> =>
+export const deliveriesIn = ({ view }: Pick<Store, 'view'>): ReadonlyMap<string, AlertDelivery> =>
   new Map(
     view
-      .range(toldPrefix, prefixEnd(toldPrefix))
-      .kvs.map(({ key, value }) => [key.slice(toldPrefix.length), JSON.parse(value) as Told]),
+      .range(deliveriesPrefix, prefixEnd(deliveriesPrefix))
+      .kvs.map(({ key, value }) => [
+        key.slice(deliveriesPrefix.length),
+        JSON.parse(value) as AlertDelivery,
+      ]),
   );
 
 /** The receivers of alerts, as opposed to those that get only heartbeats. */
@@ -59,9 +62,9 @@ export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[
 
 /** Without a notification, the receiver gets only a heartbeat. */
 export async function deliver(
-  teller: Teller,
+  teller: Notifier,
   name: string,
-  news: News | undefined,
+  news: PendingNotification | undefined,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<void>> {
@@ -70,35 +73,35 @@ export async function deliver(
   if (object === undefined) return ok(undefined);
   const receiver = receiverOf(object, objects.view);
   const details = news && (await detailsOf(news.firing, objects.view, readLog, clock));
-  const notice = news && details && noticeOf(news, place(), details, clock.wallMs());
+  const notice = news && details && notificationOf(news, place(), details, clock.wallMs());
   const told = receiver.ok ? await tell(receiver.value, notice, signal) : receiver;
-  await noteReached(teller, name, told, clock);
-  if (told.ok && news !== undefined) await noteTold(teller, news, clock, signal);
+  await recordReachability(teller, name, told, clock);
+  if (told.ok && news !== undefined) await recordDelivery(teller, news, clock, signal);
   return told;
 }
 
 /** Records a delivery. A write that fails at first must not cause the notification to be sent again. */
-async function noteTold(
-  teller: Teller,
-  news: News,
+async function recordDelivery(
+  teller: Notifier,
+  news: PendingNotification,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
     const receivers = new Set(listenersOf(teller.objects).map(({ name }) => name));
-    const after = toldAfter(news, toldIn(teller.store), receivers, clock.wallMs());
+    const after = deliveriesAfter(news, deliveriesIn(teller.store), receivers, clock.wallMs());
     const operations = [...after].map(([id, record]): Operation => {
-      const key = `${toldPrefix}${id}`;
+      const key = `${deliveriesPrefix}${id}`;
       return record === undefined
         ? { type: 'delete', key }
         : { type: 'put', key, value: JSON.stringify(record) };
     });
     if (await writeAll(teller, operations)) return;
-    await wait(clock, NOTE_AGAIN_MS);
+    await wait(clock, RECORD_RETRY_MS);
   }
 }
 
-async function writeAll(teller: Teller, all: readonly Operation[]): Promise<boolean> {
+async function writeAll(teller: Notifier, all: readonly Operation[]): Promise<boolean> {
   for (let from = 0; from < all.length; from += WRITES_LIMIT) {
     const written = await write(teller, all.slice(from, from + WRITES_LIMIT));
     if (!written.ok) return false;
@@ -107,17 +110,17 @@ async function writeAll(teller: Teller, all: readonly Operation[]): Promise<bool
 }
 
 const write = (
-  { store, fence }: Teller,
+  { store, fence }: Notifier,
   success: readonly Operation[],
 ): Promise<Result<TransactionResult>> =>
   store.transact(
     { compare: [fenceCompare(fence)], success },
-    inNameOf({ type: 'duty', duty: TELLING_DUTY }),
+    inNameOf({ type: 'duty', duty: NOTIFIER_DUTY }),
   );
 
 /** Removes as many records as fit in a transaction; the rest are removed later. */
 export const remove = (
-  teller: Teller,
+  teller: Notifier,
   keys: readonly string[],
 ): Promise<Result<TransactionResult>> =>
   write(
@@ -126,8 +129,8 @@ export const remove = (
   );
 
 /** The receiver's status is written only when it changes. */
-async function noteReached(
-  { objects, fence }: Teller,
+async function recordReachability(
+  { objects, fence }: Notifier,
   name: string,
   outcome: Result<void>,
   clock: Clock,
@@ -138,13 +141,13 @@ async function noteReached(
   const also = { compare: [fenceCompare(fence)], success: [] };
   const update = { type: 'update', kind: 'AlertReceiver', object: next } as const;
   // If the receiver was changed meanwhile, that change causes another attempt anyway.
-  await objects.write([update], also, { type: 'duty', duty: TELLING_DUTY });
+  await objects.write([update], also, { type: 'duty', duty: NOTIFIER_DUTY });
 }
 
-export const toldRule: RecordRule = {
-  prefix: toldPrefix,
+export const deliveryRule: RecordRule = {
+  prefix: deliveriesPrefix,
   refuse: (_record, { behalf }) =>
-    behalf?.type === 'duty' && behalf.duty === TELLING_DUTY
+    behalf?.type === 'duty' && behalf.duty === NOTIFIER_DUTY
       ? undefined
       : 'only the duty that tells receivers notes what they know',
 };

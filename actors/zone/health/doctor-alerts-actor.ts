@@ -11,15 +11,15 @@ import { fenceCompare, WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
 import { firingIn } from './alert.ts';
 import { findingWrites, nextExaminationMs, seenAfter, seenBefore } from './finding-alerts.ts';
-import type { Findings, Seen } from './finding-alerts.ts';
+import type { Findings, ObservedFault } from './finding-alerts.ts';
 
 export const EXAMINATION_DUTY = 'alert-examination';
 
 /** Each examination queries every machine, which costs each some tenths of a second of CPU. */
-const EVERY_MS = 300_000;
+const EXAMINATION_INTERVAL_MS = 300_000;
 /** The delay after a machine has joined or left, so that links and probes have settled. */
 const SETTLE_MS = 30_000;
-const AGAIN_MS = 10_000;
+const RETRY_MS = 10_000;
 /** The maximum number of writes in one transaction. */
 const WRITES_LIMIT = 50;
 
@@ -38,21 +38,21 @@ type ExaminationMessage =
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
 interface ExaminationState extends ExaminationArguments {
-  readonly seen: ReadonlyMap<string, Seen>;
+  readonly seen: ReadonlyMap<string, ObservedFault>;
   readonly isBusy: boolean;
   readonly stop: () => void;
 }
 
-const LOOK: ExaminationMessage = { type: 'look' };
+const CHECK: ExaminationMessage = { type: 'look' };
 
 const start = (args: ExaminationArguments, ctx: Context<ExaminationMessage>): ExaminationState => {
   const stop = args.objects.view.watch(['Node'], ({ object, previous }) => {
     const [now, before] = [object, previous].map(
       (node) => node !== undefined && isNodeReady(node as Stored<'Node'>),
     );
-    if (now !== before) ctx.after('look', SETTLE_MS, LOOK);
+    if (now !== before) ctx.after('look', SETTLE_MS, CHECK);
   });
-  ctx.after('look', SETTLE_MS, LOOK);
+  ctx.after('look', SETTLE_MS, CHECK);
   return { ...args, seen: seenBefore(firingIn(args.store.view)), isBusy: false, stop };
 };
 
@@ -64,7 +64,7 @@ function found(
   const { store, fence, objects } = state;
   if (!outcome.ok) {
     ctx.log.warn('the doctor could not examine the cluster', { why: outcome.error.message });
-    ctx.after('look', EVERY_MS, LOOK);
+    ctx.after('look', EXAMINATION_INTERVAL_MS, CHECK);
     return { ...state, isBusy: false };
   }
   const nowMs = ctx.clock.wallMs();
@@ -73,7 +73,7 @@ function found(
   const seen = seenAfter(state.seen, findings, firing, nowMs);
   // The rest comes with the next examination.
   const success = findingWrites(seen, firing, nowMs).slice(0, WRITES_LIMIT);
-  ctx.after('look', nextExaminationMs(seen, nowMs, EVERY_MS), LOOK);
+  ctx.after('look', nextExaminationMs(seen, nowMs, EXAMINATION_INTERVAL_MS), CHECK);
   if (success.length === 0) return { ...state, seen, isBusy: false };
   const behalf = inNameOf({ type: 'duty', duty: EXAMINATION_DUTY });
   ctx.run(
@@ -92,12 +92,12 @@ const examinationActor: Actor<ExaminationMessage, ExaminationState, ExaminationA
       case 'written':
         if (!message.outcome.ok) {
           ctx.log.warn('alerts were not written', { why: message.outcome.error.message });
-          ctx.after('look', AGAIN_MS, LOOK);
+          ctx.after('look', RETRY_MS, CHECK);
         }
         return { ...state, isBusy: false };
       default:
         if (state.isBusy) {
-          ctx.after('look', AGAIN_MS, LOOK);
+          ctx.after('look', RETRY_MS, CHECK);
           return state;
         }
         ctx.run(state.examine, (outcome) => ({ type: 'found', outcome }));

@@ -3,7 +3,7 @@
 import type { Operation } from '../../../consensus/index.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { FIRING_LIMIT, firingKey, idOf } from './alert.ts';
-import type { Alert, Trouble } from './alert.ts';
+import type { Alert, AlertProblem } from './alert.ts';
 
 /** A finding of `skein doctor`, limited to the fields that alerts need. */
 export interface Finding {
@@ -54,13 +54,13 @@ const CRITICAL = new Set(['margin', 'room']);
  * Checks that cause no alert: a peer without a quorum reports that itself, and an unreachable receiver cannot be
  * notified.
  */
-const UNTOLD = new Set(['quorum', 'receivers']);
+const CHECKS_WITHOUT_ALERTS = new Set(['quorum', 'receivers']);
 
 export const DOCTOR = 'Doctor';
 
 /** An observed fault. These are tracked by alert id. */
-export interface Seen {
-  readonly trouble: Trouble;
+export interface ObservedFault {
+  readonly trouble: AlertProblem;
   readonly sinceMs: number;
   readonly afterMs: number;
   /** The number of consecutive examinations that did not find the fault. */
@@ -70,7 +70,9 @@ export interface Seen {
 /** A fault is resolved when two examinations have not found it. */
 const MISSES_LIMIT = 2;
 
-export const seenBefore = (firing: ReadonlyMap<string, Alert>): ReadonlyMap<string, Seen> =>
+export const seenBefore = (
+  firing: ReadonlyMap<string, Alert>,
+): ReadonlyMap<string, ObservedFault> =>
   new Map(
     [...firing]
       .filter(([, { kind }]) => kind === DOCTOR)
@@ -86,7 +88,7 @@ const titleOf = (sentence: string, peers: readonly string[]): string =>
     ? sentence
     : sentence.slice(0, 1).toUpperCase() + sentence.slice(1);
 
-function troubleOf(findings: readonly Finding[]): Trouble {
+function troubleOf(findings: readonly Finding[]): AlertProblem {
   const { check, peers, about, sentence, remedy } = findings[0]!;
   const rule = check.replaceAll(' ', '-');
   const more = findings.slice(1).map((one) => one.sentence);
@@ -105,18 +107,18 @@ function troubleOf(findings: readonly Finding[]): Trouble {
 
 /** The observed faults after an examination. Faults with the same machines and check are merged. */
 export function seenAfter(
-  before: ReadonlyMap<string, Seen>,
+  before: ReadonlyMap<string, ObservedFault>,
   { findings, absent }: Findings,
   firing: ReadonlyMap<string, Alert>,
   nowMs: number,
-): ReadonlyMap<string, Seen> {
+): ReadonlyMap<string, ObservedFault> {
   const faults = new Map<string, Finding[]>();
   for (const finding of findings) {
-    if (finding.severity !== 'fault' || UNTOLD.has(finding.check)) continue;
+    if (finding.severity !== 'fault' || CHECKS_WITHOUT_ALERTS.has(finding.check)) continue;
     const id = idOf(troubleOf([finding]));
     faults.set(id, [...(faults.get(id) ?? []), finding]);
   }
-  const next = new Map<string, Seen>();
+  const next = new Map<string, ObservedFault>();
   for (const [id, found] of faults) {
     const { sinceMs = nowMs } = before.get(id) ?? {};
     const afterMs = AFTER_MS[found[0]!.check] ?? USUAL_MS;
@@ -132,12 +134,12 @@ export function seenAfter(
   return next;
 }
 
-const isDue = ({ sinceMs, afterMs, misses }: Seen, nowMs: number): boolean =>
+const isDue = ({ sinceMs, afterMs, misses }: ObservedFault, nowMs: number): boolean =>
   misses === 0 && sinceMs + afterMs <= nowMs;
 
 /** The writes that bring the alert records up to date. */
 export function findingWrites(
-  seen: ReadonlyMap<string, Seen>,
+  seen: ReadonlyMap<string, ObservedFault>,
   firing: ReadonlyMap<string, Alert>,
   nowMs: number,
 ): readonly Operation[] {
@@ -156,7 +158,7 @@ export function findingWrites(
 
 /** The time of the next examination: when a fault will have lasted long enough, or after the usual interval. */
 export function nextExaminationMs(
-  seen: ReadonlyMap<string, Seen>,
+  seen: ReadonlyMap<string, ObservedFault>,
   nowMs: number,
   usualMs: number,
 ): number {

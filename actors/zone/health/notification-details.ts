@@ -6,17 +6,17 @@ import { wait } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
-import type { LogPlace } from './alert.ts';
+import type { ContainerLogRef } from './alert.ts';
 import type { Topic } from './pending-notifications.ts';
 import type { Details } from './notification.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 import { shortWorkloads } from './symptoms/workload-symptoms.ts';
 
 const LINES = 5;
-const LINE_LETTERS = 300;
+const LINE_LENGTH_LIMIT = 300;
 const LOG_LIMIT_BYTES = 16 << 10;
 /** A notification waits no longer than this for a pod log. */
-const LOG_MS = 5_000;
+const LOG_TIMEOUT_MS = 5_000;
 /** The maximum number of pod logs per notification. With more alerts than that, the alerts themselves say enough. */
 const LOGS_LIMIT = 3;
 
@@ -38,13 +38,13 @@ export async function detailsOf(
 }
 
 async function linesOf(
-  { node, uid, container }: LogPlace,
+  { node, uid, container }: ContainerLogRef,
   readLog: PodStreams['logs'],
   clock: Clock,
 ): Promise<readonly string[]> {
   const limits = { tailLines: LINES, limitBytes: LOG_LIMIT_BYTES };
   const asked = { container, follow: false, previous: true, timestamps: false, ...limits };
-  const late = wait(clock, LOG_MS);
+  const late = wait(clock, LOG_TIMEOUT_MS);
   const opening = readLog({ node, uid }, asked);
   const opened = await Promise.race([opening, late]);
   if (opened === undefined) void opening.then((found) => found.ok && found.value.destroy());
@@ -53,7 +53,7 @@ async function linesOf(
   const text = await Promise.race([textOf(opened.value), late]);
   opened.value.destroy();
   const lines = (text ?? '').split('\n').filter((line) => line.trim() !== '');
-  return lines.slice(-LINES).map((line) => line.slice(0, LINE_LETTERS));
+  return lines.slice(-LINES).map((line) => line.slice(0, LINE_LENGTH_LIMIT));
 }
 
 async function textOf(stream: Readable): Promise<string> {

@@ -4,23 +4,23 @@
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { AlertSeverity } from '../../kinds/skein/alert-receiver-fields.ts';
 import type { Alert } from './alert.ts';
-import type { News, Topic } from './pending-notifications.ts';
+import type { PendingNotification, Topic } from './pending-notifications.ts';
 
-export interface Place {
+export interface NotificationSource {
   readonly cluster: string;
   /** The URL of the dashboard on the sending peer. */
   readonly dashboard: string;
 }
 
 /** One alert, in machine-readable form. */
-export interface NoticedAlert {
+export interface NotifiedAlert {
   readonly id: string;
   readonly alert: Alert;
   readonly text: string;
   readonly isOver: boolean;
 }
 
-export interface Notice extends Place {
+export interface AlertNotification extends NotificationSource {
   readonly title: string;
   readonly text: string;
   readonly severity: AlertSeverity;
@@ -29,11 +29,11 @@ export interface Notice extends Place {
   readonly group: string;
   readonly atMs: number;
   /** Includes firing alerts that were sent before, for programs that keep count. */
-  readonly alerts: readonly NoticedAlert[];
+  readonly alerts: readonly NotifiedAlert[];
 }
 
 /** Further alerts are only counted. */
-const TOLD_LIMIT = 10;
+const LISTED_ALERTS_LIMIT = 10;
 const FOLLOWERS_LIMIT = 10;
 
 const listed = (lines: readonly string[], limit: number): readonly string[] =>
@@ -69,22 +69,22 @@ function topicText(
   ].join('\n');
 }
 
-const overText = ({ sinceMs }: Alert, atMs: number): string =>
+const resolvedText = ({ sinceMs }: Alert, atMs: number): string =>
   `It began at ${timestamp(sinceMs)} and was over at ${timestamp(atMs)}, or shortly before.`;
 
-export function noticeOf(
-  { group, firing, over, known }: News,
-  place: Place,
+export function notificationOf(
+  { group, firing, over, known }: PendingNotification,
+  place: NotificationSource,
   details: ReadonlyMap<string, Details>,
   atMs: number,
-): Notice {
+): AlertNotification {
   const told = firing.map((topic) => ({
     id: topic.id,
     alert: topic.alert,
     text: topicText(topic, details.get(topic.id)),
     isOver: false,
   }));
-  const ended = over.map((one) => ({ ...one, text: overText(one.alert, atMs), isOver: true }));
+  const ended = over.map((one) => ({ ...one, text: resolvedText(one.alert, atMs), isOver: true }));
   const going = known.map((topic) => ({
     id: topic.id,
     alert: topic.alert,
@@ -92,7 +92,7 @@ export function noticeOf(
     isOver: false,
   }));
   const news = [...told, ...ended];
-  const heading = ({ alert, isOver }: NoticedAlert): string =>
+  const heading = ({ alert, isOver }: NotifiedAlert): string =>
     `${isOver ? 'Over: ' : ''}${alert.title}`;
   const [first] = news;
   const more = news.length === 1 ? '' : `, and ${news.length - 1} more`;
@@ -100,7 +100,7 @@ export function noticeOf(
   return {
     ...place,
     title: `[${place.cluster}] ${first === undefined ? '' : heading(first)}${more}`,
-    text: listed(texts, TOLD_LIMIT).join('\n\n'),
+    text: listed(texts, LISTED_ALERTS_LIMIT).join('\n\n'),
     severity: firing.some(({ severity }) => severity === 'critical') ? 'critical' : 'warning',
     isOver: told.length === 0 && going.length === 0,
     group,
@@ -110,7 +110,11 @@ export function noticeOf(
 }
 
 /** What `skein alerts test` sends. */
-export function testNotice(place: Place, by: string, atMs: number): Notice {
+export function testNotification(
+  place: NotificationSource,
+  by: string,
+  atMs: number,
+): AlertNotification {
   const alert: Alert = {
     rule: 'test',
     severity: 'warning',
@@ -123,6 +127,12 @@ export function testNotice(place: Place, by: string, atMs: number): Notice {
     firedAtMs: atMs,
   };
   const topic: Topic = { id: 'test', alert, followers: [], severity: 'warning' };
-  const news: News = { receiver: '', group: 'test/', firing: [topic], over: [], known: [] };
-  return noticeOf(news, place, new Map(), atMs);
+  const news: PendingNotification = {
+    receiver: '',
+    group: 'test/',
+    firing: [topic],
+    over: [],
+    known: [],
+  };
+  return notificationOf(news, place, new Map(), atMs);
 }

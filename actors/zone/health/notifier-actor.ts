@@ -11,20 +11,25 @@ import type { Objects } from '../../objects/objects.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../duties/duty.ts';
 import { hasReceivers } from './alert-controller.ts';
-import { alertsEnd, alertsPrefix, firingIn, toldPrefix } from './alert.ts';
-import { deliver, listenersOf, remove, TELLING_DUTY, toldIn } from './delivery.ts';
-import type { Teller, TellingWork } from './delivery.ts';
-import { aloneAfter, forgotten, newsOf, topicsOf } from './pending-notifications.ts';
-import type { News, Standing } from './pending-notifications.ts';
+import { alertsEnd, alertsPrefix, firingIn, deliveriesPrefix } from './alert.ts';
+import { deliver, listenersOf, remove, NOTIFIER_DUTY, deliveriesIn } from './delivery.ts';
+import type { Notifier, NotifierWork } from './delivery.ts';
+import {
+  aloneAfter,
+  staleDeliveries,
+  pendingNotifications,
+  topicsOf,
+} from './pending-notifications.ts';
+import type { PendingNotification, AlertSnapshot } from './pending-notifications.ts';
 import { silencedBy, silenceKey, silencesIn, withdrawnNodes } from './silences.ts';
-import { restAfter } from './receivers/retry-backoff.ts';
-import type { Rest } from './receivers/retry-backoff.ts';
+import { backoffAfter } from './receivers/retry-backoff.ts';
+import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
 
-const HEARTBEAT_MS = 60_000;
+const HEARTBEAT_INTERVAL_MS = 60_000;
 /** Silences expire, and the wall clock may be changed. */
-const LOOK_MS = 600_000;
+const CHECK_INTERVAL_MS = 600_000;
 const LEAST_MS = 1_000;
-type TellingMessage =
+type NotifierMessage =
   | { readonly type: 'look' }
   | { readonly type: 'beat' }
   /** The receiver has changed, so a delivery that failed before may succeed now. */
@@ -38,49 +43,49 @@ type TellingMessage =
       readonly outcome: Result<void>;
     };
 
-interface TellingState extends Teller {
+interface NotifierState extends Notifier {
   aloneMs: ReadonlyMap<string, number>;
   /** Receivers with a delivery in flight. */
   readonly busy: Set<string>;
   /**
    * The backoffs, by receiver and group: a notification that a receiver refuses must not block its other notifications.
    */
-  readonly rests: Map<string, Rest>;
+  readonly rests: Map<string, ReceiverBackoff>;
   readonly stop: () => void;
 }
 
-type TellingContext = Context<TellingMessage>;
+type NotifierContext = Context<NotifierMessage>;
 
-const restKey = (receiver: string, group: string): string => `${receiver} ${group}`;
+const backoffKey = (receiver: string, group: string): string => `${receiver} ${group}`;
 
-const isResting = ({ rests }: TellingState, receiver: string): boolean =>
-  [...rests.keys()].some((key) => key.startsWith(restKey(receiver, '')));
+const isBackingOff = ({ rests }: NotifierState, receiver: string): boolean =>
+  [...rests.keys()].some((key) => key.startsWith(backoffKey(receiver, '')));
 
-function standingOf(state: TellingState, nowMs: number): Standing {
+function snapshotOf(state: NotifierState, nowMs: number): AlertSnapshot {
   const { store, objects, aloneMs } = state;
   const silences = [...silencesIn(store.view).values()];
   const withdrawn = withdrawnNodes(objects.view.list('Node'));
   return {
     firing: firingIn(store.view),
-    told: toldIn(store),
+    told: deliveriesIn(store),
     isSilenced: (alert) => silencedBy(alert, silences, withdrawn, nowMs) !== undefined,
     aloneMs,
   };
 }
 
-function look(state: TellingState, ctx: TellingContext): void {
+function sendPending(state: NotifierState, ctx: NotifierContext): void {
   const [nowMs, monotonicMs] = [ctx.clock.wallMs(), ctx.clock.monotonicMs()];
   const { busy, rests, objects } = state;
-  const before = standingOf(state, nowMs);
+  const before = snapshotOf(state, nowMs);
   state.aloneMs = aloneAfter(topicsOf(before), state.aloneMs, nowMs);
-  const { news, nextMs } = newsOf(
+  const { news, nextMs } = pendingNotifications(
     { ...before, aloneMs: state.aloneMs },
     listenersOf(objects),
     nowMs,
   );
-  const restMs = ({ receiver, group }: News): number =>
-    (rests.get(restKey(receiver, group))?.untilMs ?? monotonicMs) - monotonicMs;
-  const wanted = new Set(news.map(({ receiver, group }) => restKey(receiver, group)));
+  const restMs = ({ receiver, group }: PendingNotification): number =>
+    (rests.get(backoffKey(receiver, group))?.untilMs ?? monotonicMs) - monotonicMs;
+  const wanted = new Set(news.map(({ receiver, group }) => backoffKey(receiver, group)));
   for (const key of rests.keys()) if (!key.endsWith(' ') && !wanted.has(key)) rests.delete(key);
   for (const one of news) {
     if (busy.has(one.receiver) || restMs(one) > 0) continue;
@@ -91,18 +96,23 @@ function look(state: TellingState, ctx: TellingContext): void {
     );
   }
   const waits = news.map(restMs).filter((ms) => ms > 0);
-  const leftMs = Math.min(LOOK_MS, nextMs - nowMs, ...waits);
+  const leftMs = Math.min(CHECK_INTERVAL_MS, nextMs - nowMs, ...waits);
   ctx.after('look', Math.max(LEAST_MS, leftMs), { type: 'look' });
   tidy(state, before, nowMs, ctx);
 }
 
 /** Deletes the records that have ended and no longer concern any receiver. */
-function tidy(state: TellingState, standing: Standing, nowMs: number, ctx: TellingContext): void {
+function tidy(
+  state: NotifierState,
+  standing: AlertSnapshot,
+  nowMs: number,
+  ctx: NotifierContext,
+): void {
   const { objects, store } = state;
   if (state.busy.size > 0) return;
   const receivers = new Set(listenersOf(objects).map(({ name }) => name));
   const keys = [
-    ...forgotten(standing, receivers).map((id) => `${toldPrefix}${id}`),
+    ...staleDeliveries(standing, receivers).map((id) => `${deliveriesPrefix}${id}`),
     ...[...silencesIn(store.view)]
       .filter(([, { untilMs }]) => untilMs <= nowMs)
       .map(([name]) => silenceKey(name)),
@@ -115,8 +125,8 @@ function tidy(state: TellingState, standing: Standing, nowMs: number, ctx: Telli
 }
 
 /** Sends heartbeats. A receiver that stops getting them knows that the zone is down or cut off. */
-function beat(state: TellingState, ctx: TellingContext): void {
-  ctx.after('beat', HEARTBEAT_MS, { type: 'beat' });
+function sendHeartbeats(state: NotifierState, ctx: NotifierContext): void {
+  ctx.after('beat', HEARTBEAT_INTERVAL_MS, { type: 'beat' });
   for (const object of state.objects.view.list('AlertReceiver')) {
     const { name = '' } = object.metadata ?? {};
     if (object.spec?.type !== 'heartbeat' || state.busy.has(name)) continue;
@@ -128,20 +138,20 @@ function beat(state: TellingState, ctx: TellingContext): void {
   }
 }
 
-function told(
-  state: TellingState,
-  { receiver, group, outcome }: Extract<TellingMessage, { type: 'told' }>,
-  ctx: TellingContext,
+function handleDelivery(
+  state: NotifierState,
+  { receiver, group, outcome }: Extract<NotifierMessage, { type: 'told' }>,
+  ctx: NotifierContext,
 ): void {
   const { busy, rests } = state;
-  const key = restKey(receiver, group);
+  const key = backoffKey(receiver, group);
   busy.delete(receiver);
   if (outcome.ok) {
-    if (rests.delete(key) && !isResting(state, receiver))
+    if (rests.delete(key) && !isBackingOff(state, receiver))
       ctx.log.info('a receiver of alerts is reached again', { receiver });
   } else {
-    const isNew = !isResting(state, receiver);
-    const rest = restAfter(rests.get(key), ctx.clock.monotonicMs());
+    const isNew = !isBackingOff(state, receiver);
+    const rest = backoffAfter(rests.get(key), ctx.clock.monotonicMs());
     rests.set(key, rest);
     if (isNew) {
       ctx.log.warn('a receiver of alerts is not reached, and is tried again', {
@@ -150,10 +160,10 @@ function told(
       });
     }
   }
-  look(state, ctx);
+  sendPending(state, ctx);
 }
 
-const tellingActor: Actor<TellingMessage, TellingState, Teller> = {
+const notifierActor: Actor<NotifierMessage, NotifierState, Notifier> = {
   start: (args, ctx) => {
     const wake = (): void => ctx.after('look', LEAST_MS, { type: 'look' });
     const { view } = args.objects;
@@ -177,32 +187,36 @@ const tellingActor: Actor<TellingMessage, TellingState, Teller> = {
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'told':
-        told(state, message, ctx);
+        handleDelivery(state, message, ctx);
         break;
       case 'tidied':
         // There may be more to do. A refused write waits for the next check, because it would be refused again at once.
-        if (message.isDone) look(state, ctx);
+        if (message.isDone) sendPending(state, ctx);
         break;
       case 'beat':
-        beat(state, ctx);
+        sendHeartbeats(state, ctx);
         break;
       case 'changed':
         for (const key of state.rests.keys()) {
-          if (key.startsWith(restKey(message.receiver, ''))) state.rests.delete(key);
+          if (key.startsWith(backoffKey(message.receiver, ''))) state.rests.delete(key);
         }
         ctx.after('beat', LEAST_MS, { type: 'beat' });
-        look(state, ctx);
+        sendPending(state, ctx);
         break;
       default:
-        look(state, ctx);
+        sendPending(state, ctx);
     }
     return state;
   },
   stopped: ({ stop }) => stop(),
 };
 
-export const tellingDuty = (store: Store, objects: Objects, work: TellingWork): DutyDefinition => ({
-  name: TELLING_DUTY,
+export const notifierDuty = (
+  store: Store,
+  objects: Objects,
+  work: NotifierWork,
+): DutyDefinition => ({
+  name: NOTIFIER_DUTY,
   writes: { AlertReceiver: ['update-status'] },
   need: {
     exists: () => hasReceivers(objects.view),
@@ -210,8 +224,8 @@ export const tellingDuty = (store: Store, objects: Objects, work: TellingWork): 
   },
   spawn: (spawn, fence) =>
     spawn(
-      workName(TELLING_DUTY, fence),
-      tellingActor,
+      workName(NOTIFIER_DUTY, fence),
+      notifierActor,
       { ...work, store, objects, fence },
       WORK_SUPERVISION,
     ),

@@ -11,14 +11,14 @@ import type { Alert } from './alert.ts';
 import { MACHINE_LOST } from './symptoms/machine-symptoms.ts';
 
 /** Alerts with the same cause fire within this time, and are sent together. */
-const TOGETHER_MS = 30_000;
-const AGAIN_MS = 4 * 3_600_000;
+const GROUP_WAIT_MS = 30_000;
+const REPEAT_INTERVAL_MS = 4 * 3_600_000;
 /** A problem that begins this long after a machine was lost has another cause. */
 const FOLLOWS_MS = 15 * 60_000;
 const BEFORE_MS = 60_000;
 
 /** The rules that a lost machine may trigger. */
-const FOLLOWING = new Set([
+const MACHINE_LOSS_RULES = new Set([
   'no-room',
   'too-few-pods',
   'service-down',
@@ -28,7 +28,7 @@ const FOLLOWING = new Set([
 ]);
 
 /** The delivery record of an alert: what each receiver has been sent. */
-export interface Told {
+export interface AlertDelivery {
   /** The alert as it was sent, for the later notification that it is resolved. */
   readonly alert: Alert;
   /** By receiver name: when it was last notified, of what, and with which severity. */
@@ -50,7 +50,7 @@ export interface Topic {
 }
 
 /** One notification to one receiver: all alerts with the same rule and namespace. */
-export interface News {
+export interface PendingNotification {
   readonly receiver: string;
   readonly group: string;
   readonly firing: readonly Topic[];
@@ -59,9 +59,9 @@ export interface News {
   readonly known: readonly Topic[];
 }
 
-export interface Standing {
+export interface AlertSnapshot {
   readonly firing: ReadonlyMap<string, Alert>;
-  readonly told: ReadonlyMap<string, Told>;
+  readonly told: ReadonlyMap<string, AlertDelivery>;
   readonly isSilenced: (alert: Alert) => boolean;
   /** Since when each alert has had no other alert that explains it. */
   readonly aloneMs: ReadonlyMap<string, number>;
@@ -84,7 +84,7 @@ function causeOf(id: string, alert: Alert, heard: ReadonlyMap<string, Alert>): s
     const laterMs = alert.sinceMs - lost.sinceMs;
     const isSoonAfter = laterMs >= -BEFORE_MS && laterMs <= FOLLOWS_MS;
     const isAboutIt = alert.namespace === '' && alert.machines?.includes(lost.name) === true;
-    if (isAboutIt || (isSoonAfter && FOLLOWING.has(alert.rule))) return lostId;
+    if (isAboutIt || (isSoonAfter && MACHINE_LOSS_RULES.has(alert.rule))) return lostId;
   }
   return undefined;
 }
@@ -93,7 +93,7 @@ function causeOf(id: string, alert: Alert, heard: ReadonlyMap<string, Alert>): s
 export function topicsOf({
   firing,
   isSilenced,
-}: Pick<Standing, 'firing' | 'isSilenced'>): readonly Topic[] {
+}: Pick<AlertSnapshot, 'firing' | 'isSilenced'>): readonly Topic[] {
   const heard = new Map([...firing].filter(([, alert]) => !isSilenced(alert)));
   const followers = new Map<string, Alert[]>();
   /** The end of the chain of causes. In a cycle, the first alert by name is the root. */
@@ -132,19 +132,23 @@ export const aloneAfter = (
 ): ReadonlyMap<string, number> => new Map(topics.map(({ id }) => [id, before.get(id) ?? nowMs]));
 
 interface Due {
-  readonly news: readonly News[];
+  readonly news: readonly PendingNotification[];
   /** When the next notification may be due, if nothing else happens. */
   readonly nextMs: number;
 }
 
-export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs: number): Due {
+export function pendingNotifications(
+  standing: AlertSnapshot,
+  listeners: readonly Listener[],
+  nowMs: number,
+): Due {
   const topics = topicsOf(standing);
   const gone = [...standing.told].filter(([id]) => !standing.firing.has(id));
   let nextMs = Infinity;
-  const news = listeners.flatMap(({ name: receiver, severity }): readonly News[] => {
+  const news = listeners.flatMap(({ name: receiver, severity }): readonly PendingNotification[] => {
     const groups = new Map<
       string,
-      { firing: Topic[]; known: Topic[]; over: News['over'][number][] }
+      { firing: Topic[]; known: Topic[]; over: PendingNotification['over'][number][] }
     >();
     const groupFor = (alert: Alert) => {
       const group = groupOf(alert);
@@ -162,8 +166,8 @@ export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs
         isWorse(topic.severity, last.severity) ||
         (last.rule ?? topic.alert.rule) !== topic.alert.rule;
       const dueMs = isNew
-        ? (standing.aloneMs.get(topic.id) ?? nowMs) + TOGETHER_MS
-        : last.atMs + AGAIN_MS;
+        ? (standing.aloneMs.get(topic.id) ?? nowMs) + GROUP_WAIT_MS
+        : last.atMs + REPEAT_INTERVAL_MS;
       const its = groupFor(topic.alert);
       if (dueMs <= nowMs) due.add(groupOf(topic.alert));
       else nextMs = Math.min(nextMs, dueMs);
@@ -186,13 +190,13 @@ export function newsOf(standing: Standing, listeners: readonly Listener[], nowMs
 /**
  * The delivery records of these alerts once the notification has arrived. Undefined for a record that may be deleted.
  */
-export function toldAfter(
-  { receiver, firing, over }: News,
-  told: ReadonlyMap<string, Told>,
+export function deliveriesAfter(
+  { receiver, firing, over }: PendingNotification,
+  told: ReadonlyMap<string, AlertDelivery>,
   receivers: ReadonlySet<string>,
   nowMs: number,
-): ReadonlyMap<string, Told | undefined> {
-  const next = new Map<string, Told | undefined>();
+): ReadonlyMap<string, AlertDelivery | undefined> {
+  const next = new Map<string, AlertDelivery | undefined>();
   for (const { id, alert, severity } of firing) {
     const by = { ...told.get(id)?.by, [receiver]: { atMs: nowMs, severity, rule: alert.rule } };
     next.set(id, { alert, by });
@@ -207,8 +211,8 @@ export function toldAfter(
 }
 
 /** The delivery records of resolved alerts that no current receiver was sent. */
-export const forgotten = (
-  { firing, told }: Pick<Standing, 'firing' | 'told'>,
+export const staleDeliveries = (
+  { firing, told }: Pick<AlertSnapshot, 'firing' | 'told'>,
   receivers: ReadonlySet<string>,
 ): readonly string[] =>
   [...told]

@@ -12,22 +12,22 @@ import type { ObjectView } from '../../objects/objects.ts';
 import { rendezvousOrder } from '../duties/placement.ts';
 import { idOf } from './alert.ts';
 import type { Alert } from './alert.ts';
-import { noticeOf } from './notification.ts';
-import type { Notice } from './notification.ts';
+import { notificationOf } from './notification.ts';
+import type { AlertNotification } from './notification.ts';
 import { receiverOf } from './receivers/receiver.ts';
-import { restAfter } from './receivers/retry-backoff.ts';
-import type { Rest } from './receivers/retry-backoff.ts';
-import type { TellingWork } from './delivery.ts';
+import { backoffAfter } from './receivers/retry-backoff.ts';
+import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
+import type { NotifierWork } from './delivery.ts';
 
 /** Receivers are notified when the quorum has been lost for longer than this. */
-export const QUORUM_PATIENCE_MS = 30_000;
+export const QUORUM_TIMEOUT_MS = 30_000;
 const TURN_MS = 10_000;
-const LOOK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 
 /** The gossiped fact that shows other peers that the alert has been sent. It disappears with this peer. */
-const TOLD_FACT = 'hasToldNoQuorum';
+const NOTIFIED_FACT = 'hasToldNoQuorum';
 
-interface WatchArguments extends Pick<TellingWork, 'place' | 'tell'> {
+interface WatchArguments extends Pick<NotifierWork, 'place' | 'tell'> {
   readonly store: Pick<Store, 'status'>;
   readonly view: Pick<ObjectView, 'get' | 'list' | 'watch'>;
   readonly mesh: Pick<Mesh, 'member' | 'members' | 'self' | 'setFacts'>;
@@ -45,7 +45,7 @@ interface WatchState {
   alert: Alert | undefined;
   readonly told: Set<string>;
   readonly busy: Set<string>;
-  readonly rests: Map<string, Rest>;
+  readonly rests: Map<string, ReceiverBackoff>;
   readonly stop: () => void;
 }
 
@@ -79,12 +79,12 @@ export function quorumAlert(
   };
 }
 
-function look(state: WatchState, ctx: Context<WatchMessage>): void {
+function checkQuorum(state: WatchState, ctx: Context<WatchMessage>): void {
   const { mesh, store, view } = state.args;
   if (view.list('AlertReceiver').length === 0) return;
-  ctx.after('look', LOOK_MS, { type: 'look' });
+  ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
   const nowMs = ctx.clock.monotonicMs();
-  if (store.status().staleMs < QUORUM_PATIENCE_MS) {
+  if (store.status().staleMs < QUORUM_TIMEOUT_MS) {
     state.sinceMs = undefined;
     if (state.alert !== undefined) end(state, ctx);
     return;
@@ -96,27 +96,37 @@ function look(state: WatchState, ctx: Context<WatchMessage>): void {
     const here = mesh.members().filter(({ status }) => status === 'alive');
     const reached = here.map(({ peer }) => peer);
     const others = here.filter(({ peer }) => peer !== mesh.self);
-    if (others.some(({ facts }) => facts[TOLD_FACT] === true)) return;
-    if (nowMs - state.sinceMs < LOOK_MS + turnMs(mesh.self, reached)) return;
+    if (others.some(({ facts }) => facts[NOTIFIED_FACT] === true)) return;
+    if (nowMs - state.sinceMs < CHECK_INTERVAL_MS + turnMs(mesh.self, reached)) return;
     const wallMs = ctx.clock.wallMs();
     state.alert = quorumAlert(
       state.args,
-      wallMs - (nowMs - state.sinceMs) - QUORUM_PATIENCE_MS,
+      wallMs - (nowMs - state.sinceMs) - QUORUM_TIMEOUT_MS,
       wallMs,
     );
-    mesh.setFacts({ [TOLD_FACT]: true });
+    mesh.setFacts({ [NOTIFIED_FACT]: true });
   }
-  tellAll(state, ctx);
+  notifyAll(state, ctx);
 }
 
-function noticeFor({ args }: WatchState, alert: Alert, isOver: boolean, nowMs: number): Notice {
+function noticeFor(
+  { args }: WatchState,
+  alert: Alert,
+  isOver: boolean,
+  nowMs: number,
+): AlertNotification {
   const [id, group] = [idOf(alert), 'no-quorum/'];
   const firing = isOver ? [] : [{ id, alert, followers: [], severity: alert.severity }];
   const over = isOver ? [{ id, alert }] : [];
-  return noticeOf({ receiver: '', group, firing, over, known: [] }, args.place(), new Map(), nowMs);
+  return notificationOf(
+    { receiver: '', group, firing, over, known: [] },
+    args.place(),
+    new Map(),
+    nowMs,
+  );
 }
 
-function tellAll(state: WatchState, ctx: Context<WatchMessage>): void {
+function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {
   const { args, told, busy, rests, alert } = state;
   const nowMs = ctx.clock.monotonicMs();
   for (const object of args.view.list('AlertReceiver')) {
@@ -155,7 +165,7 @@ function end(state: WatchState, ctx: Context<WatchMessage>): void {
   state.alert = undefined;
   told.clear();
   rests.clear();
-  args.mesh.setFacts({ [TOLD_FACT]: undefined });
+  args.mesh.setFacts({ [NOTIFIED_FACT]: undefined });
 }
 
 export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> = {
@@ -168,7 +178,7 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
   },
   receive: (state, message, ctx) => {
     if (message.type === 'look') {
-      look(state, ctx);
+      checkQuorum(state, ctx);
       return state;
     }
     const { receiver, outcome } = message;
@@ -178,7 +188,7 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
       state.told.add(receiver);
       return state;
     }
-    const rest = restAfter(state.rests.get(receiver), ctx.clock.monotonicMs());
+    const rest = backoffAfter(state.rests.get(receiver), ctx.clock.monotonicMs());
     state.rests.set(receiver, rest);
     return state;
   },

@@ -7,7 +7,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { matchesLabels, parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { silencesPrefix } from './alert.ts';
-import type { Trouble } from './alert.ts';
+import type { AlertProblem } from './alert.ts';
 
 /** The API resource through which silences are set. */
 export const SILENCES = 'alertsilences';
@@ -17,7 +17,7 @@ const LONGEST_SECONDS = 31 * 86_400;
 
 const text = (length: number) => z.string().max(length);
 
-export const silenceWish = z.object({
+export const silenceRequest = z.object({
   /** Absent for every rule. */
   rule: text(64).optional(),
   /** The name of an alert's subject or of a machine. */
@@ -30,9 +30,9 @@ export const silenceWish = z.object({
   why: text(500).min(1),
 });
 
-export type SilenceWish = z.infer<typeof silenceWish>;
+export type SilenceRequest = z.infer<typeof silenceRequest>;
 
-export interface Silence extends Omit<SilenceWish, 'seconds'> {
+export interface Silence extends Omit<SilenceRequest, 'seconds'> {
   readonly untilMs: number;
   readonly setAtMs: number;
   readonly by: string;
@@ -51,7 +51,7 @@ export const silencesIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<strin
   );
 
 /** An alert's labels, as selectors and receiving programs see them. */
-export const labelsOf = (trouble: Trouble): Readonly<Record<string, string>> => {
+export const labelsOf = (trouble: AlertProblem): Readonly<Record<string, string>> => {
   const { rule, severity, kind, namespace, name, machines = [] } = trouble;
   return {
     alertname: rule,
@@ -66,7 +66,7 @@ export const labelsOf = (trouble: Trouble): Readonly<Record<string, string>> => 
 /** Each silence is compared with every alert. */
 const selectors = new WeakMap<Silence, ReturnType<typeof parseLabelSelector>>();
 
-const isMeant = (silence: Silence, trouble: Trouble): boolean => {
+const matchesSilence = (silence: Silence, trouble: AlertProblem): boolean => {
   const { rule, name, selector } = silence;
   const names = [trouble.name, ...(trouble.machines ?? [])];
   const read = selectors.get(silence) ?? parseLabelSelector(selector ?? '');
@@ -89,13 +89,13 @@ export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<st
 
 /** Why an alert is silenced; undefined if it is not. */
 export function silencedBy(
-  trouble: Trouble,
+  trouble: AlertProblem,
   silences: Iterable<Silence>,
   withdrawn: ReadonlySet<string>,
   nowMs: number,
 ): string | undefined {
   for (const silence of silences) {
-    if (silence.untilMs > nowMs && isMeant(silence, trouble)) {
+    if (silence.untilMs > nowMs && matchesSilence(silence, trouble)) {
       return `${silence.by}: ${silence.why}`;
     }
   }

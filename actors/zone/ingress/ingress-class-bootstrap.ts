@@ -1,9 +1,9 @@
 // Creates the IngressClass `skein` once per zone. Ingresses without a class are served as long as it exists.
 
 import { INGRESS_CLASS, INGRESS_CONTROLLER } from '../../objects/ingress/ingress-classes.ts';
-import type { Founding } from '../duties/bootstrap-controller.ts';
+import type { BootstrapObject } from '../duties/bootstrap-controller.ts';
 
-export const ingressClassFounding: Founding<'IngressClass'> = {
+export const ingressClassBootstrap: BootstrapObject<'IngressClass'> = {
   duty: 'ingress-class',
   key: '/skein/ingress/founded',
   kind: 'IngressClass',

@@ -6,13 +6,13 @@ import { createRouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
-import { founder } from '../duties/bootstrap-controller.ts';
+import { bootstrapController } from '../duties/bootstrap-controller.ts';
 import { acmeDuty } from './acme/certificate-issuance-actor.ts';
 import type { AcmeClient } from './acme/acme-client.ts';
 import { gatewayDefinitions } from './gateway/definitions-bootstrap.ts';
 import { gatewayController } from './gateway/gateway-controller.ts';
 import { gatewayServiceController } from './gateway/gateway-service-controller.ts';
-import { ingressClassFounding } from './ingress-class-bootstrap.ts';
+import { ingressClassBootstrap } from './ingress-class-bootstrap.ts';
 import { ingressNotes } from './ingress-events.ts';
 import { ingressStatusController } from './ingress-status-controller.ts';
 
@@ -24,7 +24,7 @@ export function ingressDuties(
   const routes = createRouteWatch(store, objects.view);
   return [
     ...[
-      founder(ingressClassFounding, store.view),
+      bootstrapController(ingressClassBootstrap, store.view),
       ingressStatusController(createPortWatch(store, objects.view), routes),
       ingressNotes(routes),
       gatewayDefinitions(store.view),

@@ -4,9 +4,9 @@ import { authorityProblem } from '../../objects/ingress/acme-authority.ts';
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import {
-  answeringAddresses,
+  servingAddresses,
   closedNodes,
-  toldOf,
+  describeNodes,
 } from '../../objects/ingress/ingress-readiness.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -16,7 +16,7 @@ import type { Controller, Moment, Note, Plan } from '../duties/controller.ts';
 import { ingressKeys, withRouteTable } from './table-keys.ts';
 
 /** The Services and Secrets of a new Ingress often come after it. */
-const PATIENCE_MS = 5_000;
+const GRACE_MS = 5_000;
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
   workKey(metadata?.namespace, metadata?.name);
@@ -53,7 +53,7 @@ export function ingressNotes(routes: RouteWatch): Controller {
     const ingressClass = about && servedClassOf(about, view);
     if (about === undefined || ingressClass === undefined) return NO_PLAN;
     const ageMs = nowMs - Date.parse(about.metadata?.creationTimestamp ?? '');
-    if (ageMs < PATIENCE_MS) return { writes: [], requeueAfterMs: PATIENCE_MS - ageMs };
+    if (ageMs < GRACE_MS) return { writes: [], requeueAfterMs: GRACE_MS - ageMs };
     const note = (reason: string, message: string): Note => ({
       kind: 'Ingress',
       about,
@@ -62,7 +62,7 @@ export function ingressNotes(routes: RouteWatch): Controller {
       message,
     });
     const unasked = about.spec?.tls === undefined ? undefined : authorityProblem(ingressClass);
-    const closed = answeringAddresses(view).length > 0 ? [] : closedNodes(view.list('Node'));
+    const closed = servingAddresses(view).length > 0 ? [] : closedNodes(view.list('Node'));
     return {
       writes: [],
       notes: [
@@ -73,7 +73,7 @@ export function ingressNotes(routes: RouteWatch): Controller {
         ...(unasked === undefined ? [] : [note('CertificateNotAsked', unasked)]),
         ...(closed.length === 0
           ? []
-          : [note('NotAnswered', `no machine answers for it: ${toldOf(closed)}`)]),
+          : [note('NotAnswered', `no machine answers for it: ${describeNodes(closed)}`)]),
       ],
     };
   };

@@ -1,7 +1,11 @@
 // The controller that writes into each Ingress's status the addresses at which it is served.
 
 import { servedClassOf } from '../../objects/ingress/ingress-classes.ts';
-import { addressesFor, answersAt, portsOfOthers } from '../../objects/ingress/ingress-readiness.ts';
+import {
+  addressesFor,
+  servingAddressesOf,
+  portsOfOthers,
+} from '../../objects/ingress/ingress-readiness.ts';
 import type { RouteWatch } from '../../objects/ingress/route-watch.ts';
 import type { PortWatch } from '../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
@@ -21,7 +25,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   if (kind === 'Ingress') return [workKey(key.namespace, key.name)];
   if (kind === 'IngressClass') return allKeys(view);
   // Nodes change often, but their serving addresses seldom do.
-  const [next, old] = [object, previous].map((node) => answersAt(node as Stored<'Node'>));
+  const [next, old] = [object, previous].map((node) => servingAddressesOf(node as Stored<'Node'>));
   return sameValue(next, old) ? [] : allKeys(view);
 }
 

@@ -3,7 +3,7 @@
 import { writeYaml } from '../../../runtime/index.ts';
 import type { KeyedCertificate } from './x509-authority.ts';
 
-export interface KubeconfigParts {
+export interface KubeconfigFields {
   readonly cluster: string;
   readonly name: string;
   /** `https://host:port` */
@@ -15,7 +15,7 @@ export interface KubeconfigParts {
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-export function adminKubeconfig(parts: KubeconfigParts): string {
+export function adminKubeconfig(parts: KubeconfigFields): string {
   const { cluster, name, server, apiAuthority, client } = parts;
   const user = `${cluster}-admin`;
   return writeYaml({

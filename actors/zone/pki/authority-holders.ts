@@ -36,17 +36,17 @@ import {
 import type { PeerRecord } from './records.ts';
 
 /** If a copy could not be written to the log, it is tried again after this time, as the only holder might fail. */
-const SHARE_AGAIN_MS = 1_000;
+const SHARE_RETRY_MS = 1_000;
 /** With fewer holders, the loss of one or two machines could lose the authority permanently. */
 const HOLDERS_MIN = 3;
 
-export interface AuthorityKeeping {
+export interface AuthorityHolder {
   /** The authority, if this peer has it. */
   readonly current: () => Authority | undefined;
   readonly stop: () => void;
 }
 
-export interface AuthorityKeepingOptions {
+export interface AuthorityHolderOptions {
   readonly store: Store;
   readonly self: string;
   readonly sealingKey: SealingKey;
@@ -72,7 +72,7 @@ const unchanged = ({ key, modRevision }: KeyValue): Compare => ({
   to: modRevision,
 });
 
-export function keepAuthority(options: AuthorityKeepingOptions): AuthorityKeeping {
+export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder {
   const { store, self, sealingKey, log, clock } = options;
   let held = options.founded;
   /** The revision of this peer's copy in the log. A founder has the authority before the log does. */
@@ -102,7 +102,7 @@ export function keepAuthority(options: AuthorityKeepingOptions): AuthorityKeepin
       underWay.delete(peer);
       if ((written.ok && written.value.succeeded) || isStopped) return;
       again?.cancel();
-      again = clock.setTimer(SHARE_AGAIN_MS, look);
+      again = clock.setTimer(SHARE_RETRY_MS, look);
     });
   };
 

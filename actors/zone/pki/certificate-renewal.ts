@@ -13,7 +13,7 @@ import { asSkeinError, failed } from '../../../runtime/index.ts';
 const LEFT_WHEN_RENEWED = 1 / 3;
 const spread = 0.1;
 /** The wall clock is read at least this often, since it may be changed and the machine may have been suspended. */
-const LOOK_AGAIN_MS = 3_600_000;
+const CHECK_INTERVAL_MS = 3_600_000;
 /** The pauses after failures: they double from the first to the longest, and are shorter for short-lived certificates. */
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 300_000;
@@ -65,7 +65,7 @@ export function keepRenewed(
     const period = renewable.period();
     const { notBeforeMs, notAfterMs } = period;
     const leftMs = leftIn(period);
-    if (leftMs > 0) return lookIn(Math.min(leftMs, LOOK_AGAIN_MS));
+    if (leftMs > 0) return lookIn(Math.min(leftMs, CHECK_INTERVAL_MS));
     asking ??= attempt(renewable).then((renewed) => {
       asking = undefined;
       if (isStopped) return;

@@ -5,7 +5,7 @@ import type { KeyValue, StoreView, Transaction } from '../../../consensus/index.
 import { nameKey, parsePeer, sealedAuthorityKey } from './records.ts';
 import type { PeerRecord } from './records.ts';
 
-export interface Ending {
+export interface MembershipEnd {
   readonly atMs: number;
   readonly by: NonNullable<PeerRecord['endedBy']>;
   /** The newest known incarnation of the peer. */
@@ -13,7 +13,11 @@ export interface Ending {
 }
 
 /** A transaction for the record `kv` of a peer whose membership has not ended yet. */
-export function endingOf(view: StoreView, kv: KeyValue, ending: Ending): Transaction {
+export function endMembershipTransaction(
+  view: StoreView,
+  kv: KeyValue,
+  ending: MembershipEnd,
+): Transaction {
   const record = parsePeer(kv.value);
   const ended: PeerRecord = {
     ...record,

@@ -10,7 +10,7 @@ import { tokenKey } from './records.ts';
 import type { TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
 
-export type TieProofCheck = (publicKey: Uint8Array, request: TieRequest) => boolean;
+export type FederationProofCheck = (publicKey: Uint8Array, request: TieRequest) => boolean;
 
 /** The new zone's data for the charter. */
 export interface NewZone {
@@ -18,19 +18,19 @@ export interface NewZone {
   readonly entry: ZoneEntry;
 }
 
-export interface TieDecision {
+export interface FederationDecision {
   readonly zone: NewZone;
   /** Counts a use of the token; absent when this zone has used it already and asks again. */
   readonly transaction?: Transaction;
 }
 
 /** Errors: unauthorized, forbidden (the token is for machines), invalid (the entry). */
-export function decideTie(
+export function decideFederation(
   request: TieRequest,
   found: KeyValue | undefined,
-  checkProof: TieProofCheck,
+  checkProof: FederationProofCheck,
   nowMs: number,
-): Result<TieDecision> {
+): Result<FederationDecision> {
   const { tokenId: id, name } = request;
   const entry = readEntry(request.entry);
   if (entry === undefined) {

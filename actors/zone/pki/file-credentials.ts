@@ -68,7 +68,7 @@ export const writeCredentials = (path: string, credentials: Credentials): Promis
   writePrivateFile(path, `${JSON.stringify(credentials, undefined, 2)}\n`);
 
 /** The credentials of a running peer. Every change is stored on disk before it is used. */
-export interface KeptCredentials {
+export interface StoredCredentials {
   readonly current: () => Credentials;
   /** Changes are made one after the other. Rejects with unavailable, and then nothing has changed. */
   readonly change: (changed: (credentials: Credentials) => Credentials) => Promise<void>;
@@ -77,7 +77,7 @@ export interface KeptCredentials {
 }
 
 /** `credentials` must be on disk already. */
-export function keepCredentials(path: string, credentials: Credentials): KeptCredentials {
+export function createStoredCredentials(path: string, credentials: Credentials): StoredCredentials {
   let current = credentials;
   let hasEnded = false;
   let last: Promise<void> = Promise.resolve();

@@ -6,7 +6,7 @@ import { writePrivateFile } from '../../../mesh/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { ok } from '../../../runtime/index.ts';
 import { adminKubeconfig } from './admin-kubeconfig.ts';
-import type { Admission } from './joining.ts';
+import type { JoiningService } from './joining.ts';
 import type { MemberRights } from './records.ts';
 import { administratorOf, nodeUser } from './signing-rights.ts';
 import { createRequest, isFor, isSignedBy, LONG_EXPIRED, periodOf } from './x509-authority.ts';
@@ -14,7 +14,7 @@ import type { KeyedCertificate, Validity } from './x509-authority.ts';
 
 const schema = z.object({ certificate: z.string(), key: z.string() });
 
-export interface KubeconfigPlace {
+export interface KubeconfigLocation {
   /** The path of the kubeconfig; the certificate is beside it. */
   readonly path: string;
   readonly cluster: string;
@@ -28,8 +28,8 @@ export interface KubeconfigPlace {
  * a certificate only the first time. Errors: those of signClient.
  */
 export async function ensureAdminKubeconfig(
-  place: KubeconfigPlace,
-  admission: Pick<Admission, 'signClient'>,
+  place: KubeconfigLocation,
+  admission: Pick<JoiningService, 'signClient'>,
 ): Promise<Result<void>> {
   const client = readClient(clientPathOf(place));
   return client === undefined ? renewAdminKubeconfig(place, admission) : write(place, client);
@@ -37,8 +37,8 @@ export async function ensureAdminKubeconfig(
 
 /** Gets a new certificate and writes the kubeconfig with it. Errors: those of signClient. Rejects with unavailable. */
 export async function renewAdminKubeconfig(
-  place: KubeconfigPlace,
-  admission: Pick<Admission, 'signClient'>,
+  place: KubeconfigLocation,
+  admission: Pick<JoiningService, 'signClient'>,
 ): Promise<Result<void>> {
   const subject = administratorOf(place.name);
   const { request, key } = await createRequest(subject.user);
@@ -54,7 +54,7 @@ export async function renewAdminKubeconfig(
  * has become an administrator since, or if another authority than this one (PEM) has signed it.
  */
 export function adminPeriod(
-  place: Pick<KubeconfigPlace, 'path' | 'name'>,
+  place: Pick<KubeconfigLocation, 'path' | 'name'>,
   rights: MemberRights,
   authority: string,
 ): Validity {
@@ -68,9 +68,9 @@ export function adminPeriod(
   }
 }
 
-const clientPathOf = ({ path }: Pick<KubeconfigPlace, 'path'>): string => `${path}.client.json`;
+const clientPathOf = ({ path }: Pick<KubeconfigLocation, 'path'>): string => `${path}.client.json`;
 
-async function write(place: KubeconfigPlace, client: KeyedCertificate): Promise<Result<void>> {
+async function write(place: KubeconfigLocation, client: KeyedCertificate): Promise<Result<void>> {
   const text = adminKubeconfig({ ...place, client });
   if (textOf(place.path) !== text) await writePrivateFile(place.path, text);
   return ok(undefined);

@@ -21,7 +21,7 @@ export interface NewToken {
   readonly expiresAtMs: number;
 }
 
-export interface TokenWish {
+export interface TokenRequest {
   readonly ttlMs: number;
   readonly uses: number;
   readonly zone: string;
@@ -37,7 +37,7 @@ export interface TokenWish {
 export type TokenState = 'usable' | 'used-up' | 'expired' | 'revoked';
 
 /** A token without its secret, which is not stored anywhere. */
-export interface TokenNote extends Omit<TokenRecord, 'publicKey'> {
+export interface TokenSummary extends Omit<TokenRecord, 'publicKey'> {
   readonly id: string;
   readonly state: TokenState;
 }
@@ -47,7 +47,7 @@ export async function createJoinToken(
   store: Store,
   clock: Clock,
   authorityHash: Uint8Array,
-  wish: TokenWish,
+  wish: TokenRequest,
 ): Promise<Result<NewToken>> {
   if (store.view.count(tokensPrefix, tokensEnd) >= TOKENS_LIMIT) {
     const sentence = `the log holds ${TOKENS_LIMIT} join tokens, and no more: use one that is there (skein token list), or wait until some are collected, a week after they expire`;
@@ -84,7 +84,7 @@ export async function createJoinToken(
 }
 
 /** All tokens in the log, by id. */
-export const listJoinTokens = (view: StoreView, nowMs: number): readonly TokenNote[] =>
+export const listJoinTokens = (view: StoreView, nowMs: number): readonly TokenSummary[] =>
   view.range(tokensPrefix, tokensEnd).kvs.map((kv) => noteOf(kv, nowMs));
 
 /** Revokes a token for every peer at once. Errors: not-found, conflict, and those of `transact`. */
@@ -93,7 +93,7 @@ export async function revokeJoinToken(
   clock: Clock,
   id: string,
   behalf: Behalf,
-): Promise<Result<TokenNote>> {
+): Promise<Result<TokenSummary>> {
   const key = tokenKey(id);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
     const kv = store.view.get(key);
@@ -114,7 +114,7 @@ export async function revokeJoinToken(
   return failed(new SkeinError('conflict', `many peers join with the token ${id}: ask again`));
 }
 
-function noteOf({ key, value }: Pick<KeyValue, 'key' | 'value'>, nowMs: number): TokenNote {
+function noteOf({ key, value }: Pick<KeyValue, 'key' | 'value'>, nowMs: number): TokenSummary {
   const { publicKey: _, ...record } = parseToken(value);
   return { ...record, id: key.slice(tokensPrefix.length), state: stateOf(record, nowMs) };
 }

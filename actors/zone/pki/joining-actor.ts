@@ -1,11 +1,11 @@
 // Handles other peers' requests to join and to sign certificates. `joining.ts` does the work.
 
-import { admissionProtocol } from './joining-protocol.ts';
-import { doorOf, parseAddress } from '../../../runtime/index.ts';
-import type { Answer, AdmissionMessage } from './joining-protocol.ts';
+import { joiningProtocol } from './joining-protocol.ts';
+import { receiverChecksOf, parseAddress } from '../../../runtime/index.ts';
+import type { Answer, JoiningMessage } from './joining-protocol.ts';
 import type { Actor, ActorRef, Result } from '../../../runtime/index.ts';
-import type { Admission } from './joining.ts';
-import type { SigningDesk } from './signer.ts';
+import type { JoiningService } from './joining.ts';
+import type { Signer } from './signer.ts';
 
 type Answered = {
   readonly type: 'answered';
@@ -14,14 +14,14 @@ type Answered = {
 };
 
 /** Signing requests from other peers go to the signer, which knows what each peer may have. */
-export interface Counter {
-  readonly admission: Pick<Admission, 'redeem' | 'redeemTie' | 'renew'>;
-  readonly desk: SigningDesk;
+export interface JoiningServices {
+  readonly admission: Pick<JoiningService, 'redeem' | 'redeemTie' | 'renew'>;
+  readonly desk: Signer;
 }
 
-export const admissionActor: Actor<AdmissionMessage | Answered, Counter, Counter> = {
+export const joiningActor: Actor<JoiningMessage | Answered, JoiningServices, JoiningServices> = {
   mailboxLimit: 1_000,
-  ...doorOf(admissionProtocol),
+  ...receiverChecksOf(joiningProtocol),
   start: (counter) => counter,
   receive: (counter, message, ctx) => {
     if (message.type === 'answered') {
@@ -37,7 +37,10 @@ export const admissionActor: Actor<AdmissionMessage | Answered, Counter, Counter
   },
 };
 
-function answer({ admission, desk }: Counter, message: AdmissionMessage): Promise<Result<unknown>> {
+function answer(
+  { admission, desk }: JoiningServices,
+  message: JoiningMessage,
+): Promise<Result<unknown>> {
   // Rights are checked for the peer that receives the response, whichever peer sent the request.
   const asker = parseAddress(message.replyTo.address)?.peer ?? '';
   switch (message.type) {

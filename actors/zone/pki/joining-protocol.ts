@@ -1,12 +1,12 @@
 // The requests that a peer may send to one that holds the cluster's authority.
 
 import { z } from 'zod';
-import { joinRequest, tieRequest } from '../../../mesh/index.ts';
+import { joinRequest, federationRequest } from '../../../mesh/index.ts';
 import type {
   JoinGrant,
   JoinRequest,
   Renewal,
-  RenewalWish,
+  RenewalRequest,
   TieRequest,
 } from '../../../mesh/index.ts';
 import { question } from '../../../runtime/index.ts';
@@ -21,7 +21,7 @@ import type { ClientSubject } from './x509-authority.ts';
 /** Errors are sent as plain data: code and message. */
 export type Answer<T> = Result<T>;
 
-export type AdmissionMessage =
+export type JoiningMessage =
   | {
       readonly type: 'redeem';
       readonly request: JoinRequest;
@@ -34,7 +34,7 @@ export type AdmissionMessage =
     }
   | {
       readonly type: 'renew';
-      readonly wish: RenewalWish;
+      readonly wish: RenewalRequest;
       readonly replyTo: ActorRef<Answer<Renewal>>;
     }
   | {
@@ -69,7 +69,7 @@ const names = z.array(name).max(10_000);
 const certificateRequest = z.string().max(1_048_576);
 const moment = z.number().finite();
 
-const renewalWish = z.object({
+const renewalRequest = z.object({
   peer: z.string().max(128),
   serving: z.object({ request: certificateRequest, addresses: names }).optional(),
 });
@@ -87,16 +87,16 @@ const accountClaims = z.object({
   [PRIVATE_CLAIMS]: z.record(z.string(), z.unknown()),
 });
 
-export const admissionProtocol: Protocol<AdmissionMessage> = {
+export const joiningProtocol: Protocol<JoiningMessage> = {
   path: 'admission',
   lane: 'control',
   messages: {
     // The joiner is not a member yet, so the peer that it contacted forwards its request.
     redeem: { faultOf: question(z.object({ request: joinRequest })) },
-    'redeem-tie': { faultOf: question(z.object({ request: tieRequest })) },
+    'redeem-tie': { faultOf: question(z.object({ request: federationRequest })) },
     // A peer can renew only its own certificates.
     renew: {
-      faultOf: question(z.object({ wish: renewalWish })),
+      faultOf: question(z.object({ wish: renewalRequest })),
       senderOf: ({ wish }) => wish.peer,
     },
     'secret-keys': { faultOf: question() },

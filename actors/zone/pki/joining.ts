@@ -1,7 +1,7 @@
 // Admits peers and signs certificates: here when this peer holds the authority, else through a peer that does.
 
-import type { AdmissionMessage } from './joining-protocol.ts';
-import { admissionProtocol } from './joining-protocol.ts';
+import type { JoiningMessage } from './joining-protocol.ts';
+import { joiningProtocol } from './joining-protocol.ts';
 import { levelOf } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type {
@@ -10,7 +10,7 @@ import type {
   MembershipAuthority,
   PeerId,
   Renewal,
-  RenewalWish,
+  RenewalRequest,
   TieRequest,
 } from '../../../mesh/index.ts';
 import type { ActorRef, ActorSystem, Clock, Result } from '../../../runtime/index.ts';
@@ -35,30 +35,30 @@ import {
 } from './records.ts';
 import { decideRedemption } from './token-redemption.ts';
 import type { ProofCheck } from './token-redemption.ts';
-import type { SigningDesk } from './signer.ts';
-import { standingOf } from './membership-lookup.ts';
-import { decideTie } from './federation-token-redemption.ts';
-import type { NewZone, TieProofCheck } from './federation-token-redemption.ts';
+import type { Signer } from './signer.ts';
+import { lookUpMembership } from './membership-lookup.ts';
+import { decideFederation } from './federation-token-redemption.ts';
+import type { NewZone, FederationProofCheck } from './federation-token-redemption.ts';
 import type { ClientSubject } from './x509-authority.ts';
 
 /** How often a decision is repeated when another write was faster. */
 const ATTEMPTS_LIMIT = 8;
 /** How long a peer without the authority waits for one that has it. */
-const FORWARD_DEADLINE_MS = 8_000;
+const FORWARD_TIMEOUT_MS = 8_000;
 /** How many peers are asked, one after the other. */
 const FORWARDS_LIMIT = 3;
 /** How many of the newest peers are introduced to a joiner; it learns of the others through the mesh. */
 const INTRODUCED_PEERS = 16;
 
-export interface AdmissionOptions {
+export interface JoiningOptions {
   readonly store: Store;
   readonly system: ActorSystem;
   readonly clock: Clock;
   readonly checkProof: ProofCheck;
-  readonly checkTieProof: TieProofCheck;
+  readonly checkTieProof: FederationProofCheck;
   readonly issuer: Issuer;
   /** Signs certificates and tokens, while this peer holds the authority. */
-  readonly desk: SigningDesk;
+  readonly desk: Signer;
   /** The authority, while this peer holds it. */
   readonly authority: () => Authority | undefined;
   /** The keys that sign API certificates, if they differ from those of the authority. */
@@ -67,8 +67,8 @@ export interface AdmissionOptions {
   readonly holders: () => readonly PeerId[];
 }
 
-export interface Admission extends Omit<MembershipAuthority, 'redeemTie'> {
-  /** Checks and counts the use of a token for a new zone. Errors: those of `decideTie`, unavailable. */
+export interface JoiningService extends Omit<MembershipAuthority, 'redeemTie'> {
+  /** Checks and counts the use of a token for a new zone. Errors: those of `decideFederation`, unavailable. */
   readonly redeemTie: (request: TieRequest) => Promise<Result<NewZone>>;
   /** The encryption keys for Secrets, from a peer that stores them. Errors: unavailable. */
   readonly secretKeys: () => Promise<Result<readonly SecretKey[]>>;
@@ -87,7 +87,7 @@ export interface Admission extends Omit<MembershipAuthority, 'redeemTie'> {
   ) => Promise<Result<string>>;
 }
 
-export function createAdmission(options: AdmissionOptions): Admission {
+export function createJoiningService(options: JoiningOptions): JoiningService {
   const { store, clock } = options;
   const self = options.system.peer;
 
@@ -98,8 +98,8 @@ export function createAdmission(options: AdmissionOptions): Admission {
     request: JoinRequest,
     authority: Authority,
   ): Promise<Result<JoinGrant>> => {
-    const giveUpAtMs = clock.monotonicMs() + FORWARD_DEADLINE_MS;
-    const current = await store.barrier(FORWARD_DEADLINE_MS);
+    const giveUpAtMs = clock.monotonicMs() + FORWARD_TIMEOUT_MS;
+    const current = await store.barrier(FORWARD_TIMEOUT_MS);
     if (!current.ok) return current;
     const listed = await inTurn(request.tokenId, () => list(request, giveUpAtMs));
     return listed.ok ? grant(request, authority) : listed;
@@ -127,11 +127,11 @@ export function createAdmission(options: AdmissionOptions): Admission {
   };
 
   const redeemTieHere = async (request: TieRequest): Promise<Result<NewZone>> => {
-    const current = await store.barrier(FORWARD_DEADLINE_MS);
+    const current = await store.barrier(FORWARD_TIMEOUT_MS);
     if (!current.ok) return current;
     for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
       const token = store.view.get(tokenKey(request.tokenId));
-      const decided = decideTie(request, token, options.checkTieProof, clock.wallMs());
+      const decided = decideFederation(request, token, options.checkTieProof, clock.wallMs());
       if (!decided.ok) return decided;
       const { zone, transaction } = decided.value;
       if (transaction === undefined) return ok(zone);
@@ -173,7 +173,10 @@ export function createAdmission(options: AdmissionOptions): Admission {
     });
   };
 
-  const renewHere = async (wish: RenewalWish, authority: Authority): Promise<Result<Renewal>> => {
+  const renewHere = async (
+    wish: RenewalRequest,
+    authority: Authority,
+  ): Promise<Result<Renewal>> => {
     const cluster = store.view.get(clusterKey);
     const kv = store.view.get(peerKey(wish.peer));
     if (cluster === undefined || kv === undefined) return failed(notReady());
@@ -201,23 +204,23 @@ export function createAdmission(options: AdmissionOptions): Admission {
    */
   const redeemElsewhere = async (request: JoinRequest): Promise<Result<JoinGrant>> => {
     const granted = await elsewhere<JoinGrant>((replyTo) => ({ type: 'redeem', request, replyTo }));
-    if (granted.ok) await store.barrier(FORWARD_DEADLINE_MS);
+    if (granted.ok) await store.barrier(FORWARD_TIMEOUT_MS);
     return granted;
   };
 
   /** Asks the peers with the authority, one after the other, until one answers. */
   const elsewhere = async <T>(
-    question: (replyTo: ActorRef<Result<T>>) => AdmissionMessage,
+    question: (replyTo: ActorRef<Result<T>>) => JoiningMessage,
   ): Promise<Result<T>> => {
     let last: Result<T> = failed(notReady());
     for (const peer of options.holders().slice(0, FORWARDS_LIMIT)) {
-      const ref = options.system.ref<AdmissionMessage>(
-        formatAddress({ peer, path: admissionProtocol.path }),
+      const ref = options.system.ref<JoiningMessage>(
+        formatAddress({ peer, path: joiningProtocol.path }),
       );
-      const answer = await options.system.ask<AdmissionMessage, Result<T>>(
+      const answer = await options.system.ask<JoiningMessage, Result<T>>(
         ref,
         question,
-        FORWARD_DEADLINE_MS,
+        FORWARD_TIMEOUT_MS,
       );
       if (answer.ok) return restored(answer.value);
       last = answer;
@@ -257,7 +260,7 @@ export function createAdmission(options: AdmissionOptions): Admission {
         ? elsewhere((replyTo) => ({ type: 'sign-client', request, subject, ...life, replyTo }))
         : options.desk.client(self, request, subject, lifeMs);
     },
-    standing: (peer, certifiedAtMs) => standingOf(store, peer, certifiedAtMs),
+    standing: (peer, certifiedAtMs) => lookUpMembership(store, peer, certifiedAtMs),
   };
 }
 

@@ -4,14 +4,14 @@ import type { Store } from '../../../consensus/index.ts';
 import type { Member, Mesh } from '../../../mesh/index.ts';
 import type { Clock, Timer } from '../../../runtime/index.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import { endingOf } from './ended-membership.ts';
+import { endMembershipTransaction } from './ended-membership.ts';
 import { parsePeer, peerKey } from './records.ts';
 
 /**
  * If the end of a membership could not be written, it is tried again after this time, since the peer can still get in
  * until then.
  */
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 
 /** Watches members and leadership; returns a function that stops it. */
 export function endMemberships(
@@ -32,7 +32,7 @@ export function endMemberships(
     if (endedAtMs !== undefined || incarnation <= goneIncarnation) return true;
     const ending = { atMs: clock.wallMs(), by: 'leaving', incarnation } as const;
     const written = await store.transact(
-      endingOf(store.view, kv, ending),
+      endMembershipTransaction(store.view, kv, ending),
       inNameOf({ type: 'leader' }),
     );
     return written.ok && written.value.succeeded;
@@ -48,7 +48,7 @@ export function endMemberships(
         underWay.delete(peer);
         if (isDone || isStopped) return;
         again?.cancel();
-        again = clock.setTimer(AGAIN_MS, look);
+        again = clock.setTimer(RETRY_MS, look);
       });
     }
   };

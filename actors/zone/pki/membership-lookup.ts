@@ -1,7 +1,7 @@
 // Looks up whether a peer is a member, in this peer's replica of the log. Pure but for the store it reads.
 
 import type { Store } from '../../../consensus/index.ts';
-import type { PeerId, Standing } from '../../../mesh/index.ts';
+import type { PeerId, MembershipState } from '../../../mesh/index.ts';
 import { clusterKey, parsePeer, peerKey } from './records.ts';
 
 /**
@@ -10,11 +10,11 @@ import { clusterKey, parsePeer, peerKey } from './records.ts';
  * answer is `unknown`, so that the certificate alone decides: otherwise the peers of a zone that starts as a whole
  * could never connect.
  */
-export function standingOf(
+export function lookUpMembership(
   store: Pick<Store, 'view' | 'status'>,
   peer: PeerId,
   certifiedAtMs: number,
-): Standing {
+): MembershipState {
   const { view } = store;
   const keepsUp = store.status().leader !== undefined && view.get(clusterKey) !== undefined;
   const kv = view.get(peerKey(peer));

@@ -42,7 +42,7 @@ export const isAgeing = (certificate: string, nowMs: number): boolean =>
  * The same keys with a certificate that is valid for ten more years. Its start stays the same, in case this clock is
  * ahead.
  */
-export async function prolonged(keys: AuthorityKeys, nowMs: number): Promise<AuthorityKeys> {
+export async function prolongAuthority(keys: AuthorityKeys, nowMs: number): Promise<AuthorityKeys> {
   const { notBeforeMs } = periodOf(keys.api.certificate);
   const { notAfterMs } = validity(nowMs, LIFE_MS);
   return { ...keys, api: await prolongApiAuthority(keys.api, { notBeforeMs, notAfterMs }) };

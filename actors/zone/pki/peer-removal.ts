@@ -11,14 +11,14 @@ import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { dutiesHeldBy } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { endingOf } from './ended-membership.ts';
+import { endMembershipTransaction } from './ended-membership.ts';
 import { nameKey, parsePeer, peerKey } from './records.ts';
 
-const BARRIER_MS = 3_500;
+const BARRIER_TIMEOUT_MS = 3_500;
 /** A running peer often writes its own Node. If that was faster, the removal is decided again. */
 const ATTEMPTS_LIMIT = 20;
 
-export interface RemovalParts {
+export interface RemovalDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly mesh: Pick<Mesh, 'self' | 'member'>;
@@ -77,11 +77,11 @@ export function refuseRemoval(peer: PeerId, zone: ZoneView): SkeinError | undefi
  */
 export async function removePeer(
   name: string,
-  { store, objects, mesh }: RemovalParts,
+  { store, objects, mesh }: RemovalDependencies,
   clock: Clock,
   behalf: Behalf,
 ): Promise<Result<PeerId>> {
-  const current = await store.barrier(BARRIER_MS);
+  const current = await store.barrier(BARRIER_TIMEOUT_MS);
   if (!current.ok) return current;
   let last: Result<unknown> = ok(undefined);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
@@ -109,12 +109,16 @@ function write(
   name: string,
   peer: PeerId,
   kv: KeyValue,
-  { store, objects, mesh }: RemovalParts,
+  { store, objects, mesh }: RemovalDependencies,
   clock: Clock,
   behalf: Behalf,
 ): Promise<Result<unknown>> {
   const incarnation = mesh.member(peer)?.incarnation ?? 0;
-  const ending = endingOf(store.view, kv, { atMs: clock.wallMs(), by: 'removal', incarnation });
+  const ending = endMembershipTransaction(store.view, kv, {
+    atMs: clock.wallMs(),
+    by: 'removal',
+    incarnation,
+  });
   const node = objects.view.get('Node', '', name);
   // If this peer never had a Node, the one with this name may belong to another peer.
   const isItsOwn = node?.metadata?.annotations?.['skein.dev/peer-id'] === peer;
@@ -137,7 +141,7 @@ function write(
   );
 }
 
-function zoneView(store: Store, mesh: RemovalParts['mesh']): ZoneView {
+function zoneView(store: Store, mesh: RemovalDependencies['mesh']): ZoneView {
   const { voters, learners, witnesses } = store.status();
   return {
     self: mesh.self,
@@ -149,7 +153,7 @@ function zoneView(store: Store, mesh: RemovalParts['mesh']): ZoneView {
   };
 }
 
-function nameIn({ view }: Store, mesh: RemovalParts['mesh'], peer: PeerId): string {
+function nameIn({ view }: Store, mesh: RemovalDependencies['mesh'], peer: PeerId): string {
   const kv = view.get(peerKey(peer));
   return kv === undefined ? (mesh.member(peer)?.facts.name ?? peer) : parsePeer(kv.value).name;
 }

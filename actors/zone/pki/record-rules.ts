@@ -4,7 +4,7 @@
 // changes of members, and its writes are not checked.
 
 import type { Requester } from '../../kinds/kind-definition.ts';
-import type { Deed } from '../../objects/store/write-origin.ts';
+import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ProposedRecord, RecordRule } from '../../objects/store/proposed-writes.ts';
 import {
   authorityPrefix,
@@ -23,12 +23,12 @@ import {
 type NodeOf = (peer: string) => string | undefined;
 
 /** Returns why this record cannot be written, although the user's request is allowed. */
-type RefuseUser = (deed: Deed, record: ProposedRecord, nodeOf: NodeOf) => string | undefined;
+type RefuseUser = (deed: UserAction, record: ProposedRecord, nodeOf: NodeOf) => string | undefined;
 
 const unless = (isSo: boolean): string | undefined =>
   isSo ? undefined : 'it is not what was asked for';
 
-const isRemovalOf = ({ resource, verb, name }: Deed, member: string | undefined): boolean =>
+const isRemovalOf = ({ resource, verb, name }: UserAction, member: string | undefined): boolean =>
   resource === 'peers' && verb === 'delete' && name !== '' && name === member;
 
 const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] = [
@@ -108,7 +108,7 @@ const isForAdministrators = ({ key, before, value }: ProposedRecord): boolean =>
   rightsOf(parseToken(value)) === 'administrator';
 
 /** `nodeOf` returns the names of members, and `mayAll` says whether a user may do everything. */
-export const admissionRules = (
+export const pkiRules = (
   nodeOf: NodeOf,
   mayAll: (user: Requester) => boolean,
 ): readonly RecordRule[] => [

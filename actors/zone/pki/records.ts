@@ -22,7 +22,7 @@ export interface ClusterRecord extends PublicAuthority {
 }
 
 /** An administrator's request about the rotation of the authority; the leader carries it out. */
-export interface RotationWish {
+export interface RotationRequest {
   readonly wish: 'begin' | 'finish';
 }
 
@@ -94,7 +94,7 @@ export const authorityEnd = prefixEnd(authorityPrefix);
 /** The key with the cluster's authority, encrypted for one peer, in base64. */
 export const sealedAuthorityKey = (peer: string): string => `${authorityPrefix}${peer}`;
 
-/** The key of a RotationWish. */
+/** The key of a RotationRequest. */
 export const rotationKey = '/skein/authority-rotation';
 /** The prefix of keys with the last step that each peer has taken. */
 export const stepsPrefix = '/skein/authority-steps/';

@@ -26,7 +26,7 @@ import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import {
   boxOf,
   isKeyDue,
-  keepersOf,
+  keyHoldersOf,
   keyIdsIn,
   lastEndIn,
   newestKeyIn,
@@ -38,18 +38,18 @@ import type { NewestKey } from './secret-keys.ts';
 
 /** How long other peers have to learn a new key before it is used. */
 const LEARNED_MS = 5_000;
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 /** A leader gives up on a key that no peer has had for this long. */
 const LOST_MS = 60_000;
 /** When idle, check this often for work that has become due. */
-const REST_MS = 30_000;
+const IDLE_INTERVAL_MS = 30_000;
 /** A write waits this long for the first key of a new zone. */
-const FIRST_KEY_MS = 10_000;
+const FIRST_KEY_TIMEOUT_MS = 10_000;
 /** The maximum number of Secrets, and of text, to re-encrypt in one transaction; always at least one Secret. */
 const SEALED_AT_ONCE = 16;
 const SEALED_LENGTH = 256 * 1024;
 
-export interface SecretKeyKeepingOptions {
+export interface SecretKeyringOptions {
   /** The underlying store, in which Secrets are still encrypted. */
   readonly store: Store;
   readonly self: PeerId;
@@ -61,7 +61,7 @@ export interface SecretKeyKeepingOptions {
 
 type AskForKeys = () => Promise<Result<readonly SecretKey[]>>;
 
-export interface SecretKeyKeeping extends SecretKeys {
+export interface SecretKeyring extends SecretKeys {
   /** All keys that this peer has. */
   readonly all: () => readonly SecretKey[];
   /** Whether this peer can decrypt the Secrets that are written now. */
@@ -71,7 +71,7 @@ export interface SecretKeyKeeping extends SecretKeys {
   readonly stop: () => void;
 }
 
-export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeeping {
+export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyring {
   const { store, self, sealingKey, clock, random, log } = options;
   const { view } = store;
   const known = new Map<string, SecretKey>();
@@ -109,10 +109,10 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
     [record.id, record.next ?? record.id].every((id) => find(id) !== undefined);
 
   const newest: SecretKeys['newest'] = async () => {
-    const untilMs = clock.monotonicMs() + FIRST_KEY_MS;
+    const untilMs = clock.monotonicMs() + FIRST_KEY_TIMEOUT_MS;
     while (newestKeyIn(view) === undefined && speaks(view, 'sealed-secrets')) {
       if (isStopped || clock.monotonicMs() > untilMs) return failed(closed());
-      await wait(clock, AGAIN_MS / 10);
+      await wait(clock, RETRY_MS / 10);
     }
     const record = newestKeyIn(view);
     if (record === undefined) return ok('plain');
@@ -134,7 +134,9 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
 
   const makeKey = async (before: NewestKey | undefined): Promise<boolean> => {
     const key = newSecretKey(randomHex(random, 8));
-    const boxes = keepersOf(view, store.status()).flatMap((peer) => boxOf(view, peer, key) ?? []);
+    const boxes = keyHoldersOf(view, store.status()).flatMap(
+      (peer) => boxOf(view, peer, key) ?? [],
+    );
     if (boxes.length === 0) return false;
     known.set(key.id, key);
     const record = before ?? { id: key.id, madeAtMs: clock.wallMs() };
@@ -148,7 +150,7 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
 
   /** Gives each key that this peer has to every peer that should store the keys. */
   const share = (): Promise<boolean> => {
-    const keepers = keepersOf(view, store.status());
+    const keepers = keyHoldersOf(view, store.status());
     const boxes = keyIdsIn(view).flatMap((id) => {
       const key = find(id);
       if (key === undefined) return [];
@@ -184,38 +186,38 @@ export function keepSecretKeys(options: SecretKeyKeepingOptions): SecretKeyKeepi
    */
   const withoutKey = async (record: NewestKey): Promise<number> => {
     lostSinceMs ??= clock.monotonicMs();
-    if (clock.monotonicMs() - lostSinceMs < LOST_MS) return AGAIN_MS;
+    if (clock.monotonicMs() - lostSinceMs < LOST_MS) return RETRY_MS;
     log.warn('nobody here can open the Secrets of this zone: start a former voter', {
       id: record.id,
     });
-    return (await makeKey(record)) ? 0 : AGAIN_MS;
+    return (await makeKey(record)) ? 0 : RETRY_MS;
   };
 
   /** Returns the delay after which there may be more to do. */
   const lead = async (): Promise<number> => {
     const record = newestKeyIn(view);
-    if (record === undefined) return (await makeKey(undefined)) ? 0 : AGAIN_MS / 10;
+    if (record === undefined) return (await makeKey(undefined)) ? 0 : RETRY_MS / 10;
     if (record.next !== undefined) {
       await wait(clock, LEARNED_MS);
       await putRecord({ id: record.next, madeAtMs: Math.max(clock.wallMs(), lastEndIn(view)) });
       return 0;
     }
-    if (isKeyDue(view, record, clock.wallMs())) return (await makeKey(record)) ? 0 : AGAIN_MS;
+    if (isKeyDue(view, record, clock.wallMs())) return (await makeKey(record)) ? 0 : RETRY_MS;
     const key = find(record.id);
     if (key === undefined) return withoutKey(record);
     lostSinceMs = undefined;
     if (keyIdsIn(view).some((id) => find(id) === undefined)) await learn();
-    if (!(await share())) return AGAIN_MS;
-    return (await sealSome(key)) ? 0 : REST_MS;
+    if (!(await share())) return RETRY_MS;
+    return (await sealSome(key)) ? 0 : IDLE_INTERVAL_MS;
   };
 
   const look = async (): Promise<void> => {
     if (isLooking || isStopped) return;
     isLooking = true;
-    let pauseMs = REST_MS;
+    let pauseMs = IDLE_INTERVAL_MS;
     try {
       if (!hasAll(newestKeyIn(view))) await learn();
-      if (!hasAll(newestKeyIn(view))) pauseMs = AGAIN_MS;
+      if (!hasAll(newestKeyIn(view))) pauseMs = RETRY_MS;
       if (store.status().role === 'leader' && speaks(view, 'sealed-secrets')) {
         pauseMs = Math.min(pauseMs, await lead());
       }

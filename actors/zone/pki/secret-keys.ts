@@ -52,7 +52,7 @@ const membersIn = (view: Records): readonly PeerRecord[] =>
  * The peers that store the keys on disk: holders of the cluster's authority, and administrators' machines, so that the
  * zone can be recovered from any of them. Other peers hold the keys in memory only.
  */
-export function keepersOf(
+export function keyHoldersOf(
   view: Records,
   status: Pick<StoreStatus, 'voters' | 'learners'>,
 ): readonly PeerId[] {

@@ -20,9 +20,9 @@ import { subjectOf } from './x509-authority.ts';
 import type { ClientSubject } from './x509-authority.ts';
 
 /** A node's request may refer to a write so recent that this peer has not applied it yet. */
-const CATCH_UP_MS = 2_000;
+const CATCH_UP_TIMEOUT_MS = 2_000;
 
-export interface SigningDeskOptions {
+export interface SignerOptions {
   readonly self: PeerId;
   readonly store: Pick<Store, 'view' | 'barrier'>;
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
@@ -41,7 +41,7 @@ export interface SigningDeskOptions {
 }
 
 /** `asker` is the peer that gets the answer. Errors: unavailable (this peer has no authority), forbidden, invalid. */
-export interface SigningDesk {
+export interface Signer {
   /** The keys that decrypt Secrets: each member needs them for its pods. */
   readonly secretKeys: (asker: PeerId) => Result<readonly SecretKey[]>;
   readonly bearer: (asker: PeerId, claims: BearerClaims) => Promise<Result<string>>;
@@ -58,7 +58,7 @@ export interface SigningDesk {
   ) => Promise<Result<string>>;
 }
 
-export function createSigningDesk(options: SigningDeskOptions): SigningDesk {
+export function createSigner(options: SignerOptions): Signer {
   const { self, store, objects, issuer, authority } = options;
 
   const memberOf = (peer: PeerId): PeerRecord | undefined => {
@@ -70,7 +70,7 @@ export function createSigningDesk(options: SigningDeskOptions): SigningDesk {
   /** Whether the condition holds, at the latest once this peer has caught up. */
   const holdsSoon = async (holds: () => boolean): Promise<boolean> => {
     if (holds()) return true;
-    const caughtUp = await store.barrier(CATCH_UP_MS);
+    const caughtUp = await store.barrier(CATCH_UP_TIMEOUT_MS);
     return caughtUp.ok && holds();
   };
 

@@ -7,9 +7,9 @@ import { watchAlways } from '../../objects/store/resumable-watch.ts';
 import { parseToken, tokensEnd, tokensPrefix } from './records.ts';
 
 /** An expired token is kept for this long, so that a late joiner learns that it has expired. */
-const KEPT_MS = 7 * 86_400_000;
+const RETENTION_MS = 7 * 86_400_000;
 /** Checked at least this often, since the wall clock may be changed. */
-const LOOK_AGAIN_MS = 3_600_000;
+const CHECK_INTERVAL_MS = 3_600_000;
 /** A failed deletion is tried again after this time. */
 const RETRY_MS = 5_000;
 /** The most tokens deleted by one transaction; the rest follows at once. */
@@ -30,10 +30,10 @@ export function collectTokens(store: Store, clock: Clock): () => void {
     if (isStopped || isDeleting || store.status().role !== 'leader') return;
     const nowMs = clock.wallMs();
     const all = store.view.range(tokensPrefix, tokensEnd).kvs;
-    const dueMs = all.map(({ value }) => parseToken(value).expiresAtMs + KEPT_MS);
+    const dueMs = all.map(({ value }) => parseToken(value).expiresAtMs + RETENTION_MS);
     const due = all.filter((_, i) => dueMs[i]! <= nowMs).slice(0, DELETED_AT_ONCE);
     if (due.length === 0) {
-      if (all.length > 0) lookIn(Math.min(LOOK_AGAIN_MS, Math.min(...dueMs) - nowMs));
+      if (all.length > 0) lookIn(Math.min(CHECK_INTERVAL_MS, Math.min(...dueMs) - nowMs));
       return;
     }
     isDeleting = true;

@@ -10,7 +10,7 @@ import { nameKey, parsePeer, parseToken, peerKey, tokenKey } from './records.ts'
 import type { PeerRecord, TokenRecord } from './records.ts';
 
 /** The records that the decision was based on; the transaction fails if any of them has changed. */
-export interface Found {
+export interface RedemptionRecords {
   readonly token: KeyValue | undefined;
   readonly peer: KeyValue | undefined;
   readonly name: KeyValue | undefined;
@@ -35,7 +35,7 @@ const remedy = 'ask a member for a new one: skein token create';
  */
 export function decideRedemption(
   request: JoinRequest,
-  found: Found,
+  found: RedemptionRecords,
   checkProof: ProofCheck,
   nowMs: number,
 ): Result<Transaction> {
@@ -109,7 +109,7 @@ export function usableToken(
 
 function refusalOf(
   request: JoinRequest,
-  found: Found,
+  found: RedemptionRecords,
   token: TokenRecord,
   before: PeerRecord | undefined,
 ): SkeinError | undefined {

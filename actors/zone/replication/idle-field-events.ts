@@ -11,7 +11,7 @@ import { NO_PLAN } from '../duties/controller.ts';
  * Kinds that get no such Event. Peers write most of them, and a pod's fields are reported on the object with its
  * template.
  */
-const UNTOLD: readonly KindId[] = ['EndpointSlice', 'IPAddress', 'Node', 'Pod'];
+const KINDS_WITHOUT_EVENTS: readonly KindId[] = ['EndpointSlice', 'IPAddress', 'Node', 'Pod'];
 
 const isOwned = ({ metadata }: Stored<KindId>): boolean =>
   metadata?.ownerReferences?.some(({ controller }) => controller === true) ?? false;
@@ -41,7 +41,7 @@ function reconcile(view: ObjectView, key: string): Plan {
 export const idleFieldNotes: Controller = {
   name: 'idle-fields',
   writes: {},
-  kinds: kindNames.filter((kind) => hasIdleFields(kind) && !UNTOLD.includes(kind)),
+  kinds: kindNames.filter((kind) => hasIdleFields(kind) && !KINDS_WITHOUT_EVENTS.includes(kind)),
   keysOf,
   // A new holder of the duty has nothing to repeat.
   allKeys: () => [],

@@ -14,7 +14,7 @@ import { chargeQuotas } from '../../objects/pod-admission/quota.ts';
  * After a refusal, creation is tried again after this time, since a quota may have space or a missing class may exist
  * by then.
  */
-export const LOOK_AGAIN_MS = 10_000;
+export const RETRY_MS = 10_000;
 
 export interface PodCreation {
   /**

@@ -15,7 +15,7 @@ import type { ClusterView, NodeView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
 import { deviceCompares, deviceWrites } from './devices/device-choice.ts';
 import { VICTIMS_LIMIT } from './preemption.ts';
-import type { Rescue } from './preemption.ts';
+import type { Nomination } from './preemption.ts';
 import { explain } from './reasons.ts';
 import type { Decision } from './schedule.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
@@ -182,7 +182,7 @@ export function bindingsTogether(
  * The maximum number of unready nodes that a preemption requires to be unchanged: a node that has just returned may
  * have capacity.
  */
-const AWAY_LIMIT = 16;
+const UNREADY_NODES_LIMIT = 16;
 
 const unchangedNode = ({ node }: NodeView): Compare => ({
   target: 'mod',
@@ -255,7 +255,7 @@ export function preemptions(
   if (!decisions.some((one) => one.type === 'unplaced' && hasVictims(one))) return [];
   const stillAway = nodes
     .filter(({ traits }) => !traits.isReady)
-    .slice(0, AWAY_LIMIT)
+    .slice(0, UNREADY_NODES_LIMIT)
     .map(unchangedNode);
   return decisions.flatMap((decision): readonly Parcel[] => {
     if (decision.type === 'placed' || !hasVictims(decision)) return [];
@@ -265,7 +265,7 @@ export function preemptions(
     const { uid, namespace, name } = pending.pod.metadata ?? {};
     const words = 'default-scheduler: preempting to accommodate a higher priority pod';
     const compare = [unchangedRecord(traits.name, use.record), ...stillAway];
-    const parcelOf = (victims: Rescue['victims']): Parcel => ({
+    const parcelOf = (victims: Nomination['victims']): Parcel => ({
       pods: [],
       writes: victims.map((pod) =>
         podDeletion(disrupted(pod, 'PreemptionByScheduler', words, nowMs), nowMs),

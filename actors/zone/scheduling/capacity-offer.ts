@@ -10,7 +10,7 @@ import { pendingPod } from './demand.ts';
 import { pricesOf, tranchesOf } from './prices.ts';
 import { schedule } from './schedule.ts';
 
-export interface OfferWish {
+export interface OfferInput {
   /** A pod as the workload would make it. */
   readonly pod: Pod;
   /** The result of `runtimeHandlerOf` for it. */
@@ -20,7 +20,7 @@ export interface OfferWish {
   readonly running: readonly Stored<'Pod'>[];
 }
 
-export function offerFor(view: ClusterView, { pod, handler, count, running }: OfferWish): Offer {
+export function offerFor(view: ClusterView, { pod, handler, count, running }: OfferInput): Offer {
   const wanted = Array.from({ length: count }, (_, at) => {
     const name = `${pod.metadata?.name}-${at}`;
     return pendingPod({ ...pod, metadata: { ...pod.metadata, name, uid: name } }, handler);

@@ -10,7 +10,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { isPodHolding } from '../../kinds/pod/pod-status.ts';
 import type { ClusterView, NodeView } from './cluster-view.ts';
 import { nodeTraits, nodeUse } from './cluster-view.ts';
-import type { Census } from './affinity/pod-counts.ts';
+import type { PodCounts } from './affinity/pod-counts.ts';
 import type { PendingPod } from './demand.ts';
 import { deviceView } from './devices/device-view.ts';
 import { healthyPodsOf } from './healthy-pods.ts';
@@ -21,7 +21,7 @@ export interface ClusterSources {
   /** The store with the allocation records. */
   readonly records: StoreView;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
-  readonly census: Census;
+  readonly census: PodCounts;
   readonly nominated: () => readonly PendingPod[];
 }
 

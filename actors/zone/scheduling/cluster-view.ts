@@ -9,7 +9,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import type { Labels } from '../../kinds/values/label-selectors.ts';
 import { fullImageName } from '../../kinds/values/image-reference.ts';
 import type { JobView } from './batch/gangs.ts';
-import type { Census } from './affinity/pod-counts.ts';
+import type { PodCounts } from './affinity/pod-counts.ts';
 import type { PendingPod } from './demand.ts';
 import type { DeviceView } from './devices/device-view.ts';
 import type { StorageView } from './storage-view.ts';
@@ -67,7 +67,7 @@ export interface NodeView {
 export interface ClusterView extends JobView {
   readonly nodes: readonly NodeView[];
   /** Counts the pods that run already. */
-  readonly census: Census;
+  readonly census: PodCounts;
   readonly labelsOfNamespace: (name: string) => Labels;
   readonly storage: StorageView;
   readonly devices: DeviceView;

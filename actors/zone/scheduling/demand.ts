@@ -9,8 +9,8 @@ import { claimNameFor, podClaims } from '../../kinds/pod/device-claims.ts';
 import { podRequests } from '../../kinds/pod/pod-requests.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
-import { companyOf } from './affinity/terms.ts';
-import type { Company } from './affinity/terms.ts';
+import { affinityTermsOf } from './affinity/terms.ts';
+import type { AffinityTerms } from './affinity/terms.ts';
 
 type PreferredTerms = NonNullable<
   NonNullable<Affinity['nodeAffinity']>['preferredDuringSchedulingIgnoredDuringExecution']
@@ -38,7 +38,7 @@ export interface PendingPod {
   readonly pod: Stored<'Pod'>;
   readonly demand: Demand;
   /** The pod's affinity and topology spread terms. */
-  readonly company: Company;
+  readonly company: AffinityTerms;
   /** Pods of the same group are spread out: those of one controller, or with the same labels. */
   readonly group: string;
   /** The names of the claims that it uses. */
@@ -92,7 +92,7 @@ export function pendingPod(pod: Stored<'Pod'>, handler: string | undefined): Pen
   return {
     pod,
     demand,
-    company: companyOf(pod),
+    company: affinityTermsOf(pod),
     group,
     claims,
     likeness: isAlone ? `${likeness} ${pod.metadata?.uid}` : likeness,

@@ -9,7 +9,7 @@ import type { ClusterView } from './cluster-view.ts';
 import type { Term } from './affinity/terms.ts';
 import type { PendingPod } from './demand.ts';
 import { explain, tally } from './reasons.ts';
-import type { Verdict } from './schedule.ts';
+import type { FilterVerdict } from './schedule.ts';
 import { verdictsOn } from './schedule.ts';
 
 export interface NodeExplanation {
@@ -20,7 +20,7 @@ export interface NodeExplanation {
 }
 
 /** A waiting Job's position in the queue. */
-export interface QueuePlace {
+export interface QueuePosition {
   /** From 1. */
   readonly place: number;
   readonly length: number;
@@ -31,7 +31,7 @@ export interface QueuePlace {
 export interface Explanation {
   readonly summary: string;
   readonly nodes: readonly NodeExplanation[];
-  readonly queue?: QueuePlace;
+  readonly queue?: QueuePosition;
 }
 
 export function explainPod(view: ClusterView, pending: PendingPod): Explanation {
@@ -63,7 +63,7 @@ function settledSummary(pod: Stored<'Pod'>): string | undefined {
     : `It waits for the scheduler ${schedulerName}, which is not part of the cluster.`;
 }
 
-function waitingSummary({ status }: Stored<'Pod'>, verdicts: readonly Verdict[]): string {
+function waitingSummary({ status }: Stored<'Pod'>, verdicts: readonly FilterVerdict[]): string {
   const reasons = verdicts.flatMap(({ reason }) => (reason === undefined ? [] : [reason]));
   const free = verdicts.length - reasons.length;
   if (free > 0) return `It waits, but ${free} of ${verdicts.length} nodes can take it: it is next.`;
@@ -74,7 +74,7 @@ function waitingSummary({ status }: Stored<'Pod'>, verdicts: readonly Verdict[])
     : `${sentence} Less important pods make room for it on node ${nominatedNodeName}.`;
 }
 
-type Remedy = (pending: PendingPod, verdict: Verdict) => string | undefined;
+type Remedy = (pending: PendingPod, verdict: FilterVerdict) => string | undefined;
 
 /** By the beginning of the reason. */
 const REMEDIES: readonly (readonly [string, Remedy])[] = [
@@ -89,7 +89,7 @@ const REMEDIES: readonly (readonly [string, Remedy])[] = [
     'node(s) only offered the driver',
     () => 'add `runtimeClassName: process`, or a container engine',
   ],
-  ['Insufficient ', roomRemedy],
+  ['Insufficient ', capacityRemedy],
   ['Too many pods', () => 'end or move one of its pods'],
   [
     "node(s) didn't have free ports",
@@ -110,13 +110,17 @@ const REMEDIES: readonly (readonly [string, Remedy])[] = [
   ["node(s) didn't match pod topology spread constraints", spreadRemedy],
 ];
 
-const remedyFor = (pending: PendingPod, verdict: Verdict, reason: string): string | undefined =>
+const remedyFor = (
+  pending: PendingPod,
+  verdict: FilterVerdict,
+  reason: string,
+): string | undefined =>
   REMEDIES.find(([start]) => reason.startsWith(start))?.[1](pending, verdict);
 
 const termText = ({ pods, topologyKey }: Term): string =>
   `${formatSelector(pods.selector ?? [])} (by ${topologyKey})`;
 
-function taintRemedy({ demand }: PendingPod, { seat }: Verdict): string {
+function taintRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
   const taints = seat.node.traits.taints.filter(
     (taint) =>
       taint.effect !== 'PreferNoSchedule' &&
@@ -128,7 +132,7 @@ function taintRemedy({ demand }: PendingPod, { seat }: Verdict): string {
   return `let the pod tolerate ${names.join(' and ')}, or take the taint away`;
 }
 
-function selectorRemedy({ demand }: PendingPod, { seat }: Verdict): string {
+function selectorRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
   const { name, labels } = seat.node.traits;
   const missing = Object.entries(demand.nodeSelector)
     .filter(([key, value]) => labels[key] !== value)
@@ -144,7 +148,7 @@ function roundBytes(bytes: number): number {
   return bytes - (bytes % unit);
 }
 
-function roomRemedy({ demand }: PendingPod, { seat, reason }: Verdict): string {
+function capacityRemedy({ demand }: PendingPod, { seat, reason }: FilterVerdict): string {
   const name = (reason ?? '').replace('Insufficient ', '');
   const { cpuMillis, memoryBytes, storageBytes = 0, others = {} } = demand.allocation;
   const amounts: Readonly<Record<string, readonly [number, number, (amount: number) => string]>> = {
@@ -156,7 +160,7 @@ function roomRemedy({ demand }: PendingPod, { seat, reason }: Verdict): string {
   return `it asks for ${text(wanted)}, and ${left > 0 ? text(left) : 'nothing'} is free`;
 }
 
-function spreadRemedy({ company }: PendingPod, { seat }: Verdict): string {
+function spreadRemedy({ company }: PendingPod, { seat }: FilterVerdict): string {
   const { labels, name } = seat.node.traits;
   const required = company.spreads.filter(({ isRequired }) => isRequired);
   const unlabelled = required.find(({ topologyKey }) => labels[topologyKey] === undefined);

@@ -7,7 +7,7 @@ import type { NodeTraits } from './cluster-view.ts';
 import { EMBEDDED_DRIVER } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 import { matchesNodeSelector } from '../../kinds/pod/node-affinity.ts';
-import type { Seat } from './node-state.ts';
+import type { NodeState } from './node-state.ts';
 
 /** Facts about the whole zone that the filters need. */
 export interface ZoneTraits {
@@ -77,7 +77,7 @@ export function refusedByTraits(
 }
 
 /** Why the remaining resources of a node are not enough; a resource that the pod does not request is never missing. */
-export function refusedByRoom({ allocation }: Demand, seat: Seat): string | undefined {
+export function refusedByResources({ allocation }: Demand, seat: NodeState): string | undefined {
   const { cpuMillis, memoryBytes, storageBytes = 0, others, hostPorts } = allocation;
   if (seat.pods < 1) return 'Too many pods';
   if (cpuMillis > 0 && cpuMillis > seat.cpuMillis) return 'Insufficient cpu';

@@ -4,7 +4,7 @@ import { isAnyTaken } from '../../kinds/pod/host-ports.ts';
 import type { PodAllocation } from '../../kinds/pod/pod-requests.ts';
 import type { NodeView } from './cluster-view.ts';
 
-export interface Seat {
+export interface NodeState {
   readonly node: NodeView;
   /** The node's index in the batch. */
   readonly at: number;
@@ -20,12 +20,12 @@ export interface Seat {
 }
 
 /** A node state that only the batch that created it may change. */
-export interface OpenSeat extends Seat {
+export interface OpenNodeState extends NodeState {
   readonly take: (allocation: PodAllocation) => void;
 }
 
 /** A class, because each batch makes one for every node of the zone, and few of them get a pod. */
-class NodeSeat implements OpenSeat {
+class BatchNodeState implements OpenNodeState {
   readonly node: NodeView;
   readonly at: number;
   cpuMillis: number;
@@ -72,4 +72,5 @@ class NodeSeat implements OpenSeat {
   }
 }
 
-export const openSeat = (node: NodeView, at: number): OpenSeat => new NodeSeat(node, at);
+export const openNodeState = (node: NodeView, at: number): OpenNodeState =>
+  new BatchNodeState(node, at);

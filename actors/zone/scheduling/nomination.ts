@@ -6,22 +6,26 @@ import { rivalsOf } from './batch/gangs.ts';
 import { hasWaitedLong } from './batch/reservations.ts';
 import type { PendingPod } from './demand.ts';
 import type { Alike, Batch } from './open-batch.ts';
-import { refusedForGood, reserve } from './open-batch.ts';
-import { findRescue, keptRescue, mayEndOthers, mayPreempt } from './preemption.ts';
-import type { Rescue, RoomSearch, Search } from './preemption.ts';
+import { refusedPermanently, reserve } from './open-batch.ts';
+import { findNomination, keptNomination, mayEndOthers, mayPreempt } from './preemption.ts';
+import type { Nomination, CapacitySearch, Search } from './preemption.ts';
 import { firmnessOf, rankOf } from './priority.ts';
-import { roomPoints } from './scores.ts';
-import type { Seat } from './node-state.ts';
+import { resourcePoints } from './scores.ts';
+import type { NodeState } from './node-state.ts';
 
 /**
  * Finds victims to preempt, or capacity to reserve. The capacity is reserved at once, so that the next pod does not
  * count on it.
  */
-export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescue | undefined {
+export function nominationOf(
+  batch: Batch,
+  pending: PendingPod,
+  alike: Alike,
+): Nomination | undefined {
   const { view, company, taken, victims, keptRoom } = batch;
   const { pod } = pending;
   if (!view.allowsPreemption) return undefined;
-  const room: RoomSearch = {
+  const room: CapacitySearch = {
     view,
     isVictim: (one) => victims.has(one),
     reservedOn: (seat) => batch.reserved.get(seat) ?? [],
@@ -29,7 +33,7 @@ export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescu
       alike.rules === undefined ||
       company.without(gone, seat, () => alike.rules!.refuses(seat) === undefined),
   };
-  const named = namedRescue(batch, room, pending);
+  const named = existingNomination(batch, room, pending);
   if (named !== undefined) return keep(batch, pending, named);
   if (alike.isHopeless) return undefined;
   const isRival =
@@ -41,7 +45,7 @@ export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescu
   if (alike.rules !== undefined && victims.size > 0) return undefined;
   const from = Math.floor(batch.random.float() * batch.seats.length);
   const seats = [...batch.seats.slice(from), ...batch.seats.slice(0, from)].filter(
-    (seat) => !taken.has(seat) && refusedForGood(batch, pending, seat) === undefined,
+    (seat) => !taken.has(seat) && refusedPermanently(batch, pending, seat) === undefined,
   );
   const search: Search = {
     ...room,
@@ -50,13 +54,13 @@ export function rescueOf(batch: Batch, pending: PendingPod, alike: Alike): Rescu
     passes: () => false,
   };
   const rescue =
-    (canPreempt ? findRescue(search, pending) : undefined) ??
-    (canKeep ? findRescue(keepingRoom(search, pending), pending) : undefined);
+    (canPreempt ? findNomination(search, pending) : undefined) ??
+    (canKeep ? findNomination(reservationSearch(search, pending), pending) : undefined);
   alike.isHopeless = rescue === undefined;
   return rescue && keep(batch, pending, rescue);
 }
 
-function keep(batch: Batch, pending: PendingPod, rescue: Rescue): Rescue {
+function keep(batch: Batch, pending: PendingPod, rescue: Nomination): Nomination {
   for (const victim of rescue.victims) batch.victims.add(victim);
   reserve(batch, pending, batch.seats[rescue.seat.at]!);
   batch.keptRoom.keep(pending.pod);
@@ -64,16 +68,22 @@ function keep(batch: Batch, pending: PendingPod, rescue: Rescue): Rescue {
 }
 
 /** The pod keeps its nominated node, whatever happened to similar pods. */
-function namedRescue(batch: Batch, room: RoomSearch, pending: PendingPod): Rescue | undefined {
+function existingNomination(
+  batch: Batch,
+  room: CapacitySearch,
+  pending: PendingPod,
+): Nomination | undefined {
   const seat = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
-  const isLost = seat === undefined || refusedForGood(batch, pending, seat) !== undefined;
-  return isLost ? undefined : keptRescue(room, pending, seat);
+  const isLost = seat === undefined || refusedPermanently(batch, pending, seat) !== undefined;
+  return isLost ? undefined : keptNomination(room, pending, seat);
 }
 
 /** Where the pod fits once all Jobs have ended: its nominated node, or else the node with the most free capacity. */
-function keepingRoom(search: Search, { pod, demand }: PendingPod): Search {
-  const pointsOf = (seat: Seat): number =>
-    seat.node.traits.name === pod.status?.nominatedNodeName ? Infinity : roomPoints(demand, seat);
+function reservationSearch(search: Search, { pod, demand }: PendingPod): Search {
+  const pointsOf = (seat: NodeState): number =>
+    seat.node.traits.name === pod.status?.nominatedNodeName
+      ? Infinity
+      : resourcePoints(demand, seat);
   const seats = search.seats
     .map((seat) => ({ seat, points: pointsOf(seat) }))
     .sort((a, b) => b.points - a.points)

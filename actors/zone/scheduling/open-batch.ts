@@ -2,13 +2,13 @@
 
 import type { Random } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { createKeptRoom } from './batch/reservations.ts';
-import type { KeptRoom } from './batch/reservations.ts';
+import { createJobReservations } from './batch/reservations.ts';
+import type { JobReservations } from './batch/reservations.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { ownedBy } from './affinity/pod-counts.ts';
 import type { Counts } from './affinity/pod-counts.ts';
-import { companyOfBatch } from './affinity/affinity-and-topology-spread.ts';
-import type { CompanyOfBatch, CompanyRules } from './affinity/affinity-and-topology-spread.ts';
+import { batchAffinity } from './affinity/affinity-and-topology-spread.ts';
+import type { BatchAffinity, AffinityRules } from './affinity/affinity-and-topology-spread.ts';
 import type { PendingPod } from './demand.ts';
 import { createDeviceChoices } from './devices/device-choice.ts';
 import type { DeviceChoices } from './devices/device-choice.ts';
@@ -17,8 +17,8 @@ import { refusedByTraits } from './filters.ts';
 import type { Reserved } from './preemption.ts';
 import type { Ranking } from './ranking.ts';
 import type { Tally } from './reasons.ts';
-import type { OpenSeat, Seat } from './node-state.ts';
-import { openSeat } from './node-state.ts';
+import type { OpenNodeState, NodeState } from './node-state.ts';
+import { openNodeState } from './node-state.ts';
 import { createVolumeChoices } from './volume-choice.ts';
 import type { VolumeChoices } from './volume-choice.ts';
 
@@ -32,18 +32,18 @@ export interface Neighbours {
   readonly add: (node: string, domain: string, pods: number) => void;
 }
 
-export interface Place {
+export interface RankedDomain {
   /** The failure domain. */
   readonly domain: string;
   /** Any node of the domain; they are all equivalent for topology rules. */
-  readonly sample: OpenSeat;
+  readonly sample: OpenNodeState;
   readonly ranking: Ranking;
 }
 
 /** What pods with the same demand and group share. */
 export interface Alike {
   /** The affinity and spread rules that apply; undefined if there are none. */
-  readonly rules: CompanyRules | undefined;
+  readonly rules: AffinityRules | undefined;
   /** Set once no node is left: later pods of the same kind cannot be placed in this batch either. */
   reasons: Tally | undefined;
   /** The number of placements at that time. With rules, a later one may help. */
@@ -55,24 +55,24 @@ export interface Alike {
 export interface Batch {
   readonly view: ClusterView;
   readonly zone: ZoneTraits;
-  readonly seats: readonly OpenSeat[];
+  readonly seats: readonly OpenNodeState[];
   readonly neighboursOf: (group: string) => Neighbours;
   readonly volumes: VolumeChoices;
   readonly devices: DeviceChoices;
-  readonly company: CompanyOfBatch;
+  readonly company: BatchAffinity;
   readonly random: Random;
   /** By likeness. */
   readonly known: Map<string, Alike>;
   /** By demand, and by the topology keys that divide the nodes into domains. */
-  readonly ranked: Map<string, readonly Place[]>;
-  readonly seatOf: (node: string) => OpenSeat | undefined;
+  readonly ranked: Map<string, readonly RankedDomain[]>;
+  readonly seatOf: (node: string) => OpenNodeState | undefined;
   /** Whether all pods are bound or none. */
   readonly isGang: boolean;
   /** The nodes that got a pod in this batch. */
-  readonly taken: Set<Seat>;
+  readonly taken: Set<NodeState>;
   /** Capacity reserved for nominated pods, which less important pods do not get, and for pods placed in this batch. */
-  readonly reserved: Map<Seat, Reserved>;
-  readonly keptRoom: KeptRoom;
+  readonly reserved: Map<NodeState, Reserved>;
+  readonly keptRoom: JobReservations;
   /** The running pods that were chosen for preemption. */
   readonly victims: Set<Stored<'Pod'>>;
   placed: number;
@@ -106,7 +106,7 @@ export function openBatch(
   random: Random,
   isGang = false,
 ): Batch {
-  const seats = view.nodes.map(openSeat);
+  const seats = view.nodes.map(openNodeState);
   const seatOf = new Map(seats.map((seat) => [seat.node.traits.name, seat]));
   const groups = new Map<string, Neighbours>();
   const neighboursOf = (group: string): Neighbours => {
@@ -120,7 +120,7 @@ export function openBatch(
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
   const isReady = (node: string): boolean => seatOf.get(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);
-  const company = companyOfBatch(view.census, view.labelsOfNamespace, seats, pods);
+  const company = batchAffinity(view.census, view.labelsOfNamespace, seats, pods);
   return {
     view,
     zone: { offersOtherDrivers },
@@ -136,7 +136,7 @@ export function openBatch(
     isGang,
     taken: new Set(),
     reserved: new Map(),
-    keptRoom: createKeptRoom(
+    keptRoom: createJobReservations(
       view,
       view.nominated.map(({ pod }) => pod),
     ),
@@ -146,17 +146,17 @@ export function openBatch(
 }
 
 /** Refusals that do not depend on free resources. */
-export const refusedForGood = (
+export const refusedPermanently = (
   { zone, volumes, devices }: Batch,
   pending: PendingPod,
-  { node }: OpenSeat,
+  { node }: OpenNodeState,
 ): string | undefined =>
   refusedByTraits(pending.demand, node.traits, zone) ??
   volumes.refuses(pending, node) ??
   devices.refuses(pending, node);
 
 /** Records the reservation. Returns whether it is new. */
-export function note(batch: Batch, { pod, demand }: PendingPod, seat: OpenSeat): boolean {
+export function note(batch: Batch, { pod, demand }: PendingPod, seat: OpenNodeState): boolean {
   const uid = pod.metadata?.uid ?? '';
   const others = batch.reserved.get(seat) ?? [];
   if (others.some((one) => one.uid === uid)) return false;
@@ -164,6 +164,6 @@ export function note(batch: Batch, { pod, demand }: PendingPod, seat: OpenSeat):
   return true;
 }
 
-export function reserve(batch: Batch, pending: PendingPod, seat: OpenSeat): void {
+export function reserve(batch: Batch, pending: PendingPod, seat: OpenNodeState): void {
   if (note(batch, pending, seat)) seat.take(pending.demand.allocation);
 }

@@ -9,10 +9,10 @@
 import sortedBtree from 'sorted-btree';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
-const FIRST_REST_MS = 50;
-const LAST_REST_MS = 10_000;
+const FIRST_BACKOFF_MS = 50;
+const BACKOFF_LIMIT_MS = 10_000;
 /** A waiting pod is tried again after this time even if nothing has changed, in case a change was missed. */
-export const LONGEST_REST_MS = 300_000;
+export const RECHECK_INTERVAL_MS = 300_000;
 
 interface Waiting {
   readonly key: string;
@@ -65,7 +65,7 @@ const byMoment =
     a[what] - b[what] || (a.key < b.key ? -1 : Number(a.key > b.key));
 
 /** A sorted set of pods, which can also be removed by key. */
-function createLine<T extends Waiting>(order: (a: T, b: T) => number) {
+function createSortedQueue<T extends Waiting>(order: (a: T, b: T) => number) {
   const line = new sortedBtree.default<T, undefined>(undefined, order);
   const known = new Map<string, T>();
   const remove = (key: string): boolean => {
@@ -87,13 +87,13 @@ function createLine<T extends Waiting>(order: (a: T, b: T) => number) {
 
 /** Stores only the keys of pods, so its size is bounded by their number in the zone. */
 export function createPodQueue(): PodQueue {
-  const eager = createLine<Waiting>(before);
+  const eager = createSortedQueue<Waiting>(before);
   /** The pods for which nothing has changed since they were tried. */
-  const resting = createLine<Resting>(byMoment('dueMs'));
+  const resting = createSortedQueue<Resting>(byMoment('dueMs'));
   /** Those of them that are blocked by pod affinity or topology spread, which a new pod may help. */
-  const lonely = createLine<Resting>(byMoment('dueMs'));
+  const lonely = createSortedQueue<Resting>(byMoment('dueMs'));
   /** The pods for which something has changed. They are tried after their back-off. */
-  const stirred = createLine<Resting>(byMoment('notBeforeMs'));
+  const stirred = createSortedQueue<Resting>(byMoment('notBeforeMs'));
   const failures = new Map<string, number>();
 
   const forget = (key: string): void => {
@@ -119,13 +119,13 @@ export function createPodQueue(): PodQueue {
       if (eager.has(key)) return;
       const failed = failures.get(key) ?? 0;
       failures.set(key, failed + 1);
-      const restMs = Math.min(FIRST_REST_MS * 2 ** failed, LAST_REST_MS);
+      const restMs = Math.min(FIRST_BACKOFF_MS * 2 ** failed, BACKOFF_LIMIT_MS);
       for (const line of [resting, lonely, stirred]) line.remove(key);
       const line = awaitsCompany ? lonely : resting;
       line.add({
         ...waiting(key, pod),
         notBeforeMs: nowMs + restMs,
-        dueMs: nowMs + LONGEST_REST_MS,
+        dueMs: nowMs + RECHECK_INTERVAL_MS,
       });
     },
     stir: (whom = 'all') => {

@@ -1,7 +1,7 @@
 // Preemption: chooses the victims for a more important pod that found no node. They are on one node, as few and as
 // unimportant as possible, and violate a disruption budget only if nothing else helps. Kubernetes uses the same order.
 
-import { lackOfRoom } from '../../objects/scheduling/allocation.ts';
+import { insufficientResources } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { parseTimestamp } from '../../kinds/meta/meta.ts';
@@ -12,22 +12,22 @@ import type { ClusterView } from './cluster-view.ts';
 import { wholeGangs } from './batch/gangs.ts';
 import type { PendingPod } from './demand.ts';
 import { firmnessOf, rankOf } from './priority.ts';
-import type { Seat } from './node-state.ts';
+import type { NodeState } from './node-state.ts';
 
 type Pod = Stored<'Pod'>;
 
 /** The most nodes that are searched for victims for one pod; in a larger zone, a random part of it. */
 const NODES_LIMIT = 500;
 /** Pods that will terminate within this time are waited for. */
-const PATIENCE_MS = 60_000;
+const TERMINATION_WAIT_MS = 60_000;
 /** A pod that still exists this long after its termination deadline is stuck. */
 const STUCK_MS = 60_000;
 /** The maximum number of pods to preempt at once; if more must go, the rest follows with the next decision. */
 export const VICTIMS_LIMIT = 40;
 
 /** The node on which a waiting pod will have capacity. */
-export interface Rescue {
-  readonly seat: Seat;
+export interface Nomination {
+  readonly seat: NodeState;
   /** The pods to preempt; none if it is enough to wait for pods that are already terminating. */
   readonly victims: readonly Pod[];
 }
@@ -38,19 +38,19 @@ export type Reserved = readonly { readonly uid: string; readonly allocation: Pod
 export interface Search {
   readonly view: ClusterView;
   /** The nodes that only lack capacity, or are refused because of the pods on them. */
-  readonly seats: readonly Seat[];
+  readonly seats: readonly NodeState[];
   /** Whether a pod is already the victim of another pod, and so is as good as gone. */
   readonly isVictim: (pod: Pod) => boolean;
-  readonly reservedOn: (seat: Seat) => Reserved;
+  readonly reservedOn: (seat: NodeState) => Reserved;
   /** Whether a running pod may be preempted for the waiting one. */
   readonly yields: (pod: Pod) => boolean;
   /** Whether a running pod is waited for, because it ends by itself. */
   readonly passes: (pod: Pod) => boolean;
   /** Whether the pod's affinity and spread rules would allow this node if these pods were gone. */
-  readonly suits: (seat: Seat, gone: readonly Pod[]) => boolean;
+  readonly suits: (seat: NodeState, gone: readonly Pod[]) => boolean;
 }
 
-interface Candidate extends Rescue {
+interface Candidate extends Nomination {
   /** From the most to the least significant criterion; lower is better. */
   readonly cost: readonly number[];
 }
@@ -62,18 +62,18 @@ export const mayPreempt = ({ census }: ClusterView, { pod }: PendingPod): boolea
   rankOf(pod) > census.lowestFirmness() && mayEndOthers(pod);
 
 /** What is needed to evaluate a node, regardless of which pods may be preempted. */
-export type RoomSearch = Pick<Search, 'view' | 'isVictim' | 'reservedOn' | 'suits'>;
+export type CapacitySearch = Pick<Search, 'view' | 'isVictim' | 'reservedOn' | 'suits'>;
 
 /**
  * The pod's nominated node, as long as the pods terminating there free enough capacity. However long they take, the
  * node is not given up for another one, where more pods would have to be preempted.
  */
-export function keptRescue(
-  search: RoomSearch,
+export function keptNomination(
+  search: CapacitySearch,
   pending: PendingPod,
-  seat: Seat,
-): Rescue | undefined {
-  const { tenants, fitsBeside } = roomOn(search, pending, seat);
+  seat: NodeState,
+): Nomination | undefined {
+  const { tenants, fitsBeside } = capacityOn(search, pending, seat);
   const staying = tenants.filter(
     (pod) => !search.isVictim(pod) && (!isPodTerminating(pod) || isStuck(pod, search.view.nowMs)),
   );
@@ -84,13 +84,13 @@ const endsAtMs = ({ metadata }: Pod): number => parseTimestamp(metadata?.deletio
 
 const isStuck = (pod: Pod, nowMs: number): boolean => endsAtMs(pod) + STUCK_MS < nowMs;
 
-interface Room {
+interface NodeCapacity {
   readonly tenants: readonly Pod[];
   /** Whether the pod could be there if only these stayed. */
   readonly fitsBeside: (staying: readonly Pod[]) => boolean;
 }
 
-function roomOn(search: RoomSearch, pending: PendingPod, seat: Seat): Room {
+function capacityOn(search: CapacitySearch, pending: PendingPod, seat: NodeState): NodeCapacity {
   const { traits, node } = seat.node;
   const tenants = search.view.podsOn(traits.name);
   const reserved = search.reservedOn(seat).filter(({ uid }) => uid !== pending.pod.metadata?.uid);
@@ -100,14 +100,15 @@ function roomOn(search: RoomSearch, pending: PendingPod, seat: Seat): Room {
       ...reserved.map(({ uid, allocation }) => [uid, allocation] as const),
     ];
     const hasRoom =
-      lackOfRoom(node, Object.fromEntries(held), [pending.demand.allocation]).length === 0;
+      insufficientResources(node, Object.fromEntries(held), [pending.demand.allocation]).length ===
+      0;
     const isGone = (pod: Pod): boolean => !staying.includes(pod);
     return hasRoom && search.suits(seat, tenants.filter(isGone));
   };
   return { tenants, fitsBeside };
 }
 
-export function findRescue(search: Search, pending: PendingPod): Rescue | undefined {
+export function findNomination(search: Search, pending: PendingPod): Nomination | undefined {
   const { view } = search;
   const allowed = allowance(search);
   let best: Candidate | undefined;
@@ -127,16 +128,16 @@ const firstOf = (view: ClusterView, victims: readonly Pod[]): readonly Pod[] =>
 function candidateOn(
   search: Search,
   pending: PendingPod,
-  seat: Seat,
+  seat: NodeState,
   allowed: Allowance,
 ): Candidate | undefined {
   const { view } = search;
-  const { tenants, fitsBeside } = roomOn(search, pending, seat);
+  const { tenants, fitsBeside } = capacityOn(search, pending, seat);
   const isLeaving = (pod: Pod): boolean =>
     search.isVictim(pod) ||
     search.passes(pod) ||
     (isPodTerminating(pod) &&
-      endsAtMs(pod) <= view.nowMs + PATIENCE_MS &&
+      endsAtMs(pod) <= view.nowMs + TERMINATION_WAIT_MS &&
       !isStuck(pod, view.nowMs));
   const others = tenants.filter((pod) => !isLeaving(pod));
   if (fitsBeside(others)) return { seat, victims: [], cost: [] };

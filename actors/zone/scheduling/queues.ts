@@ -11,13 +11,17 @@ import { amountsOf } from './batch/dominant-share.ts';
 import type { PodQueue } from './pod-queue.ts';
 import { priorityOf } from './priority.ts';
 
-export interface Lines {
+export interface SchedulerQueues {
   /** The batch queue, for pods of Jobs. */
   readonly jobs: JobQueue;
   readonly others: PodQueue;
 }
 
-export function addPod({ jobs, others }: Lines, view: ObjectView, pod: Stored<'Pod'>): void {
+export function addPod(
+  { jobs, others }: SchedulerQueues,
+  view: ObjectView,
+  pod: Stored<'Pod'>,
+): void {
   const { namespace = '', name } = pod.metadata ?? {};
   const key = workKey(namespace, name);
   const job = jobOf(pod);
@@ -31,7 +35,10 @@ export function addPod({ jobs, others }: Lines, view: ObjectView, pod: Stored<'P
 }
 
 /** A gang may have become complete because fewer pods are wanted. */
-export function jobChanged({ jobs }: Lines, { object, previous }: ObjectChange<'Job'>): 'quiet' {
+export function jobChanged(
+  { jobs }: SchedulerQueues,
+  { object, previous }: ObjectChange<'Job'>,
+): 'quiet' {
   if (object !== undefined && previous !== undefined && podsAtOnce(object) < podsAtOnce(previous)) {
     jobs.renew(object.metadata?.uid ?? '');
   }

@@ -1,20 +1,20 @@
 // Ranks the nodes of one failure domain by score, for all pods with the same demand: a binary heap that scores outdated
 // entries again.
 
-import type { OpenSeat } from './node-state.ts';
+import type { OpenNodeState } from './node-state.ts';
 
 export interface Ranked {
-  readonly seat: OpenSeat;
+  readonly seat: OpenNodeState;
   /** The score, computed when the node state had this `version`. */
   points: number;
   version: number;
 }
 
 /** Computes a node's score; undefined when it can take no more such pods. */
-export type Judge = (seat: OpenSeat) => number | undefined;
+export type ScoreNode = (seat: OpenNodeState) => number | undefined;
 
 export interface Best {
-  readonly seat: OpenSeat;
+  readonly seat: OpenNodeState;
   readonly points: number;
 }
 
@@ -23,7 +23,7 @@ export interface Ranking {
    * The node with the highest current score, minus its cost for this particular pod, which is Infinity where the pod
    * cannot run. This is fast while few nodes have a cost. Full nodes are dropped on the way.
    */
-  readonly best: (costOf: (seat: OpenSeat) => number) => Best | undefined;
+  readonly best: (costOf: (seat: OpenNodeState) => number) => Best | undefined;
 }
 
 function siftUp(heap: Ranked[], from: number): void {
@@ -54,7 +54,7 @@ function siftDown(heap: Ranked[], from: number): void {
  * Each placement lowers a node's score (except slightly where it evens out the use), so an outdated score is too high.
  * It is enough to score the top entry again until it is current; the others need not be looked at.
  */
-export function createRanking(entries: readonly Ranked[], judge: Judge): Ranking {
+export function createRanking(entries: readonly Ranked[], judge: ScoreNode): Ranking {
   const heap = [...entries];
   for (let at = (heap.length >> 1) - 1; at >= 0; at--) siftDown(heap, at);
   const dropTop = (): void => {

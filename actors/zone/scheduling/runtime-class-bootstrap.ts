@@ -1,10 +1,10 @@
 // Creates the RuntimeClass `process` once per zone. Pods that choose it run as processes of their machine.
 
-import type { Founding } from '../duties/bootstrap-controller.ts';
+import type { BootstrapObject } from '../duties/bootstrap-controller.ts';
 
 const PROCESS_CLASS = 'process';
 
-export const runtimeClassFounding: Founding<'RuntimeClass'> = {
+export const runtimeClassBootstrap: BootstrapObject<'RuntimeClass'> = {
   duty: 'runtime-class',
   key: '/skein/runtimes/founded',
   kind: 'RuntimeClass',

@@ -12,18 +12,18 @@ import type { ClusterView } from './cluster-view.ts';
 import type { PendingPod } from './demand.ts';
 import { CANNOT_ALLOCATE } from './devices/device-choice.ts';
 import type { DeviceChoice } from './devices/device-choice.ts';
-import { refusedByRoom } from './filters.ts';
+import { refusedByResources } from './filters.ts';
 import type { Alike, Batch } from './open-batch.ts';
-import { note, openBatch, refusedForGood, reserve } from './open-batch.ts';
+import { note, openBatch, refusedPermanently, reserve } from './open-batch.ts';
 import { choiceFor } from './topology-domains.ts';
-import type { CompanyRules } from './affinity/affinity-and-topology-spread.ts';
-import type { Rescue } from './preemption.ts';
+import type { AffinityRules } from './affinity/affinity-and-topology-spread.ts';
+import type { Nomination } from './preemption.ts';
 import { rankOf } from './priority.ts';
 import type { Tally } from './reasons.ts';
 import { tally } from './reasons.ts';
-import { rescueOf } from './nomination.ts';
+import { nominationOf } from './nomination.ts';
 import { DOMAIN_POINTS, PREFERENCE_POINTS } from './scores.ts';
-import type { OpenSeat, Seat } from './node-state.ts';
+import type { OpenNodeState, NodeState } from './node-state.ts';
 import type { VolumeChoice } from './volume-choice.ts';
 
 export type Decision =
@@ -41,12 +41,12 @@ export type Decision =
       readonly pending: PendingPod;
       readonly reasons: Tally;
       /** The node on which the pod will have capacity once other pods have ended; undefined if there is none. */
-      readonly rescue: Rescue | undefined;
+      readonly rescue: Nomination | undefined;
       /** Whether the pod belongs to a gang in which some pod found no node. */
       readonly isGang?: boolean;
     };
 
-function bestSeat(batch: Batch, alike: Alike, pending: PendingPod): OpenSeat | undefined {
+function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeState | undefined {
   const { inDomain } = batch.neighboursOf(pending.group);
   const { rules } = alike;
   const choice = choiceFor(batch, pending, rules);
@@ -56,7 +56,7 @@ function bestSeat(batch: Batch, alike: Alike, pending: PendingPod): OpenSeat | u
       : choice.places.filter(({ sample }) => !rules.refusesPlace(sample));
   const likings = rules?.hasWishes === true ? rules.likings(places.map((one) => one.sample)) : [];
   const costOf = domainCost(pending, alike, inDomain);
-  let best: OpenSeat | undefined;
+  let best: OpenNodeState | undefined;
   let bestPoints = -Infinity;
   for (const [at, { domain, ranking }] of places.entries()) {
     const top = ranking.best(choice.costOf);
@@ -86,11 +86,11 @@ export function domainCost(
 export const refusedBy = (
   batch: Batch,
   pending: PendingPod,
-  rules: CompanyRules | undefined,
-  seat: OpenSeat,
+  rules: AffinityRules | undefined,
+  seat: OpenNodeState,
 ): string | undefined =>
-  refusedForGood(batch, pending, seat) ??
-  refusedByRoom(pending.demand, seat) ??
+  refusedPermanently(batch, pending, seat) ??
+  refusedByResources(pending.demand, seat) ??
   rules?.refuses(seat);
 
 function reasonsFor(batch: Batch, pending: PendingPod, { rules }: Alike): Tally {
@@ -118,7 +118,7 @@ function alikeOf(batch: Batch, pending: PendingPod): Alike {
   return alike;
 }
 
-function place(batch: Batch, pending: PendingPod, seat: OpenSeat): Decision {
+function place(batch: Batch, pending: PendingPod, seat: OpenNodeState): Decision {
   const { name, domain } = seat.node.traits;
   batch.neighboursOf(pending.group).add(name, domain, 1);
   seat.take(pending.demand.allocation);
@@ -137,11 +137,11 @@ function place(batch: Batch, pending: PendingPod, seat: OpenSeat): Decision {
 
 function decide(batch: Batch, pending: PendingPod): Decision {
   const alike = alikeOf(batch, pending);
-  const seat = alike.reasons === undefined ? bestSeat(batch, alike, pending) : undefined;
+  const seat = alike.reasons === undefined ? bestNode(batch, alike, pending) : undefined;
   if (seat !== undefined) return place(batch, pending, seat);
   alike.reasons ??= reasonsFor(batch, pending, alike);
   alike.refusedAt = batch.placed;
-  const rescue = rescueOf(batch, pending, alike);
+  const rescue = nominationOf(batch, pending, alike);
   return { type: 'unplaced', pending, reasons: alike.reasons, rescue };
 }
 
@@ -156,15 +156,15 @@ function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision |
 }
 
 /** One node's verdict on one pod. */
-export interface Verdict {
-  readonly seat: Seat;
+export interface FilterVerdict {
+  readonly seat: NodeState;
   /** Undefined when the pod could be there. */
   readonly reason: string | undefined;
   /** Which claim on devices cannot be fulfilled there, and why. */
   readonly lack?: string;
 }
 
-export function verdictsOn(view: ClusterView, pending: PendingPod): readonly Verdict[] {
+export function verdictsOn(view: ClusterView, pending: PendingPod): readonly FilterVerdict[] {
   // No node is chosen, so the random seed is irrelevant.
   const batch = openBatch(view, [pending], createSeededRandom(0));
   const rules = batch.company.rulesFor(pending);
@@ -195,7 +195,7 @@ export function scheduleTogether(
   const decisions = decideAll(batch, pods);
   const refused = decisions.find((decision) => decision.type === 'unplaced');
   if (refused === undefined) return decisions;
-  const rescues = decisions.map((decision): Rescue | undefined =>
+  const rescues = decisions.map((decision): Nomination | undefined =>
     decision.type === 'placed'
       ? { seat: batch.seatOf(decision.node)!, victims: [] }
       : decision.rescue,

@@ -11,8 +11,8 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import { unreachable } from '../../../runtime/index.ts';
 import { parseWorkKey, workKey } from '../duties/controller.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
-import { founder } from '../duties/bootstrap-controller.ts';
-import { runtimeClassFounding } from './runtime-class-bootstrap.ts';
+import { bootstrapController } from '../duties/bootstrap-controller.ts';
+import { runtimeClassBootstrap } from './runtime-class-bootstrap.ts';
 import type { DutyDefinition, Fence } from '../duties/duty.ts';
 import { WORK_SUPERVISION, fenceCompare, workName } from '../duties/duty.ts';
 import { noteWrites } from '../duties/event-notes.ts';
@@ -32,14 +32,14 @@ import { inTurn } from './batch/job-order.ts';
 import { createClusterReader } from './cluster-reader.ts';
 import type { ClusterReader } from './cluster-reader.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { createCensus } from './affinity/pod-counts.ts';
+import { createPodCounts } from './affinity/pod-counts.ts';
 import { isPending, pendingPod } from './demand.ts';
 import type { PendingPod } from './demand.ts';
 import { createPodQueue } from './pod-queue.ts';
 import { planRound } from './round.ts';
 import type { Decision } from './schedule.ts';
 import { addPod, jobChanged } from './queues.ts';
-import type { Lines } from './queues.ts';
+import type { SchedulerQueues } from './queues.ts';
 
 /** The most pods that are decided from one view. */
 export const BATCH_LIMIT = 512;
@@ -75,7 +75,7 @@ export type SchedulerMessage =
 
 interface SchedulerState {
   readonly args: SchedulerArguments;
-  readonly lines: Lines;
+  readonly lines: SchedulerQueues;
   readonly holdings: Holdings;
   readonly reader: ClusterReader;
   readonly wake: () => void;
@@ -109,7 +109,7 @@ function pendingPodAt(view: ObjectView, key: string): readonly PendingPod[] {
 
 function podChanged(
   { objects, store }: SchedulerArguments,
-  lines: Lines,
+  lines: SchedulerQueues,
   change: ObjectChange<'Pod'>,
 ): 'stir' | 'quiet' {
   const { object, previous } = change;
@@ -140,9 +140,9 @@ const hasShrunk = ({ type, kv, previous }: WatchEvent): boolean =>
 
 function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState {
   const { view } = args.objects;
-  const lines: Lines = { jobs: createJobQueue(), others: createPodQueue() };
+  const lines: SchedulerQueues = { jobs: createJobQueue(), others: createPodQueue() };
   const { jobs, others } = lines;
-  const census = createCensus(view);
+  const census = createPodCounts(view);
   const holdings = createHoldings(view.list('Pod'));
   /** The keys of waiting pods that have a nominated node. */
   const nominated = new Set<string>();
@@ -198,7 +198,11 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
   return { args, lines, holdings, reader, wake, awake, writing: 0, isCareful: false, unsubscribe };
 }
 
-function effectOf(args: SchedulerArguments, lines: Lines, change: ObjectChange): 'stir' | 'quiet' {
+function effectOf(
+  args: SchedulerArguments,
+  lines: SchedulerQueues,
+  change: ObjectChange,
+): 'stir' | 'quiet' {
   if (change.kind === 'Pod') return podChanged(args, lines, change as ObjectChange<'Pod'>);
   if (change.kind === 'Node') return nodeChanged(change as ObjectChange<'Node'>);
   if (change.kind === 'Job') return jobChanged(lines, change as ObjectChange<'Job'>);
@@ -375,6 +379,6 @@ export function schedulingDuties(
           WORK_SUPERVISION,
         ),
     },
-    controllerDuty(founder(runtimeClassFounding, store.view), objects),
+    controllerDuty(bootstrapController(runtimeClassBootstrap, store.view), objects),
   ];
 }

@@ -4,7 +4,7 @@ import { tolerates } from '../../kinds/pod/tolerations.ts';
 import type { NodeView } from './cluster-view.ts';
 import type { Demand } from './demand.ts';
 import { matchesTerm } from '../../kinds/pod/node-affinity.ts';
-import type { Seat } from './node-state.ts';
+import type { NodeState } from './node-state.ts';
 
 /**
  * What each pod of the same group in the same failure domain costs: so much that fuller nodes in another domain are
@@ -48,7 +48,7 @@ export function traitPoints(demand: Demand, { traits, load }: NodeView): number 
 const fraction = (left: number, total: number): number => (total <= 0 ? 0 : left / total);
 
 /** The part of the score for remaining resources: higher when much is left, and about equally much of each. */
-export function roomPoints({ allocation }: Demand, seat: Seat): number {
+export function resourcePoints({ allocation }: Demand, seat: NodeState): number {
   const { allocatable } = seat.node.traits;
   const cpu = fraction(seat.cpuMillis - allocation.cpuMillis, allocatable.cpuMillis);
   const memory = fraction(seat.memoryBytes - allocation.memoryBytes, allocatable.memoryBytes);

@@ -5,18 +5,18 @@
 // By default a domain is a failure domain. If the pod has affinity or spread terms, a domain's nodes are also
 // equivalent for those.
 
-import type { CompanyRules } from './affinity/affinity-and-topology-spread.ts';
-import { refusedByRoom } from './filters.ts';
-import type { Batch, Place } from './open-batch.ts';
-import { refusedForGood } from './open-batch.ts';
+import type { AffinityRules } from './affinity/affinity-and-topology-spread.ts';
+import { refusedByResources } from './filters.ts';
+import type { Batch, RankedDomain } from './open-batch.ts';
+import { refusedPermanently } from './open-batch.ts';
 import type { PendingPod } from './demand.ts';
 import type { Ranked } from './ranking.ts';
 import { createRanking } from './ranking.ts';
-import { NODE_POINTS, roomPoints, traitPoints } from './scores.ts';
-import type { OpenSeat } from './node-state.ts';
+import { NODE_POINTS, resourcePoints, traitPoints } from './scores.ts';
+import type { OpenNodeState } from './node-state.ts';
 
 /** What a node costs, in points; Infinity where a pod cannot be. */
-type Cost = (seat: OpenSeat) => number;
+type Cost = (seat: OpenNodeState) => number;
 
 /**
  * A group on more than this part of all nodes has rankings of its own: for it, a shared one would be searched to its end.
@@ -30,22 +30,22 @@ function crowding(batch: Batch, group: string): Cost {
   return ({ node }) => NODE_POINTS * onNode(node.traits.name);
 }
 
-function rankPlaces(
+function rankDomains(
   batch: Batch,
   pending: PendingPod,
-  rules: CompanyRules | undefined,
+  rules: AffinityRules | undefined,
   costOf: Cost,
-): readonly Place[] {
+): readonly RankedDomain[] {
   const { demand } = pending;
   const fixed: number[] = [];
-  const judge = (seat: OpenSeat): number | undefined => {
-    if (refusedByRoom(demand, seat) !== undefined) return undefined;
-    return fixed[seat.at]! + roomPoints(demand, seat) - costOf(seat);
+  const judge = (seat: OpenNodeState): number | undefined => {
+    if (refusedByResources(demand, seat) !== undefined) return undefined;
+    return fixed[seat.at]! + resourcePoints(demand, seat) - costOf(seat);
   };
   const byPlace = new Map<string, Ranked[]>();
   for (const seat of batch.seats) {
     const { traits } = seat.node;
-    if (refusedForGood(batch, pending, seat) !== undefined) continue;
+    if (refusedPermanently(batch, pending, seat) !== undefined) continue;
     // Adds less than a point at random, so that equal nodes are not always used in the same order.
     fixed[seat.at] = traitPoints(demand, seat.node) + batch.random.float() / 1_000;
     const points = judge(seat);
@@ -63,7 +63,7 @@ function rankPlaces(
 }
 
 export interface Choice {
-  readonly places: readonly Place[];
+  readonly places: readonly RankedDomain[];
   /** What a node costs this pod in particular, which the rankings do not hold. */
   readonly costOf: Cost;
 }
@@ -71,14 +71,15 @@ export interface Choice {
 export function choiceFor(
   batch: Batch,
   pending: PendingPod,
-  rules: CompanyRules | undefined,
+  rules: AffinityRules | undefined,
 ): Choice {
   const { likeness, group } = pending;
   const isWidespread = batch.neighboursOf(group).nodes() > batch.seats.length * WIDESPREAD;
   const key = `${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
   const neighbours = crowding(batch, group);
   const places =
-    batch.ranked.get(key) ?? rankPlaces(batch, pending, rules, isWidespread ? neighbours : nothing);
+    batch.ranked.get(key) ??
+    rankDomains(batch, pending, rules, isWidespread ? neighbours : nothing);
   batch.ranked.set(key, places);
   const own = isWidespread ? nothing : neighbours;
   const costOf: Cost =

@@ -14,7 +14,7 @@ import {
   bound,
   claimNameOf,
   claimNamesOf,
-  isOutside,
+  isExternalProvisioner,
   LOCAL_PROVISIONER,
   localRefusal,
   localVolumeName,
@@ -24,7 +24,7 @@ import {
   storageClassOf,
 } from '../../objects/storage/volume-claims.ts';
 import {
-  copiesAddress,
+  replicationAddress,
   isReplicated,
   REPLICATED_PROVISIONER,
   replicatedRefusal,
@@ -58,12 +58,12 @@ export interface VolumeChoices {
 
 /** Whether an external driver creates the volumes, rather than a node or the zone itself. */
 const isDriver = (provisioner: string): boolean =>
-  provisioner !== NO_PROVISIONER && isOutside(provisioner);
+  provisioner !== NO_PROVISIONER && isExternalProvisioner(provisioner);
 
 const CONFLICT = 'node(s) had volume node affinity conflict';
 const NONE_FITS = "node(s) didn't find available persistent volumes to bind";
-const NO_ROOM = 'node(s) did not have enough free storage';
-const NO_COPIES = 'node(s) cannot keep copies of replicated volumes';
+const NO_SPACE = 'node(s) did not have enough free storage';
+const NO_REPLICAS = 'node(s) cannot keep copies of replicated volumes';
 const ELSEWHERE = 'node(s) cannot write to a volume while a pod of another node does';
 
 const isReachable = ({ spec }: StorageVolume, { traits }: NodeView): boolean =>
@@ -113,10 +113,10 @@ export function createVolumeChoices(
     if (provisioner !== LOCAL_PROVISIONER && !isCopied) return undefined;
     const refusal = isCopied ? replicatedRefusal(claim) : localRefusal(claim);
     if (refusal !== undefined) return refusal;
-    if (isCopied && copiesAddress(node.node) === undefined) return NO_COPIES;
+    if (isCopied && replicationAddress(node.node) === undefined) return NO_REPLICAS;
     if (selected === name) return undefined;
     const leftBytes = (storage.leftBytes(node.node) ?? -1) - (takenBytes.get(name) ?? 0);
-    return leftBytes >= storageBytes(claim.spec?.resources?.requests) ? undefined : NO_ROOM;
+    return leftBytes >= storageBytes(claim.spec?.resources?.requests) ? undefined : NO_SPACE;
   };
 
   /** Whether a pod that is bound and has not finished uses it, or a pod that was placed in this batch. */

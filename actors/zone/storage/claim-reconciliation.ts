@@ -22,7 +22,7 @@ import {
   CLAIM_PROTECTION,
   claimNamesOf,
   isBoundTo,
-  isOutside,
+  isExternalProvisioner,
   LOCAL_PROVISIONER,
   localRefusal,
   NO_PROVISIONER,
@@ -32,7 +32,7 @@ import {
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { expansion } from './expansion.ts';
-import { roomiestNode } from './local-capacity.ts';
+import { nodeWithMostSpace } from './local-capacity.ts';
 import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-classes.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -41,7 +41,7 @@ type Claim = Stored<'PersistentVolumeClaim'>;
  * When no node has space or the class does not exist, no change of the claim shows when that is over, so it is checked
  * again after this time.
  */
-const LOOK_AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 const OTHER_ZONE = 'skein.dev/OtherZone';
 
 export function reconcileClaim(
@@ -158,18 +158,19 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
 function askProvisioner(claim: Claim, provisioner: string): Claim | undefined {
   const { annotations = {} } = claim.metadata ?? {};
   const isAsked = ASKED_PROVISIONER.every((key) => annotations[key] === provisioner);
-  if (isAsked || !isOutside(provisioner) || provisioner === NO_PROVISIONER) return undefined;
+  if (isAsked || !isExternalProvisioner(provisioner) || provisioner === NO_PROVISIONER)
+    return undefined;
   const asking = Object.fromEntries(ASKED_PROVISIONER.map((key) => [key, provisioner]));
   return { ...claim, metadata: { ...claim.metadata, annotations: { ...annotations, ...asking } } };
 }
 
 /** With a class that binds immediately, no pod chooses the node. */
 function selectNode(view: ObjectView, claim: Claim): Plan {
-  const node = roomiestNode(view, claim);
+  const node = nodeWithMostSpace(view, claim);
   if (node === undefined) {
     const message = 'no node has enough free storage for this claim';
     const said = say(claim, 'Warning', 'ProvisioningFailed', message);
-    return { ...said, requeueAfterMs: LOOK_AGAIN_MS };
+    return { ...said, requeueAfterMs: RETRY_MS };
   }
   const annotations = { ...claim.metadata?.annotations, [SELECTED_NODE]: node };
   return update({ ...claim, metadata: { ...claim.metadata, annotations } });

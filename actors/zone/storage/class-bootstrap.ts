@@ -1,10 +1,10 @@
 // Creates the StorageClass `skein-local` once per zone.
 
-import type { Founding } from '../duties/bootstrap-controller.ts';
+import type { BootstrapObject } from '../duties/bootstrap-controller.ts';
 import { LOCAL_CLASS, LOCAL_PROVISIONER } from '../../objects/storage/volume-claims.ts';
 import { defaultClass } from './storage-classes.ts';
 
-export const storageClassFounding: Founding<'StorageClass'> = {
+export const storageClassBootstrap: BootstrapObject<'StorageClass'> = {
   duty: 'storage-class',
   key: '/skein/storage/founded',
   kind: 'StorageClass',

@@ -7,7 +7,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { storageBytes } from '../../objects/storage/volume-claims.ts';
 
 /** The node with the most space; undefined when none has enough. */
-export function roomiestNode(
+export function nodeWithMostSpace(
   view: ObjectView,
   claim: Stored<'PersistentVolumeClaim'>,
 ): string | undefined {

@@ -4,11 +4,11 @@ import type { Store } from '../../../consensus/index.ts';
 import { controllerDuty } from '../duties/controller-actor.ts';
 import type { DutyDefinition } from '../duties/duty.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { founder } from '../duties/bootstrap-controller.ts';
+import { bootstrapController } from '../duties/bootstrap-controller.ts';
 import { attachmentController } from './attachments/attachment-controller.ts';
-import { storageClassFounding } from './class-bootstrap.ts';
-import { replicatedClassFounding } from './replicated/class-bootstrap.ts';
-import { copiesController } from './replicated/replicated-volume-controller.ts';
+import { storageClassBootstrap } from './class-bootstrap.ts';
+import { replicatedClassBootstrap } from './replicated/class-bootstrap.ts';
+import { replicatedVolumeController } from './replicated/replicated-volume-controller.ts';
 import { ephemeralClaims } from './ephemeral-claims.ts';
 import { snapshotDefinitions } from './snapshots/definitions-bootstrap.ts';
 import { snapshotController } from './snapshots/snapshot-controller.ts';
@@ -19,11 +19,11 @@ export const storageDuties = (
   objects: Objects,
 ): readonly DutyDefinition[] =>
   [
-    founder(storageClassFounding, store.view),
-    founder(replicatedClassFounding, store.view),
+    bootstrapController(storageClassBootstrap, store.view),
+    bootstrapController(replicatedClassBootstrap, store.view),
     volumeBinder(store),
     ephemeralClaims,
-    copiesController(store),
+    replicatedVolumeController(store),
     attachmentController,
     snapshotDefinitions(store.view),
     snapshotController,

@@ -4,7 +4,7 @@ import type { Proposal } from '../../../consensus/index.ts';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 
 /** The least time between two lines. */
-const LINE_EVERY_MS = 10_000;
+const LINE_INTERVAL_MS = 10_000;
 
 /** Each line shows the newest refusal, and the number of refusals since the line before. */
 export function createRefusalLog(
@@ -15,7 +15,7 @@ export function createRefusalLog(
   let omitted = 0;
   return ({ peer, onBehalfOf = 'itself' }, why) => {
     const nowMs = clock.monotonicMs();
-    if (nowMs - toldAtMs < LINE_EVERY_MS) {
+    if (nowMs - toldAtMs < LINE_INTERVAL_MS) {
       omitted += 1;
       return;
     }

@@ -4,7 +4,7 @@
 //               --> check the writer.   user: RBAC    duty: its holder    leader: this peer    authority: a holder
 //               --> check each write.   objects here, records by the rule of the feature that owns them
 
-import type { Proposal, ProposalJudge, StoreView } from '../../../consensus/index.ts';
+import type { Proposal, ProposalGuard, StoreView } from '../../../consensus/index.ts';
 import { SkeinError } from '../../../runtime/index.ts';
 import {
   admissionRevision,
@@ -12,7 +12,7 @@ import {
   isUnderAdmission,
 } from '../../objects/store/admission-record.ts';
 import { parseBehalf } from '../../objects/store/write-origin.ts';
-import type { Behalf, Deed } from '../../objects/store/write-origin.ts';
+import type { Behalf, UserAction } from '../../objects/store/write-origin.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type {
@@ -27,17 +27,21 @@ import { refuseOwn } from './own-writes.ts';
 import { readProposal } from './proposal-reading.ts';
 
 /** What users may write, by the same rules that every peer's API applies. */
-export interface UserJudge {
+export interface UserWriteGuard {
   /** Returns why the user may not make this request at all. */
-  readonly refuseDeed: (user: Requester, deed: Deed) => string | undefined;
+  readonly refuseDeed: (user: Requester, deed: UserAction) => string | undefined;
   /** Returns why the write does not match the request. */
-  readonly refuseWrite: (user: Requester, deed: Deed, write: ProposedObject) => string | undefined;
+  readonly refuseWrite: (
+    user: Requester,
+    deed: UserAction,
+    write: ProposedObject,
+  ) => string | undefined;
 }
 
-export interface JudgeOptions {
+export interface WriteGuardOptions {
   readonly store: StoreView;
   readonly view: ObjectView;
-  readonly users: UserJudge;
+  readonly users: UserWriteGuard;
   readonly duties: RightsOfDuties;
   /** The name of a member and its Node; undefined for other peers. */
   readonly nodeOf: (peer: string) => string | undefined;
@@ -49,7 +53,7 @@ export interface JudgeOptions {
 }
 
 /** Pure, apart from `refused`, which is called for each refusal. */
-export function createProposalJudge(options: JudgeOptions): ProposalJudge {
+export function createWriteGuard(options: WriteGuardOptions): ProposalGuard {
   return (proposal) => {
     const { onBehalfOf, isOwn } = proposal;
     const behalf = onBehalfOf === undefined ? undefined : parseBehalf(onBehalfOf);
@@ -69,7 +73,7 @@ const overtaken = (): SkeinError =>
   new SkeinError('conflict', 'this peer does not lead the zone any more', { reason: 'judged' });
 
 /** Whether the writer does not know yet that webhooks or policies exist. */
-const overtakes = ({ store }: JudgeOptions, { transaction }: Proposal): boolean =>
+const overtakes = ({ store }: WriteGuardOptions, { transaction }: Proposal): boolean =>
   admissionRevision(store) > 0 &&
   !isUnderAdmission(transaction.compare) &&
   transaction.success.some(({ type, key }) => {
@@ -83,7 +87,7 @@ const outpaced = (): SkeinError =>
   });
 
 function refusalOf(
-  options: JudgeOptions,
+  options: WriteGuardOptions,
   proposal: Proposal,
   behalf: Behalf | undefined,
 ): string | undefined {
@@ -110,7 +114,7 @@ function refusalOf(
 }
 
 function refuseBehalf(
-  { store, users, duties, holdsAuthority }: JudgeOptions,
+  { store, users, duties, holdsAuthority }: WriteGuardOptions,
   { peer, transaction }: Proposal,
   behalf: Behalf | undefined,
 ): string | undefined {
@@ -127,7 +131,7 @@ function refuseBehalf(
 }
 
 function refuseObject(
-  { users, duties, view, store }: JudgeOptions,
+  { users, duties, view, store }: WriteGuardOptions,
   node: string,
   behalf: Behalf | undefined,
   object: ProposedObject,

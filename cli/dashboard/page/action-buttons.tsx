@@ -8,11 +8,11 @@ import {
   canDelete,
   canRoll,
   canScale,
-  deleteDeed,
+  deleteAction,
   needOf,
-  restartDeed,
-  scaleDeed,
-  undoDeed,
+  restartAction,
+  scaleAction,
+  undoAction,
   versionOf,
 } from '../actions.ts';
 import type { Workload } from '../workloads.ts';
@@ -94,7 +94,7 @@ function Scale({ workload }: { workload: Workload }): VNode {
   const scale = (event: Event): void => {
     event.preventDefault();
     if (!isGood) return;
-    begin(scaleDeed(workload, count));
+    begin(scaleAction(workload, count));
     setTyped(undefined);
   };
   return (
@@ -116,11 +116,11 @@ function Scale({ workload }: { workload: Workload }): VNode {
   );
 }
 
-export function DeedButtons({ workload }: { workload: Workload }): VNode | null {
+export function ActionButtons({ workload }: { workload: Workload }): VNode | null {
   const rights = useRights(workload);
   const earlier = useEarlier(workload, rights.change);
   if (!rights.change && !rights.scale && !rights.delete) return null;
-  const restart = (): void => begin(restartDeed(workload, new Date().toISOString()));
+  const restart = (): void => begin(restartAction(workload, new Date().toISOString()));
   return (
     <div class="deeds" role="group" aria-label="What you can do">
       {rights.scale && canScale(workload) && <Scale workload={workload} />}
@@ -132,13 +132,13 @@ export function DeedButtons({ workload }: { workload: Workload }): VNode | null 
       {earlier !== undefined && (
         <button
           type="button"
-          onClick={() => begin(undoDeed(workload, earlier.number, earlier.template))}
+          onClick={() => begin(undoAction(workload, earlier.number, earlier.template))}
         >
           Undo last change
         </button>
       )}
       {rights.delete && canDelete(workload) && (
-        <button type="button" class="danger" onClick={() => begin(deleteDeed(workload))}>
+        <button type="button" class="danger" onClick={() => begin(deleteAction(workload))}>
           Delete
         </button>
       )}

@@ -3,8 +3,8 @@
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import type { Deed } from '../actions.ts';
-import { isSameDeed } from '../actions.ts';
+import type { Action } from '../actions.ts';
+import { isSameAction } from '../actions.ts';
 import { ask } from './ask.ts';
 import { Command } from './parts.tsx';
 
@@ -15,11 +15,11 @@ const DONE_MS = 6_000;
 interface Step {
   /** An action that is under way can neither be cancelled nor started again. */
   readonly type: 'waiting' | 'underway' | 'done';
-  readonly deed: Deed;
+  readonly deed: Action;
 }
 
 interface Failure {
-  readonly deed: Deed;
+  readonly deed: Action;
   readonly why: string;
 }
 
@@ -28,11 +28,11 @@ const current = signal<Step | undefined>(undefined);
 const failures = signal<readonly Failure[]>([]);
 
 /** Another action may have been started meanwhile, and continues. */
-async function carryOut(deed: Deed): Promise<void> {
+async function carryOut(deed: Action): Promise<void> {
   const { method, path, body, type } = deed;
   const step: Step = { type: 'underway', deed };
   if (current.value?.deed === deed) current.value = step;
-  failures.value = failures.value.filter((one) => !isSameDeed(one.deed, deed));
+  failures.value = failures.value.filter((one) => !isSameAction(one.deed, deed));
   try {
     await ask(path, { method, ...(body !== undefined && { body }), ...(type && { type }) });
     if (current.value === step) current.value = { type: 'done', deed };
@@ -43,13 +43,13 @@ async function carryOut(deed: Deed): Promise<void> {
 }
 
 /** If another action is waiting, it runs at once. */
-export function begin(deed: Deed): void {
+export function begin(deed: Action): void {
   const before = current.value;
   current.value = { type: 'waiting', deed };
-  if (before?.type === 'waiting' && !isSameDeed(before.deed, deed)) void carryOut(before.deed);
+  if (before?.type === 'waiting' && !isSameAction(before.deed, deed)) void carryOut(before.deed);
 }
 
-function Waiting({ deed }: { deed: Deed }): VNode {
+function Waiting({ deed }: { deed: Action }): VNode {
   const [seconds, setSeconds] = useState(MOMENT_S);
   useEffect(() => {
     const timer = setTimeout(() => {
@@ -90,7 +90,7 @@ function Failed({ failure }: { failure: Failure }): VNode {
   );
 }
 
-export function DeedBar(): VNode {
+export function ActionBar(): VNode {
   const step = current.value;
   useEffect(() => {
     if (step?.type !== 'done') return undefined;

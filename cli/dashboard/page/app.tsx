@@ -6,7 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { parseRoute } from '../route.ts';
 import type { Cluster } from './cluster.ts';
 import { findPerson, openCluster } from './cluster.ts';
-import { DeedBar } from './actions.tsx';
+import { ActionBar } from './actions.tsx';
 import { Keys } from './keys.tsx';
 import { LogsPage } from './logs.tsx';
 import { Geese } from './marks.tsx';
@@ -103,7 +103,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
       <main>
         <Page cluster={cluster} />
       </main>
-      <DeedBar />
+      <ActionBar />
       <Keys />
     </>
   );

@@ -11,7 +11,7 @@ export class Refused extends Error {
   }
 }
 
-export interface Question {
+export interface ApiRequest {
   readonly method?: string;
   readonly body?: unknown;
   readonly type?: string;
@@ -22,7 +22,7 @@ export interface Question {
 /** A refused WebSocket closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 
-async function send(path: string, question: Question): Promise<Response> {
+async function send(path: string, question: ApiRequest): Promise<Response> {
   const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = question;
   const headers: Record<string, string> = { accept };
   if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
@@ -41,10 +41,10 @@ async function send(path: string, question: Question): Promise<Response> {
   throw new Refused(answer.status, said.message ?? `${answer.status} ${answer.statusText}`);
 }
 
-export const ask = async <T>(path: string, question: Question = {}): Promise<T> =>
+export const ask = async <T>(path: string, question: ApiRequest = {}): Promise<T> =>
   (await send(path, question)).json() as Promise<T>;
 
-export const askText = async (path: string, question: Question = {}): Promise<string> =>
+export const askText = async (path: string, question: ApiRequest = {}): Promise<string> =>
   (await send(path, question)).text();
 
 /** Streams over HTTP/2, which allows many long requests. */

@@ -11,11 +11,11 @@ import { machinesOf } from '../machines.ts';
 import type {
   Controller,
   DoctorFinding,
-  Happening,
+  ClusterEvent,
   Node,
   Peer,
   Pod,
-  SilentAlert,
+  SilencedAlert,
 } from '../objects.ts';
 import type { Workload } from '../workloads.ts';
 import { workloadsOf } from '../workloads.ts';
@@ -42,7 +42,7 @@ export interface Cluster {
   readonly findings: ReadonlySignal<readonly Finding[]>;
   readonly verdict: ReadonlySignal<Verdict>;
   readonly changes: ReadonlySignal<readonly Change[]>;
-  readonly events: ReadonlySignal<readonly Happening[]>;
+  readonly events: ReadonlySignal<readonly ClusterEvent[]>;
   readonly state: ReadonlySignal<LiveState>;
   /** False until the first lists have arrived. Until then nothing is shown about the cluster. */
   readonly isKnown: ReadonlySignal<boolean>;
@@ -104,7 +104,7 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
     DaemonSet: follow<Controller>(`${apps}/daemonsets`, stopped),
     Job: follow<Controller>(`/apis/batch/v1${within}/jobs`, stopped),
   };
-  const events = follow<Happening>(`${core}/events`, stopped);
+  const events = follow<ClusterEvent>(`${core}/events`, stopped);
   const nodes = follow<Node>('/api/v1/nodes', stopped);
   const peers = poll<{ readonly items: readonly Peer[] }>(
     '/apis/skein.dev/v1/peers',
@@ -117,7 +117,7 @@ export function openCluster(person: Person, stopped: AbortSignal): Cluster {
     stopped,
   );
 
-  const alerts = poll<{ readonly items: readonly SilentAlert[] }>(
+  const alerts = poll<{ readonly items: readonly SilencedAlert[] }>(
     `/apis/skein.dev/v1${within}/alerts`,
     DOCTOR_MS,
     stopped,

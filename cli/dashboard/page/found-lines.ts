@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import type { LogEnd, LogLine, LogSearch } from '../log-search.ts';
-import { joinLines, logQuestion } from '../log-search.ts';
+import { joinLines, logSearchQuery } from '../log-search.ts';
 import { linesOf } from './ask.ts';
 
 const PATH = '/apis/skein.dev/v1/logs';
@@ -43,7 +43,7 @@ export interface Search extends Found {
 export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Search {
   const [found, setFound] = useState<Found>({ lines: [], isSearching: true });
   const [until, setUntil] = useState<string | undefined>(undefined);
-  const question = logQuestion({ typed, since });
+  const question = logSearchQuery({ typed, since });
   question.set('limit', String(LIMIT));
   const asked = question.toString();
 

@@ -26,7 +26,7 @@ interface List<T> {
   readonly items: readonly T[];
 }
 
-interface Told<T> {
+interface WatchEvent<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
   readonly object: T;
 }
@@ -93,7 +93,7 @@ export function follow<T extends AnyObject>(path: string, stopped: AbortSignal):
     const query = `watch=true&allowWatchBookmarks=true&resourceVersion=${version}`;
     for await (const line of linesOf(`${path}?${query}`, signal)) {
       if (line === '') continue;
-      const { type, object } = JSON.parse(line) as Told<T>;
+      const { type, object } = JSON.parse(line) as WatchEvent<T>;
       // The version is no longer kept: the list is read again.
       if (type === 'ERROR') throw new Refused(410, 'expired');
       version = object.metadata?.resourceVersion ?? version;

@@ -4,7 +4,7 @@ import type { RefObject, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { plural } from '../health.ts';
 import type { LogEnd, LogLine } from '../log-search.ts';
-import { lineKey, logQuestion, piecesOf, searchLine } from '../log-search.ts';
+import { lineKey, logSearchQuery, piecesOf, searchLine } from '../log-search.ts';
 import { plainText } from '../plain-text.ts';
 import { logsLink } from '../route.ts';
 import { useFoundLines } from './found-lines.ts';
@@ -104,7 +104,7 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
     const timer = setTimeout(() => go(text, since), TYPING_MS);
     return () => clearTimeout(timer);
   }, [text]);
-  const question = logQuestion({ typed, since });
+  const question = logSearchQuery({ typed, since });
   const contains = question.getAll('contains');
   const narrow = (word: string): string => {
     const words = typed.split(/\s+/).filter((one) => one !== '' && !one.startsWith('pod:'));

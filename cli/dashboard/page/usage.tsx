@@ -6,7 +6,7 @@ import type { PodValues, RangeAnswer, Usage, UsageLine } from '../usage.ts';
 import { pathOf, podValues, usagePaths } from '../usage.ts';
 import { ask } from './ask.ts';
 
-const LOOK_MS = 60_000;
+const POLL_INTERVAL_MS = 60_000;
 const [WIDTH, HEIGHT] = [56, 16];
 
 type Known = readonly [cpu: PodValues, memory: PodValues];
@@ -28,7 +28,7 @@ export function useUsage(): Known {
     };
     const lookAgain = (): void => void look().catch(() => undefined);
     lookAgain();
-    const timer = setInterval(lookAgain, LOOK_MS);
+    const timer = setInterval(lookAgain, POLL_INTERVAL_MS);
     return () => {
       left.abort();
       clearInterval(timer);

@@ -1,7 +1,7 @@
 // The page of one workload: its health and the cause, its actions, pods, Events and logs.
 
 import type { VNode } from 'preact';
-import type { Told } from '../events.ts';
+import type { ShownEvent } from '../events.ts';
 import { eventsAbout } from '../events.ts';
 import { targetText } from '../findings.ts';
 import { asSentence } from '../health.ts';
@@ -9,7 +9,7 @@ import { logsLink, objectLink } from '../route.ts';
 import type { Workload } from '../workloads.ts';
 import { stateText } from '../workloads.ts';
 import type { Cluster } from './cluster.ts';
-import { DeedButtons } from './action-buttons.tsx';
+import { ActionButtons } from './action-buttons.tsx';
 import { FindingCard } from './finding.tsx';
 import { LastLines } from './last-lines.tsx';
 import { HealthMark } from './marks.tsx';
@@ -50,7 +50,7 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
   );
 }
 
-function Events({ events, nowMs }: { events: readonly Told[]; nowMs: number }): VNode | null {
+function Events({ events, nowMs }: { events: readonly ShownEvent[]; nowMs: number }): VNode | null {
   return events.length === 0 ? null : (
     <section aria-labelledby="events">
       <h2 id="events">What happened</h2>
@@ -104,7 +104,7 @@ export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }):
           {renewed !== undefined && `, ${renewed} of the newest version`}.{' '}
           <code>{images.join(', ')}</code>
         </p>
-        <DeedButtons key={id} workload={workload} />
+        <ActionButtons key={id} workload={workload} />
         {finding !== undefined && (
           <ol class="findings" aria-label={stateText(workload)}>
             <FindingCard finding={finding} nowMs={nowMs} />

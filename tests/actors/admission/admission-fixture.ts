@@ -1,6 +1,6 @@
 // A gateway with webhooks that are functions, and short ways to configure webhooks and policies.
 
-import type { WebhookQuestion } from '../../../actors/admission/webhooks/webhook-client.ts';
+import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
@@ -32,7 +32,7 @@ export async function createAdmissionFixture(
   options: FixtureOptions = {},
 ): Promise<AdmissionFixture> {
   const asked: string[] = [];
-  const askWebhook = async ({ id, body }: WebhookQuestion) => {
+  const askWebhook = async ({ id, body }: WebhookRequest) => {
     const name = id.split('/').at(-1)!;
     const review = JSON.parse(body) as { apiVersion: string; request: JsonObject };
     const { uid, operation, resource, subResource } = review.request as Record<string, string>;

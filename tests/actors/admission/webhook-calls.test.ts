@@ -6,7 +6,7 @@ import { diagnose } from '../../../actors/node/health/diagnosis.ts';
 import { createExtensionMemory } from '../../../actors/node/health/extension-memory.ts';
 import type { ExtensionMemory } from '../../../actors/node/health/extension-memory.ts';
 import { extensionServers } from '../../../actors/node/health/extension-servers.ts';
-import { accountOf, readAccount } from '../../../actors/node/health/peer-report.ts';
+import { peerReportOf, readPeerReport } from '../../../actors/node/health/peer-report.ts';
 import { printMetrics } from '../../../actors/node/metrics/telemetry/peer/metric-family.ts';
 import { createWebhookMeter } from '../../../actors/node/metrics/telemetry/peer/webhook-meter.ts';
 import type { ObjectView } from '../../../actors/objects/objects.ts';
@@ -28,8 +28,8 @@ function findings(
 ): readonly string[] {
   const peers = Object.entries(memories).map(([name, extensions]) => {
     const mesh = { self: name, links: () => [], member: () => undefined };
-    const told = accountOf({ name, version: '1', mesh, extensions }, clock.wallMs(), 0);
-    const account = readAccount(JSON.parse(JSON.stringify(told)));
+    const told = peerReportOf({ name, version: '1', mesh, extensions }, clock.wallMs(), 0);
+    const account = readPeerReport(JSON.parse(JSON.stringify(told)));
     return { ...account!, aheadMs: 0, inexactMs: 0 };
   });
   const servers = extensionServers(view);

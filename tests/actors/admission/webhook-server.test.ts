@@ -7,11 +7,11 @@ import type { Server } from 'node:https';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { createWebhookClient } from '../../../actors/admission/webhooks/webhook-client.ts';
-import type { WebhookQuestion } from '../../../actors/admission/webhooks/webhook-client.ts';
+import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
 import { createUrlClient } from '../../../actors/admission/webhooks/url-client.ts';
 import type {
-  CertificateLife,
-  SawCertificate,
+  CertificateValidity,
+  CertificateObserver,
 } from '../../../actors/objects/routing/services/certificate-validity.ts';
 import { createServiceClient } from '../../../actors/objects/routing/services/service-client.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
@@ -33,8 +33,8 @@ describe('a webhook s server', () => {
   /** The server's own certificate. */
   let own = '';
   /** What was seen of certificates. */
-  const seen: (readonly [string, CertificateLife | undefined])[] = [];
-  const sawCertificate: SawCertificate = (...told) => void seen.push(told);
+  const seen: (readonly [string, CertificateValidity | undefined])[] = [];
+  const sawCertificate: CertificateObserver = (...told) => void seen.push(told);
   /** Answers that are held back. */
   let held: (() => void)[] = [];
   let asked = 0;
@@ -99,7 +99,7 @@ describe('a webhook s server', () => {
     }),
     createUrlClient(clock, sawCertificate),
   );
-  const byUrl = (path: string, more: Partial<WebhookQuestion> = {}): WebhookQuestion => ({
+  const byUrl = (path: string, more: Partial<WebhookRequest> = {}): WebhookRequest => ({
     id: 'a',
     client: { url: `https://127.0.0.1:${port()}${path}`, caBundle },
     body: 'ü',

@@ -4,19 +4,19 @@ import { issueAccountToken, readAccountToken } from '../../../actors/zone/pki/ac
 import { ownAccountKey } from '../../../actors/objects/pki/account-claims.ts';
 import type { AccountTokens } from '../../../actors/objects/pki/account-claims.ts';
 import { createConversion } from '../../../actors/objects/conversion/conversion.ts';
-import type { AskConverter } from '../../../actors/objects/conversion/conversion.ts';
+import type { CallConverter } from '../../../actors/objects/conversion/conversion.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
 import type { PodStreams } from '../../../actors/objects/containers/pod-streams.ts';
 import { createAdmissionChain } from '../../../actors/admission/admission.ts';
 import type { WebhookCall } from '../../../actors/admission/webhooks/webhook-call.ts';
-import type { AskWebhook } from '../../../actors/admission/webhooks/webhook-client.ts';
+import type { CallWebhook } from '../../../actors/admission/webhooks/webhook-client.ts';
 import { answerAccess } from '../../../actors/api/authorization/access-checks.ts';
 import { changeRules } from '../../../actors/api/patch/change-rules.ts';
 import { createAuthorization } from '../../../actors/api/authorization/authorizer.ts';
 import type { ExtraResources } from '../../../actors/api/extra-resources.ts';
-import type { Gateway } from '../../../actors/api/api-server.ts';
-import { createGateway } from '../../../actors/api/api-server.ts';
-import type { GatewayOptions } from '../../../actors/api/options.ts';
+import type { ApiHandler } from '../../../actors/api/api-server.ts';
+import { createApiHandler } from '../../../actors/api/api-server.ts';
+import type { ApiOptions } from '../../../actors/api/options.ts';
 import type {
   ApiEvent,
   ApiRequest,
@@ -106,7 +106,7 @@ export function createTestLog(): TestLog {
   return log;
 }
 
-const noConverter: AskConverter = () =>
+const noConverter: CallConverter = () =>
   Promise.resolve(failed(new SkeinError('unavailable', 'no converter in this test')));
 
 const noStreams = (): Promise<ReturnType<typeof failed>> =>
@@ -147,11 +147,11 @@ const TEST_USERS = new Map(
 export const as = (name: string): Record<string, string> => ({ authorization: `Bearer ${name}` });
 
 export interface Fixture {
-  readonly gateway: Gateway;
+  readonly gateway: ApiHandler;
   readonly store: MemoryStore;
   readonly clock: TestClock;
   readonly log: TestLog;
-  readonly options: GatewayOptions;
+  readonly options: ApiOptions;
   /** As an administrator. */
   readonly ask: (
     method: string,
@@ -219,19 +219,19 @@ function withoutQuorum(store: Store): Store {
 export interface FixtureOptions {
   readonly streams?: Partial<PodStreams>;
   readonly extras?: ExtraResources;
-  readonly series?: GatewayOptions['series'];
+  readonly series?: ApiOptions['series'];
   readonly unready?: () => string | undefined;
-  readonly metrics?: GatewayOptions['metrics'];
-  readonly onAnswered?: GatewayOptions['onAnswered'];
-  readonly audit?: GatewayOptions['audit'];
-  readonly askWebhook?: AskWebhook;
+  readonly metrics?: ApiOptions['metrics'];
+  readonly onAnswered?: ApiOptions['onAnswered'];
+  readonly audit?: ApiOptions['audit'];
+  readonly askWebhook?: CallWebhook;
   readonly onCall?: (call: WebhookCall) => void;
   /** Another gateway over the same store. */
   readonly store?: MemoryStore;
   /** With the default roles and bindings, as the zone's controller writes them. */
   readonly roles?: boolean;
   readonly mayLeaderBeOlder?: boolean;
-  readonly askConverter?: AskConverter;
+  readonly askConverter?: CallConverter;
   /** Neither barriers nor writes find a quorum. */
   readonly noQuorum?: boolean;
 }
@@ -246,7 +246,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
   const objects = createObjects(reached);
   const authorization = createAuthorization(objects.view);
   const convert = createConversion(given.askConverter ?? noConverter, createTestRandom());
-  const options: GatewayOptions = {
+  const options: ApiOptions = {
     store: reached,
     objects,
     authorization,
@@ -291,7 +291,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
     metrics: given.metrics ?? (() => ({ type: 'text/plain', text: '' })),
     onAnswered: given.onAnswered ?? (() => undefined),
   };
-  const gateway = createGateway(options);
+  const gateway = createApiHandler(options);
   const ask: Fixture['ask'] = (method, target, body, headers = {}) =>
     gateway.handle(
       request(method, target, body, { authorization: `Bearer ${ADMIN_TOKEN}`, ...headers }),

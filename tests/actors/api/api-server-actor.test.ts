@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type {
-  GatewayActorOptions,
-  GatewayMessage,
+  ApiServerActorOptions,
+  ApiServerMessage,
   ServerHandle,
 } from '../../../actors/api/api-server-actor.ts';
-import { gatewayActor } from '../../../actors/api/api-server-actor.ts';
+import { apiServerActor } from '../../../actors/api/api-server-actor.ts';
 import type { TlsMaterial } from '../../../actors/api/http/https-server.ts';
 import type { ActorRef, Context, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';
@@ -23,16 +23,16 @@ const refTo = <M>(tell: (message: M) => void): ActorRef<M> => ({
 interface Stage {
   readonly log: string[];
   readonly errors: string[];
-  readonly tell: (message: GatewayMessage) => void;
+  readonly tell: (message: ApiServerMessage) => void;
   readonly abort: () => void;
 }
 
 /** Runs the actor with messages handled at once. */
-function stage(listen: GatewayActorOptions['listen'], log: string[]): Stage {
+function stage(listen: ApiServerActorOptions['listen'], log: string[]): Stage {
   const controller = new AbortController();
   const logger = createTestLog();
-  const self = refTo<GatewayMessage>((message) => {
-    state = gatewayActor.receive(state, message, ctx);
+  const self = refTo<ApiServerMessage>((message) => {
+    state = apiServerActor.receive(state, message, ctx);
   });
   const ctx = {
     self,
@@ -42,7 +42,7 @@ function stage(listen: GatewayActorOptions['listen'], log: string[]): Stage {
     stop: () => log.push('actor stopped'),
     run: <T>(
       effect: (signal: AbortSignal) => Promise<T>,
-      toMessage: (outcome: Result<T>) => GatewayMessage,
+      toMessage: (outcome: Result<T>) => ApiServerMessage,
     ): void => {
       effect(controller.signal)
         .then(
@@ -52,8 +52,8 @@ function stage(listen: GatewayActorOptions['listen'], log: string[]): Stage {
         .then((outcome) => self.tell(toMessage(outcome)))
         .catch((error: unknown) => log.push(`threw: ${asSkeinError(error).message}`));
     },
-  } as unknown as Context<GatewayMessage>;
-  let state = gatewayActor.start(
+  } as unknown as Context<ApiServerMessage>;
+  let state = apiServerActor.start(
     {
       listen,
       tls: TLS,

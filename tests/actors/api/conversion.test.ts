@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import type { AskConverter } from '../../../actors/objects/conversion/conversion.ts';
+import type { CallConverter } from '../../../actors/objects/conversion/conversion.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definitions.ts';
@@ -64,7 +64,7 @@ const goose = { metadata: { name: 'martin' }, spec: { wings: 2 } };
 describe('a kind with a server that converts', () => {
   let fixture: Fixture;
   let asked: number;
-  let answer: AskConverter;
+  let answer: CallConverter;
   beforeEach(async () => {
     asked = 0;
     answer = ({ body }) => {

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  EVENT_KEPT_MS,
+  EVENT_RETENTION_MS,
   EVENTS_PER_REASON,
   isEventExpired,
   recordEvent,
@@ -109,8 +109,8 @@ describe('recording an event', () => {
   it('expires an hour after it was seen last', async () => {
     const { record, events } = zone();
     await record(crash(5_000));
-    assert.equal(isEventExpired(events()[0]!, 5_000 + EVENT_KEPT_MS), false);
-    assert.equal(isEventExpired(events()[0]!, 5_001 + EVENT_KEPT_MS), true);
+    assert.equal(isEventExpired(events()[0]!, 5_000 + EVENT_RETENTION_MS), false);
+    assert.equal(isEventExpired(events()[0]!, 5_001 + EVENT_RETENTION_MS), true);
   });
 
   it('is kept for an hour however old the news is, and for another when somebody writes it again', () => {
@@ -123,12 +123,12 @@ describe('recording an event', () => {
       involvedObject: {},
     };
     const created = { ...told, metadata: { name: 'a', creationTimestamp: time } };
-    assert.equal(isEventExpired(created, at + EVENT_KEPT_MS), false);
-    assert.equal(isEventExpired(created, at + EVENT_KEPT_MS + 1), true);
-    const again = new Date(at + EVENT_KEPT_MS).toISOString();
+    assert.equal(isEventExpired(created, at + EVENT_RETENTION_MS), false);
+    assert.equal(isEventExpired(created, at + EVENT_RETENTION_MS + 1), true);
+    const again = new Date(at + EVENT_RETENTION_MS).toISOString();
     const managedFields = [{ manager: 'a', operation: 'Update', time: again }];
     const updated = { ...told, metadata: { ...created.metadata, managedFields } };
-    assert.equal(isEventExpired(updated, at + 2 * EVENT_KEPT_MS), false);
-    assert.equal(isEventExpired(updated, at + 2 * EVENT_KEPT_MS + 1), true);
+    assert.equal(isEventExpired(updated, at + 2 * EVENT_RETENTION_MS), false);
+    assert.equal(isEventExpired(updated, at + 2 * EVENT_RETENTION_MS + 1), true);
   });
 });

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { PersistentVolumeSpec, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { withWriterMark } from '../../../actors/objects/pod-admission/volume-writer.ts';
-import type { Admitting } from '../../../actors/objects/pod-admission/pod-admission.ts';
+import type { PodAdmissionContext } from '../../../actors/objects/pod-admission/pod-admission.ts';
 import type { KindId } from '../../../actors/kinds/kinds.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
 
@@ -28,7 +28,10 @@ function markOf(
   };
   const get = (kind: KindId, _namespace: string, name: string) =>
     name === '' ? undefined : objects[kind];
-  const view = { get, list: (kind: KindId) => [objects[kind]] } as unknown as Admitting['view'];
+  const view = {
+    get,
+    list: (kind: KindId) => [objects[kind]],
+  } as unknown as PodAdmissionContext['view'];
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
   const pod: Pod = {
     metadata: { name: 'a', annotations: said },
@@ -50,7 +53,7 @@ describe('pods that write to a volume', () => {
   });
 
   it('never run twice if they name a disk themselves, unless they only read it', () => {
-    const admitting = { view: {}, random: createSeededRandom(1) } as unknown as Admitting;
+    const admitting = { view: {}, random: createSeededRandom(1) } as unknown as PodAdmissionContext;
     const marks = [false, true].map((readOnly) => {
       const iscsi = { targetPortal: 'a', iqn: 'iqn.2026-01.test:disks', lun: 1, readOnly };
       const spec = { containers: [], volumes: [{ name: 'data', iscsi }] };

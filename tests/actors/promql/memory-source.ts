@@ -15,7 +15,7 @@ import {
 } from '../../../actors/promql/leaf.ts';
 import { labelsTest, type Matcher } from '../../../actors/promql/matchers.ts';
 import { QueryBudget } from '../../../actors/promql/query-budget.ts';
-import { QuestionError } from '../../../actors/promql/query-error.ts';
+import { QueryError } from '../../../actors/promql/query-error.ts';
 import { sampleLine } from '../../../actors/promql/sample-line.ts';
 
 export const series = (
@@ -46,9 +46,7 @@ export class MemorySource implements LeafSource {
     const tests = selectors.map((matchers) => labelsTest(matchers));
     const chosen = this.stored.filter(({ labels }) => tests.some((test) => test(labels)));
     if (chosen.length > SERIES_LIMIT) {
-      throw new QuestionError(
-        `more than ${SERIES_LIMIT} series answer: add labels to the selector`,
-      );
+      throw new QueryError(`more than ${SERIES_LIMIT} series answer: add labels to the selector`);
     }
     return chosen.map((one) => ({ ...one, labels: shownLabels(one.labels) }));
   }
@@ -58,8 +56,7 @@ export class MemorySource implements LeafSource {
   readonly answer: LeafSource['answer'] = async (questions) => {
     const answers = questions.map(({ leaf, steps }) => {
       const chosen = this.#chosen([leaf.matchers]);
-      if (chosen.length * stepCount(steps) > VALUES_LIMIT)
-        throw new QuestionError('too many values');
+      if (chosen.length * stepCount(steps) > VALUES_LIMIT) throw new QueryError('too many values');
       const answered = answerLeaf(leaf, steps, chosen);
       if (leaf.fold === undefined) return answered;
       const groups = new Map<string, LeafSeries>();

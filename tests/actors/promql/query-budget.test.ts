@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { numberOf } from '../../../actors/promql/numbers.ts';
 import { MEMORY_LIMIT_BYTES, QueryBudget } from '../../../actors/promql/query-budget.ts';
-import { answerQuestion } from '../../../actors/promql/query.ts';
+import { evaluateQuery } from '../../../actors/promql/query.ts';
 import { MemorySource, series } from './memory-source.ts';
 
 const sourceOf = (count: number, more = (_at: number) => ({})): MemorySource =>
@@ -25,7 +25,7 @@ async function run(text: string, source: MemorySource, count = 1) {
     resized: () => void (peakBytes = Math.max(peakBytes, budget.heldBytes)),
   });
   const steps = { startMs: 0, endMs: count - 1, stepMs: count === 1 ? 0 : 1 };
-  const answer = await answerQuestion(source, { text, steps, budget });
+  const answer = await evaluateQuery(source, { text, steps, budget });
   endSlice();
   return { ...answer, work: budget.work, longestSlice, peakBytes };
 }

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { labelsText } from '../../../actors/promql/labels.ts';
-import { NO_VALUE, type LeafQuestion, type StoredSeries } from '../../../actors/promql/leaf.ts';
+import { NO_VALUE, type LeafQuery, type StoredSeries } from '../../../actors/promql/leaf.ts';
 import { numberText } from '../../../actors/promql/numbers.ts';
 import { QueryBudget } from '../../../actors/promql/query-budget.ts';
-import { answerQuestion, type Answer } from '../../../actors/promql/query.ts';
+import { evaluateQuery, type QueryResult } from '../../../actors/promql/query.ts';
 import { MemorySource, series } from './memory-source.ts';
 
 /** Ten minutes of a counter, one sample each half minute. */
@@ -34,8 +34,8 @@ const stored = [
 
 const at = { startMs: 600_000, endMs: 600_000, stepMs: 0 };
 
-const ask = (text: string, more = {}, source = new MemorySource(stored)): Promise<Answer> =>
-  answerQuestion(source, { text, steps: at, ...more });
+const ask = (text: string, more = {}, source = new MemorySource(stored)): Promise<QueryResult> =>
+  evaluateQuery(source, { text, steps: at, ...more });
 
 async function said(text: string, more = {}): Promise<readonly string[]> {
   const { value } = await ask(text, more);
@@ -111,17 +111,17 @@ describe('a question in PromQL', () => {
   });
 
   it('asks peers once for the same, and never for what the asker may not read', async () => {
-    const asked: LeafQuestion[] = [];
+    const asked: LeafQuery[] = [];
     const source = new MemorySource(stored);
     const readable = [[{ label: 'namespace', operator: '=~', value: 'shop' }]] as const;
     const spying = {
-      answer: (questions: readonly LeafQuestion[]) => {
+      answer: (questions: readonly LeafQuery[]) => {
         asked.push(...questions);
         return source.answer(questions);
       },
     };
     const text = 'count(requests_total) + count(requests_total)';
-    const { value } = await answerQuestion(spying, { text, steps: at, readable });
+    const { value } = await evaluateQuery(spying, { text, steps: at, readable });
     assert.equal(value.type, 'vector');
     assert.equal(value.rows[0]!.values[0], 6);
     assert.equal(asked.length, 1);

@@ -1,7 +1,7 @@
 // A zone with many objects and one peer that runs all controllers, in one process and in virtual time.
 
 import { createBalancer } from '../../../actors/node/routing/balancer.ts';
-import { createFrontBoard } from '../../../actors/node/routing/listener-status.ts';
+import { createListenerRegistry } from '../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../actors/node/routing/routing-actor.ts';
 import type { KindName, KubernetesObject, Stored } from '../../../actors/kinds/kinds.ts';
 import { encodeObject } from '../../../actors/objects/store/object-codec.ts';
@@ -95,7 +95,7 @@ export async function createCrowd(size: number): Promise<Crowd> {
       put('ConfigMap', { metadata: { name: `${half}-${at}`, namespace }, data: { at: `${at}` } });
     }
   }
-  const board = createFrontBoard();
+  const board = createListenerRegistry();
   system.spawn('routing', routingActor, {
     view: objects.view,
     mesh,

@@ -8,7 +8,7 @@ import { createCriClient } from '../../../actors/node/containers/cri/cri-client.
 import type { CriClient } from '../../../actors/node/containers/cri/cri-client.ts';
 import { sandboxConfig } from '../../../actors/node/containers/cri/sandbox-config.ts';
 import type { PodConfig } from '../../../actors/node/containers/driver/pod-config.ts';
-import { removeGroup } from '../../../actors/node/containers/keeper/cgroup.ts';
+import { deleteCgroup } from '../../../actors/node/containers/keeper/cgroup.ts';
 import { PODS_CGROUP } from '../../../actors/node/containers/manifest/pod-cgroup.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { Machine } from '../../containerd/machine.ts';
@@ -85,7 +85,7 @@ export async function timeBarePods(machines: readonly Machine[], each: number): 
     await Promise.all(
       clients.map((client, at) => Promise.all(made[at]!.map((id) => removePod(client, id)))),
     );
-    for (const name of names.flat()) removeGroup(groupOf(name));
+    for (const name of names.flat()) deleteCgroup(groupOf(name));
     return tookMs;
   } finally {
     for (const client of clients) client.close();

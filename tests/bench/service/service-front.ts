@@ -2,21 +2,21 @@
 
 import { dial } from '../../../actors/node/containers/streams/local-pod-streams.ts';
 import { createBalancer } from '../../../actors/node/routing/balancer.ts';
-import { createElsewhere } from '../../../actors/node/routing/federation/serving-zones.ts';
+import { createRemoteZoneRouter } from '../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../actors/node/routing/forwarder.ts';
-import { createNetFrontListener } from '../../../actors/node/routing/tcp-proxy-listener.ts';
-import { untied } from '../../../mesh/index.ts';
+import { createTcpProxyListener } from '../../../actors/node/routing/tcp-proxy-listener.ts';
+import { standaloneLinks } from '../../../mesh/index.ts';
 import { createSystemClock } from '../../../runtime/index.ts';
 import { createMemoryStore } from '../../actors/objects/memory-store.ts';
 import { someRoute } from '../../actors/node/routing/some-route.ts';
 
 const [host = '', port, backend = '', backendPort] = process.argv.slice(2);
 const clock = createSystemClock();
-const elsewhere = createElsewhere(createMemoryStore(), untied, clock);
+const elsewhere = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
 const streams = { connect: () => dial(backend, Number(backendPort)) };
 const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
 const route = someRoute({ endpoints: [{ node: 'n', podUid: 'p', port: Number(backendPort) }] });
-const opened = await createNetFrontListener().listen(host, Number(port), (connection, client) => {
+const opened = await createTcpProxyListener().listen(host, Number(port), (connection, client) => {
   void forwarder.accept(route, connection, client);
 });
 if (!opened.ok) throw opened.error;

@@ -4,10 +4,10 @@ import { deepEqual, equal } from 'node:assert/strict';
 import {
   canRoll,
   canScale,
-  deleteDeed,
+  deleteAction,
   needOf,
-  scaleDeed,
-  undoDeed,
+  scaleAction,
+  undoAction,
 } from '../../../cli/dashboard/actions.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
@@ -20,7 +20,7 @@ const workloadOf = (kind: string, namespace = 'shop') =>
 describe('the deeds of the dashboard', () => {
   it('are requests with the right that they need and the line that does the same', () => {
     const web = workloadOf('Deployment');
-    const scaled = scaleDeed(web, 3);
+    const scaled = scaleAction(web, 3);
     equal(scaled.path, '/apis/apps/v1/namespaces/shop/deployments/web/scale');
     equal(scaled.command, 'skein scale deploy/web -n shop --replicas 3');
     deepEqual(needOf(web, 'patch', 'scale'), {
@@ -32,9 +32,9 @@ describe('the deeds of the dashboard', () => {
       name: 'web',
     });
     const pod = workloadOf('Pod', 'default');
-    equal(deleteDeed(pod).command, 'skein delete pod/web');
+    equal(deleteAction(pod).command, 'skein delete pod/web');
     equal(needOf(pod, 'delete').group, '');
-    equal(undoDeed(web, 4, {}).command, 'skein rollout undo deploy/web -n shop --to-revision 4');
+    equal(undoAction(web, 4, {}).command, 'skein rollout undo deploy/web -n shop --to-revision 4');
   });
 
   it('are offered only where the kind has them', () => {

@@ -2,7 +2,7 @@
 
 import { deepEqual } from 'node:assert/strict';
 import { eventsAbout } from '../../../cli/dashboard/events.ts';
-import type { Happening, Pod } from '../../../cli/dashboard/objects.ts';
+import type { ClusterEvent, Pod } from '../../../cli/dashboard/objects.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
 describe('the events of a workload', () => {
@@ -16,7 +16,7 @@ describe('the events of a workload', () => {
     });
     const pods = [pod('web-0'), pod('web-1')];
     const [web] = workloadsOf({ pods, controllers: {} }, 0);
-    const event = (second: number, kind: string, name: string, reason: string): Happening => ({
+    const event = (second: number, kind: string, name: string, reason: string): ClusterEvent => ({
       reason,
       message: 'said',
       lastTimestamp: `2026-11-22T12:00:0${second}Z`,

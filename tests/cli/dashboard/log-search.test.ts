@@ -2,10 +2,15 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { LogLine } from '../../../cli/dashboard/log-search.ts';
-import { joinLines, logQuestion, piecesOf, searchLine } from '../../../cli/dashboard/log-search.ts';
+import {
+  joinLines,
+  logSearchQuery,
+  piecesOf,
+  searchLine,
+} from '../../../cli/dashboard/log-search.ts';
 
 const ask = (typed: string): readonly (readonly string[])[] =>
-  [...logQuestion({ typed, since: '1h' })].slice(1);
+  [...logSearchQuery({ typed, since: '1h' })].slice(1);
 
 const line = (time: string, text: string): LogLine => ({
   time,
@@ -35,7 +40,7 @@ describe('a search in logs', () => {
   });
 
   it('is a line for a terminal as well', () => {
-    const lineOf = (typed: string): string => searchLine(logQuestion({ typed, since: '1h' }));
+    const lineOf = (typed: string): string => searchLine(logSearchQuery({ typed, since: '1h' }));
     equal(
       lineOf('timeout -"it\'s"'),
       `skein logs --all --since 1h --grep timeout --not 'it'\\''s'`,

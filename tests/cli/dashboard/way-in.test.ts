@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import type { Client } from '../../../cli/client/client.ts';
 import { createClient } from '../../../cli/client/client.ts';
-import type { LocalDoor } from '../../../cli/dashboard/local-server.ts';
-import { openLocalDoor } from '../../../cli/dashboard/local-server.ts';
+import type { LocalServer } from '../../../cli/dashboard/local-server.ts';
+import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
 import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
 import type { ApiServer } from '../api-server.ts';
 import { startApiServer } from '../api-server.ts';
@@ -23,7 +23,7 @@ const NAMESPACES = '/api/v1/namespaces';
 describe('the door of skein dashboard', () => {
   const peers: ApiServer[] = [];
   let client: Client;
-  let door: LocalDoor;
+  let door: LocalServer;
   let origin: string;
 
   const call = (
@@ -55,7 +55,7 @@ describe('the door of skein dashboard', () => {
       mayMoveOn: true,
       note: () => undefined,
     });
-    door = await openLocalDoor(client, 0);
+    door = await startLocalServer(client, 0);
     origin = new URL(door.link()).origin;
   });
   after(async () => {

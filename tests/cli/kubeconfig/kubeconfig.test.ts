@@ -10,7 +10,7 @@ import {
   chooseKubeconfig,
   chooseKubeconfigs,
   choosePeers,
-  kubeconfigPlaces,
+  kubeconfigPaths,
   readKubeconfig,
   readKubeconfigs,
   serverOf,
@@ -48,7 +48,7 @@ describe('the kubeconfig', () => {
       home: join(directory, 'home'),
       isRoot: false,
     };
-    const places = kubeconfigPlaces(surroundings);
+    const places = kubeconfigPaths(surroundings);
     assert.deepEqual(places, [
       join(directory, 'here/.skein/kubeconfig'),
       join(directory, 'home/.skein/kubeconfig'),

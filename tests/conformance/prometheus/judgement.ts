@@ -4,8 +4,8 @@ import { labelsKey, labelsText, type Labels } from '../../../actors/promql/label
 import { NO_VALUE, type LeafSource, type StoredSeries } from '../../../actors/promql/leaf.ts';
 import { labelsTest, type Matcher } from '../../../actors/promql/matchers.ts';
 import { numberText } from '../../../actors/promql/numbers.ts';
-import { answerQuestion, type Answer, type AnswerRow } from '../../../actors/promql/query.ts';
-import { QuestionError } from '../../../actors/promql/query-error.ts';
+import { evaluateQuery, type QueryResult, type ResultRow } from '../../../actors/promql/query.ts';
+import { QueryError } from '../../../actors/promql/query-error.ts';
 import { MemorySource } from '../../actors/promql/memory-source.ts';
 import { reasonFor } from './known-differences.ts';
 import { readScript, type Case, type Line, type Load } from './script.ts';
@@ -83,7 +83,7 @@ const shown = (values: Iterable<number>): string =>
 /** What differs between the expected lines and the rows of an answer. */
 function difference(
   expected: readonly Line[],
-  rows: readonly AnswerRow[],
+  rows: readonly ResultRow[],
   isOrdered: boolean,
 ): string | undefined {
   const found = new Map(rows.map((row) => [labelsKey(row.labels), row]));
@@ -107,7 +107,7 @@ function difference(
   return other && `${labelsText(other.labels)} ${shown(other.values)} is too much`;
 }
 
-function valueProblem(one: Case, { value }: Answer): string | undefined {
+function valueProblem(one: Case, { value }: QueryResult): string | undefined {
   if (value.type === 'string')
     return value.value === one.string ? undefined : `says ${value.value}`;
   if (value.type === 'scalar') {
@@ -130,7 +130,7 @@ function valueProblem(one: Case, { value }: Answer): string | undefined {
   return difference(one.expected, rows, false);
 }
 
-function noteProblem({ expects }: Case, { warnings, infos }: Answer): string | undefined {
+function noteProblem({ expects }: Case, { warnings, infos }: QueryResult): string | undefined {
   for (const [kind, notes] of [
     ['warn', warnings],
     ['info', infos],
@@ -150,7 +150,7 @@ async function problemInGraph(
   if (one.stepMs !== 0 || one.range !== undefined || one.string !== undefined || depends)
     return undefined;
   const steps = { startMs: one.startMs - 60_000, endMs: one.startMs + 60_000, stepMs: 60_000 };
-  const { value } = await answerQuestion(source, { text: one.text, steps });
+  const { value } = await evaluateQuery(source, { text: one.text, steps });
   if (value.type === 'scalar')
     return isSame(value.values[1]!, one.scalar!) ? undefined : 'differs in a graph';
   if (value.type !== 'vector') return 'differs in a graph';
@@ -167,13 +167,13 @@ async function problemOf(
 ): Promise<string | undefined> {
   const { text, startMs, endMs, stepMs } = one;
   try {
-    const answer = await answerQuestion(source, { text, steps: { startMs, endMs, stepMs } });
+    const answer = await evaluateQuery(source, { text, steps: { startMs, endMs, stepMs } });
     if (one.expects.has('fail')) return 'gives an answer instead of an error';
     return (
       valueProblem(one, answer) ?? noteProblem(one, answer) ?? (await problemInGraph(one, source))
     );
   } catch (error) {
-    if (!(error instanceof QuestionError)) throw error;
+    if (!(error instanceof QueryError)) throw error;
     return one.expects.has('fail') ? undefined : error.message;
   }
 }

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { emptyConf } from '../../../consensus/raft/conf-change/changer.ts';
-import { createRoomTable, lacksRoomForQuorum } from '../../../consensus/replica/disk-full-table.ts';
+import {
+  createDiskFullTable,
+  lacksSpaceForQuorum,
+} from '../../../consensus/replica/disk-full-table.ts';
 
 describe('who has room', () => {
   it('is everybody who did not say otherwise', () => {
-    const table = createRoomTable();
+    const table = createDiskFullTable();
     assert.deepEqual([...table.short(0)], []);
     table.told(3, false, 0);
     table.told(1, false, 0);
@@ -14,7 +17,7 @@ describe('who has room', () => {
   });
 
   it('is again whoever fell silent', () => {
-    const table = createRoomTable();
+    const table = createDiskFullTable();
     table.told(1, false, 0);
     table.told(2, false, 0);
     table.told(2, false, 4_000);
@@ -25,7 +28,7 @@ describe('who has room', () => {
 
   it('is enough for a quorum while a majority of the voters has some, in each configuration', () => {
     const lacks = (voters: number[], outgoing: number[], ...short: number[]): boolean =>
-      lacksRoomForQuorum({ ...emptyConf, voters, votersOutgoing: outgoing }, new Set(short));
+      lacksSpaceForQuorum({ ...emptyConf, voters, votersOutgoing: outgoing }, new Set(short));
     assert.equal(lacks([1], []), false);
     assert.equal(lacks([1], [], 1), true);
     assert.equal(lacks([1, 2, 3], [], 1), false);

@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
-import { beginLife, startsOf } from '../../../consensus/log/incarnation-file.ts';
+import { beginIncarnation, startsOf } from '../../../consensus/log/incarnation-file.ts';
 import type { Heartbeat } from '../../../consensus/raft/messages.ts';
 import { BLANK_EPOCH, foundingEpoch, nextEpoch } from '../../../consensus/replica/epoch.ts';
-import { isLifeCredible, judgeEpoch, provesLoss } from '../../../consensus/replica/fencing.ts';
+import {
+  isIncarnationCredible,
+  decideEpoch,
+  provesLoss,
+} from '../../../consensus/replica/fencing.ts';
 import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';
 import { createVirtualTime, seededRandom } from '../log/virtual-time.ts';
 
@@ -12,20 +16,20 @@ describe('the epoch of who speaks', () => {
   const newer = nextEpoch(foundingEpoch, random);
 
   it('is acted on when it is the own one, or none yet', () => {
-    assert.equal(judgeEpoch(newer, newer, false), 'act');
-    assert.equal(judgeEpoch(newer, BLANK_EPOCH, false), 'act');
-    assert.equal(judgeEpoch(BLANK_EPOCH, BLANK_EPOCH, true), 'act');
+    assert.equal(decideEpoch(newer, newer, false), 'act');
+    assert.equal(decideEpoch(newer, BLANK_EPOCH, false), 'act');
+    assert.equal(decideEpoch(BLANK_EPOCH, BLANK_EPOCH, true), 'act');
   });
 
   it('ends the part of whoever is of an older one', () => {
-    assert.equal(judgeEpoch(newer, foundingEpoch, false), 'answer');
-    assert.equal(judgeEpoch(foundingEpoch, newer, false), 'stop');
+    assert.equal(decideEpoch(newer, foundingEpoch, false), 'answer');
+    assert.equal(decideEpoch(foundingEpoch, newer, false), 'stop');
   });
 
   it('is taken over by a replica that holds nothing, and never again an older one', () => {
-    assert.equal(judgeEpoch(BLANK_EPOCH, foundingEpoch, true), 'adopt');
-    assert.equal(judgeEpoch(foundingEpoch, newer, true), 'adopt');
-    assert.equal(judgeEpoch(newer, foundingEpoch, true), 'answer');
+    assert.equal(decideEpoch(BLANK_EPOCH, foundingEpoch, true), 'adopt');
+    assert.equal(decideEpoch(foundingEpoch, newer, true), 'adopt');
+    assert.equal(decideEpoch(newer, foundingEpoch, true), 'answer');
   });
 
   it('is above all before it, and differs between two recoveries of one zone', () => {
@@ -40,7 +44,7 @@ describe('the life of a replica', () => {
   const time = createVirtualTime();
   const disk = createSimulatedDisk({ clock: time.clock, random });
   const begin = async (): Promise<number> => {
-    const life = await time.run(beginLife(disk.boot(), '/log', random));
+    const life = await time.run(beginIncarnation(disk.boot(), '/log', random));
     assert.ok(life !== 'over');
     return life;
   };
@@ -48,10 +52,10 @@ describe('the life of a replica', () => {
   it('is credible when it is the recorded one or a later start', async () => {
     const [first, second, third] = [await begin(), await begin(), await begin()];
     assert.deepEqual([first, second, third].map(startsOf), [1, 2, 3]);
-    assert.ok(isLifeCredible(undefined, first));
-    assert.ok(isLifeCredible(first, first));
-    assert.ok(isLifeCredible(first, third));
-    assert.ok(!isLifeCredible(second, first));
+    assert.ok(isIncarnationCredible(undefined, first));
+    assert.ok(isIncarnationCredible(first, first));
+    assert.ok(isIncarnationCredible(first, third));
+    assert.ok(!isIncarnationCredible(second, first));
   });
 
   it('is told from that of a copy which started as often', async () => {
@@ -60,7 +64,7 @@ describe('the life of a replica', () => {
     disk.putBack(copy);
     const forked = await begin();
     assert.equal(startsOf(own), startsOf(forked));
-    assert.ok(!isLifeCredible(own, forked) && !isLifeCredible(forked, own));
+    assert.ok(!isIncarnationCredible(own, forked) && !isIncarnationCredible(forked, own));
   });
 
   it('begins on a full disk, and after a crash at any moment', async () => {
@@ -70,7 +74,7 @@ describe('the life of a replica', () => {
       let hasCrashed = false;
       const booted = disk.boot();
       disk.crashAfter(step, () => (hasCrashed = true));
-      await time.run(beginLife(booted, '/log', random), () => hasCrashed);
+      await time.run(beginIncarnation(booted, '/log', random), () => hasCrashed);
       disk.crashAfter(Infinity, () => undefined);
       assert.ok(startsOf(await begin()) > startsOf(before), `step ${step}`);
     }
@@ -79,7 +83,7 @@ describe('the life of a replica', () => {
   it('counts from the beginning when its file is lost', async () => {
     const before = await begin();
     disk.putBack([]);
-    assert.ok(!isLifeCredible(before, await begin()));
+    assert.ok(!isIncarnationCredible(before, await begin()));
   });
 });
 

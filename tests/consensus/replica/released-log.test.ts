@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 import { levelOf, nodeDisk, raiseLevel, recoverLog } from '../../../consensus/index.ts';
-import { readZoneCopy, withLog } from '../../../consensus/recover/stored-replica.ts';
+import { readStoredReplica, withLog } from '../../../consensus/recover/stored-replica.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
 import { createDriver } from '../store/commands.ts';
 
@@ -21,7 +21,7 @@ describe('a log of the first release', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  const read = () => withLog(nodeDisk(), directory, () => readZoneCopy(nodeDisk(), directory));
+  const read = () => withLog(nodeDisk(), directory, () => readStoredReplica(nodeDisk(), directory));
 
   it('is read to its last entry, and its zone is at the first level until that is raised', async () => {
     const { machine } = await read();

@@ -4,12 +4,12 @@ import type { Sender } from '../../../consensus/replica/protocol.ts';
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { replicaProtocol } from '../../../consensus/replica/replica-protocol.ts';
-import { formatAddress, doorOf } from '../../../runtime/index.ts';
+import { formatAddress, receiverChecksOf } from '../../../runtime/index.ts';
 import { pass, settled, until } from './zone-steps.ts';
 import { createZone } from './zone.ts';
 import type { Member, SimulatedZone } from './zone.ts';
 
-const { schema: faultOf } = doorOf(replicaProtocol);
+const { schema: faultOf } = receiverChecksOf(replicaProtocol);
 
 const liar = { replica: 77, peer: 'liar', epoch: 1, life: 1 };
 

@@ -8,9 +8,9 @@ import type { SnapshotChunk } from '../../../consensus/replica/protocol.ts';
 import { createSnapshotReceiver } from '../../../consensus/replica/snapshot-receiver.ts';
 import { createSnapshotSender } from '../../../consensus/replica/snapshot-sender.ts';
 import type { SenderStep } from '../../../consensus/replica/snapshot-sender.ts';
-import { createSeededRandom, SkeinError, doorOf } from '../../../runtime/index.ts';
+import { createSeededRandom, SkeinError, receiverChecksOf } from '../../../runtime/index.ts';
 
-const { schema: faultOf } = doorOf(replicaProtocol);
+const { schema: faultOf } = receiverChecksOf(replicaProtocol);
 
 const from = { replica: 1, peer: 'a', epoch: 1, life: 1 };
 const to = 2;

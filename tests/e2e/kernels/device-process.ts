@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { createDrbdDevices } from '../../../actors/node/storage/drbd/drbd-devices.ts';
 import { run } from '../../../actors/node/storage/drbd/replica-files.ts';
-import type { CopyDevices } from '../../../actors/node/storage/drbd/replica-devices.ts';
+import type { ReplicaDevices } from '../../../actors/node/storage/drbd/replica-devices.ts';
 
 const LOOK_MS = 20;
 const [data = '', address = '', place = ''] = process.argv.slice(2);
@@ -14,7 +14,7 @@ const devices = createDrbdDevices({
   address,
 });
 
-type Call = Exclude<keyof CopyDevices, 'address'> | 'run';
+type Call = Exclude<keyof ReplicaDevices, 'address'> | 'run';
 
 const calls: Readonly<Record<Call, (...words: never[]) => Promise<unknown>>> = {
   ...devices,

@@ -2,11 +2,11 @@
 
 import { pick } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
-import { createExpressLane } from '../../../mesh/dedicated/dedicated-lane.ts';
+import { createDedicatedLane } from '../../../mesh/dedicated/dedicated-lane.ts';
 import type {
-  ExpressLane,
-  ExpressWire,
-  WireEvents,
+  DedicatedLane,
+  DedicatedConnection,
+  ConnectionEvents,
 } from '../../../mesh/dedicated/dedicated-lane.ts';
 
 /** What is under way in one direction of one path, in order. */
@@ -14,7 +14,7 @@ type Way = (() => void)[];
 
 interface Wire {
   readonly to: Record<End, Way>;
-  readonly events: Partial<Record<End, WireEvents>>;
+  readonly events: Partial<Record<End, ConnectionEvents>>;
   readonly paused: Record<End, boolean>;
   readonly closed: Record<End, boolean>;
 }
@@ -24,7 +24,7 @@ const ENDS: readonly End[] = ['a', 'b'];
 const other = (end: End): End => (end === 'a' ? 'b' : 'a');
 
 export interface SimulatedExpress {
-  readonly lanes: Readonly<Record<End, ExpressLane>>;
+  readonly lanes: Readonly<Record<End, DedicatedLane>>;
   readonly heard: Readonly<Record<End, number[]>>;
   readonly faults: readonly string[];
   /** Frames that went over a connection. */
@@ -48,8 +48,8 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
   const opening: Way = [];
   let carried = 0;
 
-  const laneOf = (end: End): ExpressLane =>
-    createExpressLane({
+  const laneOf = (end: End): DedicatedLane =>
+    createDedicatedLane({
       stream: {
         send: (frame) => streams[other(end)].push(() => lanes[other(end)].fromStream(frame)) > 0,
         finish: () => undefined,
@@ -61,7 +61,7 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
       tellOver: (count) => control[other(end)].push(() => lanes[other(end)].over(count)),
       broken: (error) => faults.push(error.message),
     });
-  const lanes: Record<End, ExpressLane> = { a: laneOf('a'), b: laneOf('b') };
+  const lanes: Record<End, DedicatedLane> = { a: laneOf('a'), b: laneOf('b') };
 
   const close = (wire: Wire, end: End): void => {
     if (wire.closed[end]) return;
@@ -74,10 +74,10 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
     });
   };
 
-  const board = (wire: Wire, end: End, ticket: ReturnType<ExpressLane['ticket']>): void => {
+  const board = (wire: Wire, end: End, ticket: ReturnType<DedicatedLane['ticket']>): void => {
     if (wire.closed[end]) return;
     const there = other(end);
-    const own: ExpressWire = {
+    const own: DedicatedConnection = {
       send: (frame) => {
         if (wire.closed[end]) return;
         carried += 1;

@@ -1,31 +1,31 @@
 // Zones that are tied in memory, for tests of what talks over ties: links can be cut and healed by name.
 
 import type { Duplex } from 'node:stream';
-import type { TieService, Ties, ZoneNews } from '../../../mesh/index.ts';
+import type { FederationService, FederationLinks, ZoneStatusReport } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { connectedPair } from './connected-pair.ts';
 
 export interface TiedZones {
-  readonly of: (zone: string) => Ties;
+  readonly of: (zone: string) => FederationLinks;
   /** No streams pass between these two any more, and open ones break. */
   readonly cut: (one: string, other: string) => void;
   readonly heal: (one: string, other: string) => void;
-  readonly tell: (news: ZoneNews) => void;
+  readonly tell: (news: ZoneStatusReport) => void;
 }
 
-type Handler = Parameters<Ties['handle']>[1];
+type Handler = Parameters<FederationLinks['handle']>[1];
 
 export function createTiedZones(names: readonly string[]): TiedZones {
   const handlers = new Map<string, Handler>();
   const broken = new Set<string>();
   const open = new Map<string, Set<Duplex>>();
   const listeners = new Set<() => void>();
-  const news = new Map<string, ZoneNews>();
+  const news = new Map<string, ZoneStatusReport>();
   const link = (one: string, other: string): string => [one, other].sort().join('|');
   const changed = (): void => listeners.forEach((told) => told());
 
   const openFrom =
-    (self: string): Ties['open'] =>
+    (self: string): FederationLinks['open'] =>
     async (zone, service, header) => {
       if (!names.includes(zone)) {
         return failed(new SkeinError('not-found', `no zone is named ${zone}`));
@@ -58,7 +58,7 @@ export function createTiedZones(names: readonly string[]): TiedZones {
         return () => void listeners.delete(told);
       },
       open: openFrom(self),
-      handle: (service: TieService, handler) => {
+      handle: (service: FederationService, handler) => {
         handlers.set(`${self} ${service}`, handler);
         return () => void handlers.delete(`${self} ${service}`);
       },

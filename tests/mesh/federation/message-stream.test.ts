@@ -1,6 +1,6 @@
 import { equal } from 'node:assert/strict';
 import { z } from 'zod';
-import { answerZone, askZone, talkOver } from '../../../mesh/index.ts';
+import { respondToZone, requestFromZone, openMessageStream } from '../../../mesh/index.ts';
 import { createSystemClock } from '../../../runtime/index.ts';
 import { createTiedZones } from './memory-federation.ts';
 
@@ -13,9 +13,9 @@ describe('messages between zones', () => {
     zones.of('paris').handle('offer', (from, header, stream) => {
       equal(from, 'office');
       equal((header as { pods: number }).pods, 3);
-      answerZone(stream, answer);
+      respondToZone(stream, answer);
     });
-    return askZone(zones.of('office'), clock, {
+    return requestFromZone(zones.of('office'), clock, {
       zone: 'paris',
       service: 'offer',
       ask: { pods: 3 },
@@ -38,16 +38,16 @@ describe('messages between zones', () => {
     const zones = createTiedZones(['office', 'paris']);
     zones.cut('office', 'paris');
     const question = { service: 'offer', ask: {}, answer: count, withinMs: 5_000 } as const;
-    const cut = await askZone(zones.of('office'), clock, { ...question, zone: 'paris' });
+    const cut = await requestFromZone(zones.of('office'), clock, { ...question, zone: 'paris' });
     equal(!cut.ok && cut.error.code, 'unavailable');
-    const unknown = await askZone(zones.of('office'), clock, { ...question, zone: 'rome' });
+    const unknown = await requestFromZone(zones.of('office'), clock, { ...question, zone: 'rome' });
     equal(!unknown.ok && unknown.error.code, 'not-found');
   });
 
   it('carries messages both ways, in order, until one side ends', async () => {
     const zones = createTiedZones(['office', 'paris']);
     zones.of('paris').handle('follow', (_from, _header, stream) => {
-      const talk = talkOver(stream);
+      const talk = openMessageStream(stream);
       const echo = async (): Promise<void> => {
         for await (const { copies } of talk.hear(count)) await talk.say({ copies: copies * 2 });
         talk.end();
@@ -56,7 +56,7 @@ describe('messages between zones', () => {
     });
     const opened = await zones.of('office').open('paris', 'follow', {});
     if (!opened.ok) throw opened.error;
-    const talk = talkOver(opened.value);
+    const talk = openMessageStream(opened.value);
     const say = async (): Promise<void> => {
       for (let copies = 1; copies <= 100; copies++) await talk.say({ copies });
       talk.end();

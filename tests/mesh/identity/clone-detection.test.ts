@@ -2,14 +2,14 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import fc from 'fast-check';
-import { createOwnLife } from '../../../mesh/identity/clone-detection.ts';
-import type { LifeWord, OwnLife } from '../../../mesh/identity/clone-detection.ts';
+import { createCloneDetector } from '../../../mesh/identity/clone-detection.ts';
+import type { IncarnationClaim, CloneDetector } from '../../../mesh/identity/clone-detection.ts';
 import { createPeerSigner, generateIdentity } from '../../../mesh/index.ts';
 
 const identity = generateIdentity();
 
 interface Process {
-  readonly life: OwnLife;
+  readonly life: CloneDetector;
   readonly met: number[];
 }
 
@@ -17,7 +17,7 @@ function processOf(startedMs: number, of = identity): Process {
   const met: number[] = [];
   const twin = (otherMs: number): void => void met.push(otherMs);
   const signer = createPeerSigner(of);
-  return { life: createOwnLife({ self: of.peer, signer, startedMs, twin }), met };
+  return { life: createCloneDetector({ self: of.peer, signer, startedMs, twin }), met };
 }
 
 describe('a process that hears of another with its identity', () => {
@@ -27,7 +27,7 @@ describe('a process that hears of another with its identity', () => {
     fc.assert(
       fc.property(course, (heard) => {
         const both = [processOf(1.5), processOf(2.25)] as const;
-        const said: readonly LifeWord[][] = both.map(({ life }) => [life.word()]);
+        const said: readonly IncarnationClaim[][] = both.map(({ life }) => [life.word()]);
         const hear = (by: 0 | 1, ago: number): void => {
           const words = said[1 - by]!;
           both[by].life.hear(words.at(-1 - Math.min(ago, words.length - 1))!);

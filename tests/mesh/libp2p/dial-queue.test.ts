@@ -1,7 +1,7 @@
 // A few dials at a time, in order, and none that hangs holds up the rest.
 
 import { deepEqual, equal, rejects } from 'node:assert/strict';
-import { createDialLine } from '../../../mesh/libp2p/dial-queue.ts';
+import { createDialQueue } from '../../../mesh/libp2p/dial-queue.ts';
 import { createSimulation } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 
@@ -9,7 +9,7 @@ describe('a line of dials', () => {
   const start = (tookMs: (name: number) => number, count: number, isAnswered = false) => {
     const simulation = createSimulation('dials');
     const { clock, schedule } = simulation.peer('a');
-    const line = createDialLine<number>(clock, () => true);
+    const line = createDialQueue<number>(clock, () => true);
     const began: number[] = [];
     let underWay = 0;
     let most = 0;
@@ -64,7 +64,7 @@ describe('a line of dials', () => {
       // As of a process that waits for its processor.
       setTimer: (delayMs, run) => clock.setTimer(delayMs === 5 ? 105 : delayMs, run),
     };
-    const line = createDialLine<number>(lateClock, () => isLinked);
+    const line = createDialQueue<number>(lateClock, () => isLinked);
     const began: number[] = [];
     const stand = (name: number): void =>
       void line.stand(name, async () => {

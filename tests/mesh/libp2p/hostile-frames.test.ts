@@ -7,7 +7,7 @@ import { encodeEnvelope } from '../../../mesh/messages/envelope.ts';
 import { framed, FRAME_LIMIT_BYTES } from '../../../mesh/messages/framing.ts';
 import { encodeGossip } from '../../../mesh/gossip-message.ts';
 import { JOIN_PROTOCOL } from '../../../mesh/identity/join-transcript.ts';
-import { encodeLinkWord } from '../../../mesh/libp2p/control-messages.ts';
+import { encodeControlMessage } from '../../../mesh/libp2p/control-messages.ts';
 import { MEMBER_PROTOCOL } from '../../../mesh/libp2p/member-handshake.ts';
 import { RELAY_PROTOCOLS } from '../../../mesh/libp2p/relay.ts';
 import { pack, formatAddress } from '../../../runtime/index.ts';
@@ -160,11 +160,11 @@ describe('what no honest peer says', () => {
         const envelope = encodeEnvelope(self, to, { id });
         if (!envelope.ok) throw envelope.error;
         ok(friend.transport.send(other, 'control', envelope.value));
-        friend.transport.send(other, 'control', encodeLinkWord({ type: 'reply', value: id }));
+        friend.transport.send(other, 'control', encodeControlMessage({ type: 'reply', value: id }));
         friend.transport.send(
           other,
           'control',
-          encodeLinkWord({ type: 'ended', value: 0 }).slice(0, 3),
+          encodeControlMessage({ type: 'ended', value: 0 }).slice(0, 3),
         );
         for (const gossip of [
           { type: 'ack', seq: 1_000_000 + id, news: [] },

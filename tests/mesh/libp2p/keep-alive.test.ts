@@ -7,19 +7,22 @@ import { firstOpen, within } from '../../../mesh/libp2p/dial-race.ts';
 import { reasonOf, triesText, withTry } from '../../../mesh/libp2p/dial-reasons.ts';
 import type { DialTry } from '../../../mesh/libp2p/dial-reasons.ts';
 import {
-  careFor,
+  planLinkActions,
   excused,
   mayEnd,
   ON_DEMAND_LIMIT,
-  UNUSED_LIMIT_MS,
+  IDLE_TIMEOUT_MS,
 } from '../../../mesh/libp2p/keep-alive.ts';
-import type { CaredLink } from '../../../mesh/libp2p/keep-alive.ts';
-import { decodeLinkWord, encodeLinkWord } from '../../../mesh/libp2p/control-messages.ts';
-import { createWaitingFrames, WAITING_LIMIT_MS } from '../../../mesh/libp2p/waiting-frames.ts';
+import type { CheckedLink } from '../../../mesh/libp2p/keep-alive.ts';
+import {
+  decodeControlMessage,
+  encodeControlMessage,
+} from '../../../mesh/libp2p/control-messages.ts';
+import { createWaitingFrames, WAITING_TIMEOUT_MS } from '../../../mesh/libp2p/waiting-frames.ts';
 
 const NOW_MS = 1_000_000;
 
-const link = (peer: string, given: Partial<CaredLink> = {}): CaredLink => ({
+const link = (peer: string, given: Partial<CheckedLink> = {}): CheckedLink => ({
   peer,
   isKept: false,
   isBusy: false,
@@ -36,34 +39,36 @@ const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resol
 describe('the care for links', () => {
   it('asks for an echo after silence, and gives up only what did not answer', () => {
     const silent = link('a', { heardMs: NOW_MS - 3_500, echoedMs: NOW_MS - 4_000 });
-    deepEqual(careFor([link('a', { heardMs: NOW_MS - 2_500, echoedMs: 0 })], NOW_MS), []);
-    deepEqual(careFor([silent], NOW_MS), [{ type: 'echo', peer: 'a' }]);
+    deepEqual(planLinkActions([link('a', { heardMs: NOW_MS - 2_500, echoedMs: 0 })], NOW_MS), []);
+    deepEqual(planLinkActions([silent], NOW_MS), [{ type: 'echo', peer: 'a' }]);
     const unasked = link('b', { heardMs: NOW_MS - 30_000, echoedMs: NOW_MS - 40_000 });
-    deepEqual(careFor([unasked], NOW_MS), [{ type: 'echo', peer: 'b' }]);
+    deepEqual(planLinkActions([unasked], NOW_MS), [{ type: 'echo', peer: 'b' }]);
     const asked = link('c', { heardMs: NOW_MS - 6_500, echoedMs: NOW_MS - 2_000 });
-    deepEqual(careFor([asked], NOW_MS), []);
-    deepEqual(careFor([asked], NOW_MS + 1_000), [{ type: 'lost', peer: 'c', silentMs: 7_500 }]);
+    deepEqual(planLinkActions([asked], NOW_MS), []);
+    deepEqual(planLinkActions([asked], NOW_MS + 1_000), [
+      { type: 'lost', peer: 'c', silentMs: 7_500 },
+    ]);
   });
 
   it('leaves a link that nobody uses alone for longer', () => {
     const idle = link('a', { isKept: true, echoedMs: 0 });
     const echo = [{ type: 'echo', peer: 'a' }];
-    deepEqual(careFor([idle], NOW_MS + 14_000), []);
-    deepEqual(careFor([idle], NOW_MS + 15_000), echo);
-    deepEqual(careFor([{ ...idle, usedMs: NOW_MS + 1 }], NOW_MS + 3_000), echo);
-    deepEqual(careFor([{ ...idle, isBusy: true }], NOW_MS + 3_000), echo);
+    deepEqual(planLinkActions([idle], NOW_MS + 14_000), []);
+    deepEqual(planLinkActions([idle], NOW_MS + 15_000), echo);
+    deepEqual(planLinkActions([{ ...idle, usedMs: NOW_MS + 1 }], NOW_MS + 3_000), echo);
+    deepEqual(planLinkActions([{ ...idle, isBusy: true }], NOW_MS + 3_000), echo);
   });
 
   it('gives up no link for a pause of its own', () => {
     const asked = link('a', { heardMs: NOW_MS - 25_000, echoedMs: NOW_MS - 10_000 });
-    deepEqual(careFor([{ ...asked, ...excused(asked, 9_000, NOW_MS) }], NOW_MS), []);
+    deepEqual(planLinkActions([{ ...asked, ...excused(asked, 9_000, NOW_MS) }], NOW_MS), []);
     const risen = link('b');
     const answered = { ...risen, ...excused(risen, 2_000, NOW_MS), heardMs: NOW_MS + 100 };
-    deepEqual(careFor([answered], NOW_MS + 6_000), []);
+    deepEqual(planLinkActions([answered], NOW_MS + 6_000), []);
   });
 
   it('ends what nobody uses or keeps, and asks the other side no more often than it must', () => {
-    const unused = { usedMs: NOW_MS - UNUSED_LIMIT_MS };
+    const unused = { usedMs: NOW_MS - IDLE_TIMEOUT_MS };
     const all = [
       link('a', unused),
       link('b', { ...unused, isKept: true }),
@@ -71,32 +76,34 @@ describe('the care for links', () => {
       link('d', { ...unused, askedMs: NOW_MS - 1_000 }),
       link('e'),
     ];
-    deepEqual(careFor(all, NOW_MS), [{ type: 'ask-end', peer: 'a', unusedMs: UNUSED_LIMIT_MS }]);
-    ok(mayEnd(all[0]!, UNUSED_LIMIT_MS, NOW_MS));
-    ok(!mayEnd(all[1]!, UNUSED_LIMIT_MS, NOW_MS));
-    ok(!mayEnd(all[2]!, UNUSED_LIMIT_MS, NOW_MS));
-    ok(!mayEnd(all[4]!, UNUSED_LIMIT_MS, NOW_MS));
+    deepEqual(planLinkActions(all, NOW_MS), [
+      { type: 'ask-end', peer: 'a', unusedMs: IDLE_TIMEOUT_MS },
+    ]);
+    ok(mayEnd(all[0]!, IDLE_TIMEOUT_MS, NOW_MS));
+    ok(!mayEnd(all[1]!, IDLE_TIMEOUT_MS, NOW_MS));
+    ok(!mayEnd(all[2]!, IDLE_TIMEOUT_MS, NOW_MS));
+    ok(!mayEnd(all[4]!, IDLE_TIMEOUT_MS, NOW_MS));
   });
 
   it('over the bound ends first what was not used for longest', () => {
     const links = Array.from({ length: ON_DEMAND_LIMIT + 3 }, (_, i) =>
       link(`p${i}`, { usedMs: NOW_MS - 10_000 - i }),
     );
-    const ended = careFor(links, NOW_MS).map(({ peer }) => peer);
+    const ended = planLinkActions(links, NOW_MS).map(({ peer }) => peer);
     deepEqual(ended, [`p${links.length - 1}`, `p${links.length - 2}`, `p${links.length - 3}`]);
     const inUse = links.map((one) => ({ ...one, usedMs: NOW_MS - 100 }));
-    deepEqual(careFor(inUse, NOW_MS), []);
+    deepEqual(planLinkActions(inUse, NOW_MS), []);
   });
 
   it('has words that no other frame is taken for', () => {
     for (const type of ['echo', 'reply', 'may-end', 'ended'] as const) {
-      deepEqual(decodeLinkWord(encodeLinkWord({ type, value: 4_000_000_000 })), {
+      deepEqual(decodeControlMessage(encodeControlMessage({ type, value: 4_000_000_000 })), {
         type,
         value: 4_000_000_000,
       });
     }
     for (const frame of [[], [0x01, 0, 0, 0, 0, 1], [0xf0, 0], [0xf0, 9, 0, 0, 0, 1]]) {
-      equal(decodeLinkWord(new Uint8Array(frame)), undefined);
+      equal(decodeControlMessage(new Uint8Array(frame)), undefined);
     }
   });
 });
@@ -112,7 +119,7 @@ describe('frames that wait for a link', () => {
     let peers = 0;
     while (waiting.add(`c${peers}`, 'bulk', frame(1024 * 1024), 0)) peers += 1;
     equal(peers, 15);
-    equal(waiting.take('a', WAITING_LIMIT_MS + 100).length, 156);
+    equal(waiting.take('a', WAITING_TIMEOUT_MS + 100).length, 156);
     ok(!waiting.has('a'));
     ok(waiting.add('d', 'log', frame(1), 0));
   });

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import {
-  askWhoIsThere,
+  askIdentity,
   authorityHash,
   createLibp2pTransport,
   createMemoryAddressBook,
@@ -226,7 +226,7 @@ export async function startPeer(
     selfElsewhere: options.selfElsewhere,
     ...(options.joinAt !== undefined && {
       findMember: () =>
-        askWhoIsThere({
+        askIdentity({
           address: options.joinAt!,
           identity,
           authorityKey: authority.keys.membershipKey,

@@ -2,8 +2,8 @@
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { z } from 'zod';
-import { answerZone, askZone, createTies } from '../../../mesh/index.ts';
-import type { KnownZone, Ties } from '../../../mesh/index.ts';
+import { respondToZone, requestFromZone, createFederationLinks } from '../../../mesh/index.ts';
+import type { KnownZone, FederationLinks } from '../../../mesh/index.ts';
 import { random, createTestAuthority, join, startPeer, clock, until } from './libp2p-peers.ts';
 import type { TestAuthority, TestPeer } from './libp2p-peers.ts';
 
@@ -36,8 +36,8 @@ describe('zones over real sockets', () => {
     return { name, authority, peers };
   };
 
-  const tie = (zone: TestZone, peer: TestPeer, others: readonly KnownZone[]): Ties => {
-    const ties = createTies({
+  const tie = (zone: TestZone, peer: TestPeer, others: readonly KnownZone[]): FederationLinks => {
+    const ties = createFederationLinks({
       guests: peer.transport.guests,
       mesh: peer.mesh,
       others: () => others,
@@ -71,10 +71,16 @@ describe('zones over real sockets', () => {
     await until([...office.peers, ...paris.peers], isTied, 'all hear the other zone');
 
     const answer = z.object({ from: z.string(), asked: z.number() });
-    const ask = async (ties: Ties, zone: string, asked: number) =>
-      askZone(ties, clock, { zone, service: 'offer', ask: asked, answer, withinMs: 60_000 });
+    const ask = async (ties: FederationLinks, zone: string, asked: number) =>
+      requestFromZone(ties, clock, {
+        zone,
+        service: 'offer',
+        ask: asked,
+        answer,
+        withinMs: 60_000,
+      });
     for (const ties of all) {
-      ties.handle('offer', (from, asked, stream) => answerZone(stream, { from, asked }));
+      ties.handle('offer', (from, asked, stream) => respondToZone(stream, { from, asked }));
     }
     for (const ties of atOffice) {
       deepEqual(await ask(ties, 'paris', 3), { ok: true, value: { from: 'office', asked: 3 } });
@@ -90,12 +96,12 @@ describe('zones over real sockets', () => {
     const atHome = tie(home, home.peers[0]!, [hidden[1]!, open]);
     const atOffice = tie(office, office.peers[0]!, [hidden[0]!, open]);
     tie(paris, paris.peers[0]!, hidden);
-    atOffice.handle('offer', (from, _asked, stream) => answerZone(stream, from));
+    atOffice.handle('offer', (from, _asked, stream) => respondToZone(stream, from));
     const peers = [...home.peers, ...office.peers, ...paris.peers];
     const question = { zone: 'office', service: 'offer', ask: {}, answer: z.string() } as const;
     let answer: unknown;
     const isAnswered = (): boolean => {
-      void askZone(atHome, clock, { ...question, withinMs: 60_000 }).then((said) => {
+      void requestFromZone(atHome, clock, { ...question, withinMs: 60_000 }).then((said) => {
         if (said.ok) answer = said.value;
       });
       return answer === 'home';

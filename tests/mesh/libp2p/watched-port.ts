@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { EXPRESS_BYTE } from '../../../mesh/dedicated/tls-channel.ts';
+import { DEDICATED_BYTE } from '../../../mesh/dedicated/tls-channel.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 
 /** A connection of a lane through this port. */
@@ -74,7 +74,7 @@ export async function watchPort(target: string): Promise<WatchedPort> {
     }
     far.on('data', (chunk) => near.write(chunk));
     near.once('data', (first: Buffer) => {
-      if (first[0] === EXPRESS_BYTE) {
+      if (first[0] === DEDICATED_BYTE) {
         if (isRefusing) {
           refused += 1;
           near.destroy();

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { createMemoryAddressBook } from '../../../mesh/index.ts';
 import type { AddressBookEntry } from '../../../mesh/links/address-book.ts';
-import { createBookWriter } from '../../../mesh/links/address-book-writer.ts';
+import { createAddressBookWriter } from '../../../mesh/links/address-book-writer.ts';
 import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
 import { kill, pass, restart, sees, startWorld } from '../simulated-world.ts';
 
@@ -24,7 +24,7 @@ describe('the address book', () => {
       save: async (entries: readonly AddressBookEntry[]) =>
         void written.push(entries.map(({ peer }) => peer)),
     };
-    const writer = createBookWriter(book, clock, createRingLogger(clock, 10));
+    const writer = createAddressBookWriter(book, clock, createRingLogger(clock, 10));
     const entries = new Map<string, AddressBookEntry>();
     for (const [i, peer] of ['b', 'c', 'd'].entries()) {
       entries.set(peer, entryOf(peer, i));

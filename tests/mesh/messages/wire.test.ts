@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { decodeEnvelope, encodeEnvelope } from '../../../mesh/messages/envelope.ts';
 import { createFrameReader, framed, joinedFrames } from '../../../mesh/messages/framing.ts';
 import { decodeGossip, decodeHint, encodeGossip } from '../../../mesh/gossip-message.ts';
-import { judgeHello } from '../../../mesh/libp2p/link-table.ts';
+import { decideHello } from '../../../mesh/libp2p/link-table.ts';
 import { redialPauseMs } from '../../../mesh/libp2p/redial.ts';
 import type { ActorRef, Address } from '../../../runtime/index.ts';
 import { createSeededRandom } from '../../../runtime/index.ts';
@@ -160,15 +160,15 @@ describe('two dials at once', () => {
   const view = { upSinceMs: undefined, isBetter: false, isGreeting: true, nowMs: 10_000 };
 
   it('leave exactly one link: the dial of the smaller id', () => {
-    equal(judgeHello({ ...view, self: 'a', remote: 'b' }), 'crossed');
-    equal(judgeHello({ ...view, self: 'b', remote: 'a' }), 'accept');
+    equal(decideHello({ ...view, self: 'a', remote: 'b' }), 'crossed');
+    equal(decideHello({ ...view, self: 'b', remote: 'a' }), 'accept');
   });
 
   it('do not replace a link that just came up, but do replace a stale one', () => {
     const quiet = { ...view, self: 'a', remote: 'b', isGreeting: false };
-    equal(judgeHello({ ...quiet, upSinceMs: 9_000 }), 'crossed');
-    equal(judgeHello({ ...quiet, upSinceMs: 1_000 }), 'accept');
-    equal(judgeHello({ ...quiet, upSinceMs: 9_000, isBetter: true }), 'accept');
+    equal(decideHello({ ...quiet, upSinceMs: 9_000 }), 'crossed');
+    equal(decideHello({ ...quiet, upSinceMs: 1_000 }), 'accept');
+    equal(decideHello({ ...quiet, upSinceMs: 9_000, isBetter: true }), 'accept');
   });
 });
 

@@ -2,7 +2,7 @@
 
 import type { Transaction } from '../../../consensus/index.ts';
 import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
-import { silentPrefix } from '../../../actors/objects/federation/home-zone.ts';
+import { unreachablePrefix } from '../../../actors/objects/federation/home-zone.ts';
 import type { NextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';
 import type { VoteRequest } from '../../../actors/zone/federation/charter/vote.ts';
 import type { LeaseAnswer } from '../../../actors/zone/federation/charter/zone-lease.ts';
@@ -36,7 +36,7 @@ const unseen = { value: '', createRevision: 0, modRevision: 0, version: 0, lease
 const forgetsNothing = (transaction: Transaction): Transaction => ({
   ...transaction,
   success: transaction.success.filter(
-    ({ type, key }) => type !== 'delete' || !key.startsWith(silentPrefix),
+    ({ type, key }) => type !== 'delete' || !key.startsWith(unreachablePrefix),
   ),
 });
 
@@ -51,7 +51,7 @@ export const plantedBugs: readonly PlantedBug[] = [
       vote: ({ view }) => ({
         ...view,
         get: (key) =>
-          view.get(key) ?? (key.startsWith(silentPrefix) ? { key, ...unseen } : undefined),
+          view.get(key) ?? (key.startsWith(unreachablePrefix) ? { key, ...unseen } : undefined),
       }),
     },
     seed: 1,

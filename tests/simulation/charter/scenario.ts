@@ -3,7 +3,7 @@
 //   judges   one charter a version; never two zones at once that are surely the home of one namespace
 
 import type { Charter } from '../../../actors/objects/federation/charter.ts';
-import type { Wish } from '../../../actors/zone/federation/charter/next-charter.ts';
+import type { CharterEdit } from '../../../actors/zone/federation/charter/next-charter.ts';
 import {
   createSeededRandom,
   failed,
@@ -107,7 +107,7 @@ export function runCharter(
   };
 
   /** What a zone wants now. Chance is asked first, since a wish may be made again of a newer charter. */
-  const wishOf = (zone: SimulatedZone, chance: SeededRandom): Wish => {
+  const wishOf = (zone: SimulatedZone, chance: SeededRandom): CharterEdit => {
     const namespace = chance.float() < 0.5 ? 'blog' : 'shop';
     const [isGiver, isVoteChange] = [chance.float() < gives, chance.float() < voters];
     const target = pick(chance, NAMES)!;

@@ -2,28 +2,41 @@
 
 import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../actors/objects/federation/charter.ts';
-import { givenBy, heardKey, homeRight } from '../../../actors/objects/federation/home-zone.ts';
-import { beginRound, hear } from '../../../actors/zone/federation/charter/charter-change.ts';
-import type { Round, Step } from '../../../actors/zone/federation/charter/charter-change.ts';
-import { giving } from '../../../actors/zone/federation/charter/home-handover.ts';
+import {
+  handoverOf,
+  reachableKey,
+  homeRight,
+} from '../../../actors/objects/federation/home-zone.ts';
+import {
+  beginRound,
+  handleVoteAnswer,
+} from '../../../actors/zone/federation/charter/charter-change.ts';
+import type {
+  CharterRound,
+  RoundStep,
+} from '../../../actors/zone/federation/charter/charter-change.ts';
+import { handoverTransaction } from '../../../actors/zone/federation/charter/home-handover.ts';
 import { stampOf } from '../../../actors/zone/federation/charter/lineage.ts';
-import type { Stamp } from '../../../actors/zone/federation/charter/lineage.ts';
+import type { CharterStamp } from '../../../actors/zone/federation/charter/lineage.ts';
 import { nextCharter } from '../../../actors/zone/federation/charter/next-charter.ts';
-import type { Wish } from '../../../actors/zone/federation/charter/next-charter.ts';
+import type { CharterEdit } from '../../../actors/zone/federation/charter/next-charter.ts';
 import { isQuorum } from '../../../actors/zone/federation/charter/quorum.ts';
-import { recovering } from '../../../actors/zone/federation/charter/recovery.ts';
+import { recoverCharter } from '../../../actors/zone/federation/charter/recovery.ts';
 import { decideVote, voteOf } from '../../../actors/zone/federation/charter/vote.ts';
 import type { VoteAnswer, VoteRequest } from '../../../actors/zone/federation/charter/vote.ts';
 import {
-  fallenSilent,
-  hearing,
+  newlyUnreachable,
+  markReachable,
   leaseAnswer,
-  silencing,
+  markUnreachable,
   sureUntilMs,
   watchOn,
   ZONE_LEASE_MS,
 } from '../../../actors/zone/federation/charter/zone-lease.ts';
-import type { LeaseAnswer, Watch } from '../../../actors/zone/federation/charter/zone-lease.ts';
+import type {
+  LeaseAnswer,
+  LeaseWatch,
+} from '../../../actors/zone/federation/charter/zone-lease.ts';
 import { ok } from '../../../runtime/index.ts';
 import type { SeededRandom } from '../../../runtime/index.ts';
 import type { Flaw } from './planted-bugs.ts';
@@ -60,8 +73,8 @@ export function createSimulatedZone(parts: ZoneParts) {
   const rate = 1 + (random.float() * 2 - 1) * 0.02;
   /** Leases at others, until when by this clock. */
   const held = new Map<string, number>();
-  let watch: Watch | undefined;
-  let round: Round | undefined;
+  let watch: LeaseWatch | undefined;
+  let round: CharterRound | undefined;
   let tries = 0;
   let isDead = false;
 
@@ -90,14 +103,19 @@ export function createSimulatedZone(parts: ZoneParts) {
   const learn = (charter: Charter, then: () => void = () => undefined): void =>
     answer({ type: 'learn', charter }, then);
 
-  const renewFor = (holder: string, stamp: Stamp, reply: (said: LeaseAnswer) => void): void => {
+  const renewFor = (
+    holder: string,
+    stamp: CharterStamp,
+    reply: (said: LeaseAnswer) => void,
+  ): void => {
     if (isDead) return;
     commit(() => {
       if (isDead) return;
       log.expire(clockMs());
-      const key = heardKey(holder);
+      const key = reachableKey(holder);
       if (holder !== name) {
-        if (log.view.get(key) === undefined) log.apply(hearing(log.view, holder, 1, clockMs()));
+        if (log.view.get(key) === undefined)
+          log.apply(markReachable(log.view, holder, 1, clockMs()));
         log.keepUntil(key, clockMs() + ZONE_LEASE_MS);
       }
       const said = leaseAnswer(log.view, stamp);
@@ -132,8 +150,8 @@ export function createSimulatedZone(parts: ZoneParts) {
     watch = flaw.keepsEvidence
       ? { charter: known(), sinceMs: -Infinity }
       : watchOn(watch, known(), clockMs());
-    for (const zone of fallenSilent(log.view, watch, name, clockMs())) {
-      const transaction = silencing(log.view, zone, clockMs());
+    for (const zone of newlyUnreachable(log.view, watch, name, clockMs())) {
+      const transaction = markUnreachable(log.view, zone, clockMs());
       commit(() => {
         log.expire(clockMs());
         log.apply(transaction);
@@ -141,7 +159,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     }
   };
 
-  const ask = (request: VoteRequest, asking: Round): void => {
+  const ask = (request: VoteRequest, asking: CharterRound): void => {
     round = asking;
     const { proposal } = asking;
     for (const other of names) {
@@ -149,14 +167,14 @@ export function createSimulatedZone(parts: ZoneParts) {
         zones.get(other)!.answer(request, (said) =>
           storm.send(other, name, () => {
             const isOld = round?.ballot !== asking.ballot || round.proposal !== proposal;
-            if (!isOld && !isDead) take(hear(round!, other, said));
+            if (!isOld && !isDead) take(handleVoteAnswer(round!, other, said));
           }),
         ),
       );
     }
   };
 
-  const take = ([next, step]: readonly [Round, Step]): void => {
+  const take = ([next, step]: readonly [CharterRound, RoundStep]): void => {
     round = next;
     if (step.type === 'wait') return;
     if (step.type === 'ask') {
@@ -164,7 +182,7 @@ export function createSimulatedZone(parts: ZoneParts) {
       if (gives.length === 0 || flaw.goesOn) return ask(request, next);
       commit(() => {
         if (round !== next || isDead) return;
-        if (log.apply(giving(log.view, next.base, gives))) ask(request, next);
+        if (log.apply(handoverTransaction(log.view, next.base, gives))) ask(request, next);
         else round = undefined;
       });
       return;
@@ -193,7 +211,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     lookForSilence,
     isDead: () => isDead,
     isSilent: (zone: string): boolean => log.view.get(`/skein/zones/silent/${zone}`) !== undefined,
-    hasGiven: (): boolean => (givenBy(log.view)?.version ?? 0) >= known().version,
+    hasGiven: (): boolean => (handoverOf(log.view)?.version ?? 0) >= known().version,
     /** The namespaces that nobody else writes, if the rules are right. */
     sureHomes: (): readonly string[] => {
       if (isDead) return [];
@@ -202,10 +220,10 @@ export function createSimulatedZone(parts: ZoneParts) {
       if (homes.length === 0) return [];
       const valid = [...held].filter(([, untilMs]) => untilMs > clockMs()).map(([zone]) => zone);
       const isConfirmed = isQuorum(charter, new Set(valid));
-      const facts = { self: name, charter, given: givenBy(log.view), isConfirmed };
+      const facts = { self: name, charter, given: handoverOf(log.view), isConfirmed };
       return homes.map(([one]) => one).filter((one) => homeRight(facts, one) === 'surely');
     },
-    change: (wish: Wish): void => {
+    change: (wish: CharterEdit): void => {
       if (round !== undefined || isDead) return;
       const counter = (voteOf(log.view)?.promised.counter ?? 0) + 1 + random.integer(2);
       const ballot = { counter, id: `${name} ${tries++}` };
@@ -221,7 +239,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     },
     /** A person gives the other voters up. */
     recover: (): void => {
-      const { charter, transaction } = recovering(log.view, known(), name, storm.nowMs());
+      const { charter, transaction } = recoverCharter(log.view, known(), name, storm.nowMs());
       if (!log.apply(transaction)) throw new Error('a recovery lost a race against nobody');
       round = undefined;
       parts.decided(charter);
@@ -237,7 +255,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     /** A new leader gives each lease its full term. */
     live: (): void => {
       isDead = false;
-      for (const one of names) log.keepUntil(heardKey(one), clockMs() + ZONE_LEASE_MS);
+      for (const one of names) log.keepUntil(reachableKey(one), clockMs() + ZONE_LEASE_MS);
     },
   };
 }

@@ -1,7 +1,7 @@
 // The parts of a replica with somebody looking on: everything it says, stores and applies is judged on its way.
 
 import type { SnapshotChunks } from '../../../consensus/log/log-storage.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
+import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
 import { recoveredAs, restartBegins, restartEnds, writeBegins, writeEnds } from './durable-log.ts';
 import { durableOf, judgeReady, judgeRecovery } from './log-facts.ts';
 import type { LifeOfRaft, LogFacts } from './log-facts.ts';
@@ -25,9 +25,9 @@ export interface Observers {
 /** `base` may be broken on purpose: whoever looks on stands outside of it. */
 export function observedParts(
   peer: string,
-  base: ReplicaParts,
+  base: ReplicaDependencies,
   { log: facts, state, bygone, machines, chunkBytes, raftLimits }: Observers,
-): ReplicaParts {
+): ReplicaDependencies {
   let isBygone = false;
   return {
     ...base,

@@ -2,8 +2,8 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Disk } from '../../../consensus/log/disk.ts';
-import { replicaParts } from '../../../consensus/replica/replica-dependencies.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
+import { replicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
+import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
 import type { ReplicaId } from '../../../consensus/raft/types.ts';
 import type { Applied, StateMachine } from '../../../consensus/store/state-machine.ts';
 import { createSimulation } from '../../../runtime/index.ts';
@@ -38,7 +38,7 @@ const model = keyed(registerModel);
 
 /** What is broken on purpose, to see that the checkers notice. */
 export interface Flaw {
-  readonly parts?: (base: ReplicaParts) => ReplicaParts;
+  readonly parts?: (base: ReplicaDependencies) => ReplicaDependencies;
   readonly disk?: (disk: Disk) => Disk;
   readonly store?: (store: Store, zone: Zone) => Store;
 }
@@ -99,8 +99,8 @@ export async function runZone(options: ZoneScenarioOptions): Promise<ZoneReport>
   };
   let epoch = begin(new Set());
 
-  const base = flaw.parts?.(replicaParts) ?? replicaParts;
-  const parts = (peer: string): ReplicaParts =>
+  const base = flaw.parts?.(replicaDependencies) ?? replicaDependencies;
+  const parts = (peer: string): ReplicaDependencies =>
     observedParts(peer, base, { ...epoch, machines, ...plan });
   const zone = createZoneOf({ simulation, judge, plan, parts, diskOf: flaw.disk });
   const storeOf = ({ zone: opened }: { readonly zone: { readonly store: Store } | undefined }) =>

@@ -6,7 +6,7 @@
 import { isFenced } from '../../../consensus/replica/fence.ts';
 import { openZoneLog } from '../../../consensus/replica/open-zone-log.ts';
 import type { ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
-import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
+import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
 import { isDiskFull } from '../../../consensus/log/disk.ts';
 import type { Disk } from '../../../consensus/log/disk.ts';
 import { createActorSystem, createRingLogger, parseAddress } from '../../../runtime/index.ts';
@@ -54,7 +54,7 @@ export interface ZoneOptions {
   readonly simulation: Simulation;
   readonly judge: Judge;
   readonly plan: Plan;
-  readonly parts: (peer: string) => ReplicaParts;
+  readonly parts: (peer: string) => ReplicaDependencies;
   /** What stands between a replica and its disk. */
   readonly diskOf?: ((disk: Disk) => Disk) | undefined;
 }

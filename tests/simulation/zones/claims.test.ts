@@ -2,7 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { charterKey, charterOf, sharingOf } from '../../../actors/objects/federation/charter.ts';
-import { sharesKey, sharesOf } from '../../../actors/objects/federation/zone-records.ts';
+import {
+  distributionKey,
+  distributionOf,
+} from '../../../actors/objects/federation/zone-records.ts';
 import { APPS, CLAIMS, claimSpec, job, JOBS, openShop, PLACEMENTS, workload } from './shop.ts';
 import type { Shop } from './shop.ts';
 
@@ -187,10 +190,10 @@ describe('a claim in a shared namespace', function () {
     const standIns = { office: { paris: 1 }, paris: { office: 1 } };
     const value = JSON.stringify({ generation: 1, copies: { office: 1, paris: 1 }, standIns });
     await choose(null);
-    await shop.plant('paris', [{ type: 'put', key: sharesKey(STORE), value }]);
+    await shop.plant('paris', [{ type: 'put', key: distributionKey(STORE), value }]);
     await shop.until(
       'it is pinned',
-      () => sharesOf(shop.records('paris'), STORE)?.claims !== undefined,
+      () => distributionOf(shop.records('paris'), STORE)?.claims !== undefined,
     );
     await shop.evacuate('office');
     await shop.zones.pass(60_000);

@@ -19,7 +19,7 @@ export interface AuditFileOptions {
   readonly ageMs: number;
 }
 
-export interface AuditPlace {
+export interface AuditSink {
   readonly write: (event: AuditEvent) => void;
   /** Resolves when everything is written that can be. */
   readonly close: () => Promise<void>;
@@ -32,7 +32,7 @@ export function createAuditFile(
   { path, sizeBytes, count, ageMs }: AuditFileOptions,
   clock: Clock,
   log: Logger,
-): AuditPlace {
+): AuditSink {
   const [folder, ending] = [dirname(path), extname(path)];
   const stem = path.slice(folder === '.' ? 0 : folder.length + 1, path.length - ending.length);
   mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -8,18 +8,18 @@ import { asSkeinError, trusting, wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { AuditEvent } from '../audit-event.ts';
 import { AUDIT_VERSION } from '../audit-policy.ts';
-import type { AuditPlace } from './audit-file.ts';
+import type { AuditSink } from './audit-file.ts';
 import type { WebhookAccess } from './webhook-access.ts';
 
 const BATCH_LIMIT = 400;
-const BATCH_MS = 1_000;
+const BATCH_INTERVAL_MS = 1_000;
 /** Further events are lost, and counted in the log. */
 const WAITING_LIMIT = 10_000;
 const TRIES_LIMIT = 6;
 const RETRY_MS = 100;
-const ANSWER_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
-export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Logger): AuditPlace {
+export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Logger): AuditSink {
   const waiting: AuditEvent[] = [];
   let lost = 0;
   let timer: { readonly cancel: () => void } | undefined;
@@ -65,7 +65,7 @@ export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Log
       if (sending !== undefined) return;
       if (waiting.length >= BATCH_LIMIT) sending = sendAll();
       else
-        timer ??= clock.setTimer(BATCH_MS, () => {
+        timer ??= clock.setTimer(BATCH_INTERVAL_MS, () => {
           sending ??= sendAll();
         });
     },
@@ -88,7 +88,7 @@ const post = ({ server, headers, ...tls }: WebhookAccess, text: string) =>
           'content-type': 'application/json',
           'content-length': Buffer.byteLength(text),
         },
-        timeout: ANSWER_MS,
+        timeout: RESPONSE_TIMEOUT_MS,
       },
       (answer) => {
         const { statusCode = 0 } = answer;
@@ -99,7 +99,7 @@ const post = ({ server, headers, ...tls }: WebhookAccess, text: string) =>
       },
     );
     asked.once('timeout', () =>
-      asked.destroy(new Error(`no answer within ${ANSWER_MS / 1_000} s`)),
+      asked.destroy(new Error(`no answer within ${RESPONSE_TIMEOUT_MS / 1_000} s`)),
     );
     asked.once('error', reject);
     asked.end(text);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import { parseAuditPolicy } from '../audit-policy.ts';
-import type { AuditDesk } from '../audit-trail.ts';
+import type { AuditRecorder } from '../audit-trail.ts';
 import { createAuditFile } from './audit-file.ts';
 import type { AuditFileOptions } from './audit-file.ts';
 import { createAuditWebhook } from './audit-webhook.ts';
@@ -32,7 +32,7 @@ export function openAudit(
   { policy, file, webhook }: AuditOptions,
   clock: Clock,
   log: Logger,
-): AuditDesk & { readonly close: () => Promise<void> } {
+): AuditRecorder & { readonly close: () => Promise<void> } {
   const parsed = read(policy, (path) => {
     const found = parseAuditPolicy(readFileSync(path, 'utf8'));
     if (!found.ok) throw found.error;

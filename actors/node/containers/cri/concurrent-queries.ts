@@ -4,15 +4,15 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
 /** The most queries at once. */
-const QUESTIONS = 16;
+const CONCURRENCY_LIMIT = 16;
 
 /** Stops at the first failure. */
-export async function askEach<T>(
+export async function queryEach<T>(
   items: readonly T[],
   ask: (item: T) => Promise<Result<unknown>>,
 ): Promise<Result<void>> {
-  for (let at = 0; at < items.length; at += QUESTIONS) {
-    const answers = await Promise.all(items.slice(at, at + QUESTIONS).map(ask));
+  for (let at = 0; at < items.length; at += CONCURRENCY_LIMIT) {
+    const answers = await Promise.all(items.slice(at, at + CONCURRENCY_LIMIT).map(ask));
     for (const answer of answers) if (!answer.ok) return answer;
   }
   return ok(undefined);

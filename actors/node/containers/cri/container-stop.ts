@@ -4,9 +4,9 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { CriClient } from './cri-client.ts';
 
 /** The time after the grace period in which the engine kills the container and cleans up. */
-const KILL_LIMIT_MS = 30_000;
+const KILL_TIMEOUT_MS = 30_000;
 
-export const askToStop = (
+export const requestStop = (
   { call }: Pick<CriClient, 'call'>,
   containerId: string,
   graceMs: number,
@@ -14,5 +14,5 @@ export const askToStop = (
   call(
     'StopContainer',
     { containerId, timeout: Math.ceil(graceMs / 1_000) },
-    graceMs + KILL_LIMIT_MS,
+    graceMs + KILL_TIMEOUT_MS,
   );

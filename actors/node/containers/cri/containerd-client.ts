@@ -7,7 +7,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { RECONNECT } from './cri-client.ts';
 
-const ANSWER_LIMIT_MS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 /** Blobs arrive in chunks of at most a megabyte. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
 /** The containerd namespace of CRI's images. */
@@ -130,7 +130,7 @@ export function createContainerdClient(socket: string): ContainerdClient {
           (bytes) => decode(answered, bytes),
           request,
           inNamespace(),
-          { deadline: Date.now() + ANSWER_LIMIT_MS },
+          { deadline: Date.now() + CALL_TIMEOUT_MS },
           (error, response) => resolve(error === null ? ok(response) : failed(refusal(error))),
         );
       });
@@ -158,7 +158,7 @@ export function createContainerdClient(socket: string): ContainerdClient {
           (value: object) => encode('Write', value),
           (bytes) => bytes,
           metadata,
-          { deadline: Date.now() + ANSWER_LIMIT_MS },
+          { deadline: Date.now() + CALL_TIMEOUT_MS },
         );
         stream.on('error', (error: ServiceError) => resolve(failed(refusal(error))));
         stream.once('status', ({ code }) => code === status.OK && resolve(ok(undefined)));

@@ -10,10 +10,10 @@ import type { CriClient } from './cri-client.ts';
 /** The label by which containerd's CRI plugin recognises its images. */
 const LABELS = { 'io.cri-containerd.image': 'managed' };
 /** containerd's name for an ingest (a partial download) begins with the kind of blob. */
-const ARRIVALS = ['layer', 'config', 'manifest', 'index'];
+const INGEST_PREFIXES = ['layer', 'config', 'manifest', 'index'];
 /** The CRI plugin learns of new names with a short delay. */
-const HEARD_LIMIT_MS = 5_000;
-const LOOK_AGAIN_MS = 10;
+const CRI_SYNC_TIMEOUT_MS = 5_000;
+const POLL_INTERVAL_MS = 10;
 
 /** Creates an image, or points its name to another manifest. */
 export async function nameImage(
@@ -33,11 +33,11 @@ export async function untilKnownToCri(
   name: string,
   isWanted: (digests: readonly string[]) => boolean,
 ): Promise<Result<void>> {
-  for (const untilMs = performance.now() + HEARD_LIMIT_MS; performance.now() < untilMs;) {
+  for (const untilMs = performance.now() + CRI_SYNC_TIMEOUT_MS; performance.now() < untilMs;) {
     const found = await cri.call('ImageStatus', { image: { image: name } });
     const digests = found.ok ? found.value.image?.repoDigests : undefined;
     if (digests !== undefined && isWanted(digests)) return ok(undefined);
-    await delay(LOOK_AGAIN_MS);
+    await delay(POLL_INTERVAL_MS);
   }
   const why = `the container engine does not find ${name}, although it has the image`;
   return failed(new SkeinError('unavailable', why));
@@ -75,7 +75,8 @@ export function createContainerdContent(
       return containerd.call('deleteImage', { name: from, sync: false }).then(asDone);
     },
     forget: async (digest) => {
-      for (const kind of ARRIVALS) await containerd.call('abort', { ref: `${kind}-${digest}` });
+      for (const kind of INGEST_PREFIXES)
+        await containerd.call('abort', { ref: `${kind}-${digest}` });
     },
   };
 }

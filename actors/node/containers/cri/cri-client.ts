@@ -44,7 +44,7 @@ export interface EngineListening {
 }
 
 /** An engine answers simple queries within milliseconds, so a longer wait is an error. */
-const ANSWER_LIMIT_MS = 10_000;
+const CALL_TIMEOUT_MS = 10_000;
 /** The largest message that containerd sends. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
 /** Reconnects within a second after the engine was down. The library's default back-off is up to two minutes. */
@@ -71,7 +71,7 @@ export const decodeCri = (message: string, bytes: Uint8Array): unknown => {
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** `answerLimitMs` applies to calls without a limit of their own. */
-export function createCriClient(socket: string, answerLimitMs = ANSWER_LIMIT_MS): CriClient {
+export function createCriClient(socket: string, answerLimitMs = CALL_TIMEOUT_MS): CriClient {
   const client = new Client(`unix://${socket}`, credentials.createInsecure(), {
     'grpc.max_receive_message_length': MESSAGE_BYTES,
     ...RECONNECT,

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { ok } from '../../../../runtime/index.ts';
 import type { Logger } from '../../../../runtime/index.ts';
 import type { ContainerDriver, ContainerStatus } from '../driver/container-driver.ts';
-import { letGoTo, logNameText } from '../../../objects/logs/log-inbox.ts';
+import { handOverTo, logNameText } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox, LogName } from '../../../objects/logs/log-inbox.ts';
-import type { LetGo } from '../../../objects/logs/rotated-files.ts';
+import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 import { createBuiltInImporter } from './built-in-image.ts';
 import { freezeContainers } from './container-freezer.ts';
 import { createContainerdClient } from './containerd-client.ts';
@@ -22,10 +22,10 @@ import { readEngineMachine } from './engine-machine.ts';
 import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
 import { createImageViews } from './image-views.ts';
-import { keepLogsShort } from './log-rotation.ts';
+import { startLogRotation } from './log-rotation.ts';
 import { createPodContainers, fencedStopOf, idsOf, notHere } from './pod-containers.ts';
 import { createPodFences } from './pod-fences.ts';
-import { createPodGroups } from './pod-groups.ts';
+import { createPodCgroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { readUsage } from './engine-usage.ts';
 import { podLogDirectory } from './sandbox-config.ts';
@@ -57,17 +57,17 @@ export interface CriDriverOptions {
 
 const LOG_FILE_BYTES = 10 * 1024 * 1024;
 const LOG_FILES = 5;
-const LOG_LOOK_MS = 10_000;
+const LOG_CHECK_INTERVAL_MS = 10_000;
 
 export function createCriContainerDriver(options: CriDriverOptions): ContainerDriver {
   const { owner, directory, nodeAddress = '127.0.0.1', log } = options;
   const client = createCriClient(options.socket, options.answerLimitMs);
   const containerd = createContainerdClient(options.socket);
   const fences = createPodFences(join(directory, 'deadlines'));
-  const groups = createPodGroups(client);
+  const groups = createPodCgroups(client);
   const table = createEngineTable({ client, owner, nodeAddress, fences, groups });
   const logs = join(directory, 'logs');
-  const letGo = (name: LogName): LetGo => letGoTo(options.logInbox, logNameText(name));
+  const letGo = (name: LogName): DisposeFile => handOverTo(options.logInbox, logNameText(name));
   const machine = readEngineMachine();
   const views = createImageViews({
     client,
@@ -102,9 +102,13 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       }
       follower ??= followEngine(client, table, log);
       const { logFileBytes = LOG_FILE_BYTES, logFiles = LOG_FILES } = options;
-      const limits = { logFileBytes, logFiles, logLookMs: options.logLookMs ?? LOG_LOOK_MS };
+      const limits = {
+        logFileBytes,
+        logFiles,
+        logLookMs: options.logLookMs ?? LOG_CHECK_INTERVAL_MS,
+      };
       const reopen = (containerId: string) => client.call('ReopenContainerLog', { containerId });
-      stopRotation = keepLogsShort(limits, statuses, reopen, letGo);
+      stopRotation = startLogRotation(limits, statuses, reopen, letGo);
       return ok(undefined);
     },
     runPod: sandboxes.run,

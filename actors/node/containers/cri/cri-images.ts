@@ -18,8 +18,8 @@ import { sandboxImageName } from './sandbox-image.ts';
  * A pull has no timeout: large images take long on slow networks, and an aborted pull starts again from the beginning.
  * If the registry does not answer, the engine gives up by itself.
  */
-const PULL_LIMIT_MS = Infinity;
-const REMOVE_LIMIT_MS = 60_000;
+const PULL_TIMEOUT_MS = Infinity;
+const REMOVE_TIMEOUT_MS = 60_000;
 
 export function createCriImages(
   client: CriClient,
@@ -50,7 +50,7 @@ export function createCriImages(
       image: { image },
       ...(credentials === undefined ? {} : { auth: authOf(credentials) }),
     };
-    const pulled = await client.call('PullImage', request, PULL_LIMIT_MS);
+    const pulled = await client.call('PullImage', request, PULL_TIMEOUT_MS);
     if (!pulled.ok) return failed(pullError(image, pulled.error));
     const found = await find(pulled.value.imageRef);
     if (!found.ok) return found;
@@ -81,7 +81,7 @@ export function createCriImages(
       );
     },
     remove: async (id) => {
-      const answer = await client.call('RemoveImage', { image: { image: id } }, REMOVE_LIMIT_MS);
+      const answer = await client.call('RemoveImage', { image: { image: id } }, REMOVE_TIMEOUT_MS);
       return answer.ok || answer.error.code === 'not-found' ? ok(undefined) : answer;
     },
     usage: async () => {

@@ -4,7 +4,7 @@
 export const PRIVATE_ENGINE_SOCKET = '/run/skein-containerd/containerd.sock';
 
 /** The default sockets of containerd and CRI-O. */
-export const USUAL_SOCKETS = [
+export const DEFAULT_SOCKETS = [
   '/run/containerd/containerd.sock',
   '/run/crio/crio.sock',
   '/run/k3s/containerd/containerd.sock',

@@ -12,8 +12,8 @@ import { listenForExits } from './engine-exits.ts';
 import type { EngineTable } from './engine-table.ts';
 
 /** How often everything is listed, in different situations. */
-const LOOK_MS = { withEvents: 10_000, soon: 100, calm: 1_000, away: 250 } as const;
-const CALMER = 1.25;
+const RELIST_INTERVAL_MS = { withEvents: 10_000, soon: 100, calm: 1_000, away: 250 } as const;
+const BACKOFF_FACTOR = 1.25;
 
 /**
  * An engine may report an exit before it changes the status, on a busy machine by seconds. So the status is queried
@@ -29,7 +29,7 @@ export interface EngineFollower {
 
 export function followEngine(client: CriClient, table: EngineTable, log: Logger): EngineFollower {
   let timer: NodeJS.Timeout | undefined;
-  let calmMs: number = LOOK_MS.soon;
+  let calmMs: number = RELIST_INTERVAL_MS.soon;
   let isStopped = false;
   let isAway = false;
   let events: 'none' | 'heard' | 'unsupported' = 'none';
@@ -41,7 +41,7 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       exited: (id) => void settle(id).catch(() => undefined),
       ended: ({ code }) => {
         events = code === 'unsupported' ? 'unsupported' : 'none';
-        if (!isAway) lookIn(LOOK_MS.soon);
+        if (!isAway) lookIn(RELIST_INTERVAL_MS.soon);
       },
     });
   };
@@ -69,18 +69,18 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       if (looked.ok) log.info('the container engine answers again');
       else log.warn('the container engine is away; its pods go on', { why: looked.error.message });
     }
-    if (isAway) return lookIn(LOOK_MS.away);
-    if (events === 'heard') return lookIn(LOOK_MS.withEvents);
-    calmMs = Math.min(calmMs * CALMER, LOOK_MS.calm);
+    if (isAway) return lookIn(RELIST_INTERVAL_MS.away);
+    if (events === 'heard') return lookIn(RELIST_INTERVAL_MS.withEvents);
+    calmMs = Math.min(calmMs * BACKOFF_FACTOR, RELIST_INTERVAL_MS.calm);
     lookIn(calmMs);
   };
 
   listen();
-  lookIn(LOOK_MS.soon);
+  lookIn(RELIST_INTERVAL_MS.soon);
   return {
     expect: () => {
       if (events === 'heard') return;
-      calmMs = LOOK_MS.soon;
+      calmMs = RELIST_INTERVAL_MS.soon;
       lookIn(calmMs);
     },
     stop: () => {

@@ -25,13 +25,13 @@ const SELINUX = '/sys/fs/selinux/enforce';
 const PROCESSORS = '/sys/devices/system/cpu';
 
 export const readEngineMachine = (): EngineMachine => ({
-  hiddenPaths: [...HIDDEN, ...heatCounters()],
+  hiddenPaths: [...HIDDEN, ...thermalThrottlePaths()],
   hasUnifiedGroups: isUnified(),
   hasSelinux: existsSync(SELINUX),
 });
 
 /** Thermal throttling counters are a side channel between containers. Not every machine has them. */
-function heatCounters(): readonly string[] {
+function thermalThrottlePaths(): readonly string[] {
   if (!existsSync(PROCESSORS)) return [];
   return readdirSync(PROCESSORS)
     .filter((name) => /^cpu\d+$/.test(name))

@@ -15,17 +15,17 @@ const OWN_FILE = '05-skein.conflist';
 /** The CNI plugins that the configuration names, and the programs needed to route between machines. */
 const PLUGINS = ['ptp', 'host-local', 'loopback'];
 const PROGRAMS = { ip: 'iproute2', nft: 'nftables' } as const;
-const PROGRAM_PLACES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
+const PROGRAM_DIRECTORIES = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'];
 /** The default CNI directories, for engines that do not report theirs, such as CRI-O. */
-const USUAL_PLACE = { directory: '/etc/cni/net.d', programs: ['/opt/cni/bin'] };
+const DEFAULT_CNI_PATHS = { directory: '/etc/cni/net.d', programs: ['/opt/cni/bin'] };
 /** Where packages put the plugins. */
 const PACKAGE_DIRECTORIES = ['/opt/cni/bin', '/usr/lib/cni', '/usr/libexec/cni'];
-const ANSWER_LIMIT_MS = 3_000;
+const CALL_TIMEOUT_MS = 3_000;
 /** An engine reads a new file within milliseconds. */
-const TAKEN_LIMIT_MS = 10_000;
-const LOOK_AGAIN_MS = 20;
+const APPLY_TIMEOUT_MS = 10_000;
+const POLL_INTERVAL_MS = 20;
 
-interface NetworkPlace {
+interface CniPaths {
   readonly directory: string;
   readonly programs: readonly string[];
 }
@@ -44,13 +44,13 @@ export interface EngineNetwork {
 }
 
 export function createEngineNetwork(socket: string): EngineNetwork {
-  let known: NetworkPlace = USUAL_PLACE;
+  let known: CniPaths = DEFAULT_CNI_PATHS;
   const withPlace = async <T>(
-    work: (place: NetworkPlace, client: CriClient) => Promise<Result<T>>,
+    work: (place: CniPaths, client: CriClient) => Promise<Result<T>>,
   ): Promise<Result<T>> => {
     const client = createCriClient(socket);
     try {
-      const place = await placeOf(client);
+      const place = await cniPathsOf(client);
       if (!place.ok) return place;
       known = place.value;
       return await work(known, client);
@@ -71,7 +71,7 @@ export function createEngineNetwork(socket: string): EngineNetwork {
         await mkdir(directory, { recursive: true });
         await writeFile(`${path}.new`, configuration);
         await rename(`${path}.new`, path);
-        return untilTaken(client);
+        return untilApplied(client);
       }),
     reserveAddresses: (directory) =>
       withPlace((_place, client) => reserveAddresses(client, directory)),
@@ -84,8 +84,8 @@ export function createEngineNetwork(socket: string): EngineNetwork {
 }
 
 /** What this machine lacks for a pod network, as a sentence; undefined if nothing is missing. */
-export async function networkLack(client: CriClient): Promise<string | undefined> {
-  const place = await placeOf(client);
+export async function missingForNetwork(client: CriClient): Promise<string | undefined> {
+  const place = await cniPathsOf(client);
   if (!place.ok) return place.error.message;
   const { directory, programs } = place.value;
   if (!isOurs(directory)) return `its configuration in ${directory} does not work`;
@@ -95,7 +95,7 @@ export async function networkLack(client: CriClient): Promise<string | undefined
   const packages = [
     ...(hasPlugins ? [] : [`containernetworking-plugins (for ${programs.join(' or ')})`]),
     ...Object.entries(PROGRAMS)
-      .filter(([name]) => !PROGRAM_PLACES.some((at) => existsSync(join(at, name))))
+      .filter(([name]) => !PROGRAM_DIRECTORIES.some((at) => existsSync(join(at, name))))
       .map(([, name]) => name),
   ];
   if (packages.length > 0) return `install ${packages.join(', ')}`;
@@ -130,33 +130,37 @@ function isOurs(directory: string): boolean {
   return others.length === 0 || others.includes(OWN_FILE);
 }
 
-async function placeOf(client: CriClient): Promise<Result<NetworkPlace>> {
-  const answer = await client.call('Status', { verbose: true }, ANSWER_LIMIT_MS);
+async function cniPathsOf(client: CriClient): Promise<Result<CniPaths>> {
+  const answer = await client.call('Status', { verbose: true }, CALL_TIMEOUT_MS);
   if (!answer.ok) return answer;
   try {
     // The field names in containerd's status.
     const { PluginConfDir: directory, PluginDirs: programs } = JSON.parse(
       answer.value.info['cniconfig'] ?? '{}',
     ) as { readonly PluginConfDir?: string; readonly PluginDirs?: readonly string[] };
-    return ok({ ...USUAL_PLACE, ...(directory && { directory }), ...(programs && { programs }) });
+    return ok({
+      ...DEFAULT_CNI_PATHS,
+      ...(directory && { directory }),
+      ...(programs && { programs }),
+    });
   } catch {
-    return ok(USUAL_PLACE);
+    return ok(DEFAULT_CNI_PATHS);
   }
 }
 
 async function networkOf(client: CriClient): Promise<Result<boolean>> {
-  const answer = await client.call('Status', {}, ANSWER_LIMIT_MS);
+  const answer = await client.call('Status', {}, CALL_TIMEOUT_MS);
   if (!answer.ok) return answer;
   const conditions = answer.value.status?.conditions ?? [];
   return ok(conditions.some(({ type, status }) => type === 'NetworkReady' && status));
 }
 
-async function untilTaken(client: CriClient): Promise<Result<void>> {
-  for (let leftMs = TAKEN_LIMIT_MS; leftMs > 0; leftMs -= LOOK_AGAIN_MS) {
+async function untilApplied(client: CriClient): Promise<Result<void>> {
+  for (let leftMs = APPLY_TIMEOUT_MS; leftMs > 0; leftMs -= POLL_INTERVAL_MS) {
     const network = await networkOf(client);
     if (!network.ok) return network;
     if (network.value) return ok(undefined);
-    await delay(LOOK_AGAIN_MS);
+    await delay(POLL_INTERVAL_MS);
   }
   const why = `the container engine does not take the configuration ${OWN_FILE}`;
   return failed(new SkeinError('timeout', why));

@@ -3,13 +3,13 @@
 import type { EngineMachine } from './container-request.ts';
 import type { CriClient } from './cri-client.ts';
 import type { LogName } from '../../../objects/logs/log-inbox.ts';
-import type { LetGo } from '../../../objects/logs/rotated-files.ts';
+import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 import type { EngineTable } from './engine-table.ts';
 import type { ImageViews } from './image-views.ts';
 import type { PodFences } from './pod-fences.ts';
-import type { PodGroups } from './pod-groups.ts';
+import type { PodCgroups } from './pod-groups.ts';
 
-export interface EnginePart {
+export interface CriDependencies {
   readonly client: CriClient;
   readonly table: EngineTable;
   readonly fences: PodFences;
@@ -18,8 +18,8 @@ export interface EnginePart {
   /** The directory of the logs, which the engine writes. */
   readonly logs: string;
   /** How to dispose of the files of a log that is no longer needed. */
-  readonly letGo: (log: LogName) => LetGo;
-  readonly groups: PodGroups;
+  readonly letGo: (log: LogName) => DisposeFile;
+  readonly groups: PodCgroups;
   readonly views: ImageViews;
   readonly machine: EngineMachine;
 }

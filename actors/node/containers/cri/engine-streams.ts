@@ -35,13 +35,13 @@ export interface EngineStreams {
 }
 
 /** The engine's streaming server is on this machine, so it answers quickly. */
-const UPGRADE_LIMIT_MS = 10_000;
+const UPGRADE_TIMEOUT_MS = 10_000;
 /** The time in which the engine can kill a command that took too long. */
-const KILL_LIMIT_MS = 10_000;
+const KILL_TIMEOUT_MS = 10_000;
 const COMMAND_PROTOCOL = 'v4.channel.k8s.io';
 const FORWARD_PROTOCOL = 'portforward.k8s.io';
 /** The most text that is read about the end of a command or a connection. */
-const WORDS_BYTES = 64 * 1024;
+const ERROR_TEXT_LIMIT_BYTES = 64 * 1024;
 
 export function createEngineStreams(client: CriClient): EngineStreams {
   const clock = createSystemClock();
@@ -60,10 +60,10 @@ export function createEngineStreams(client: CriClient): EngineStreams {
     run: async (containerId, command, limitMs) => {
       const timeout = Math.ceil(limitMs / 1_000);
       const request = { containerId, cmd: command, timeout };
-      const ended = await client.call('ExecSync', request, timeout * 1_000 + KILL_LIMIT_MS);
+      const ended = await client.call('ExecSync', request, timeout * 1_000 + KILL_TIMEOUT_MS);
       if (!ended.ok) return ended;
       const { exitCode, stdout, stderr } = ended.value;
-      const said = Buffer.concat([stdout, stderr]).subarray(0, WORDS_BYTES);
+      const said = Buffer.concat([stdout, stderr]).subarray(0, ERROR_TEXT_LIMIT_BYTES);
       return ok({ exitCode, output: said.toString() });
     },
     attach: async (containerId, { stdin, tty }) => {
@@ -92,7 +92,7 @@ function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
       method: 'POST',
       // Engines use a self-signed certificate. The address is trusted because it came over the engine's own socket.
       rejectUnauthorized: false,
-      timeout: UPGRADE_LIMIT_MS,
+      timeout: UPGRADE_TIMEOUT_MS,
       headers: {
         Connection: 'Upgrade',
         Upgrade: 'SPDY/3.1',
@@ -109,7 +109,7 @@ function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
       answer.resume();
       fail(`HTTP ${answer.statusCode} instead of SPDY`);
     });
-    asking.on('timeout', () => asking.destroy(new Error(`silent for ${UPGRADE_LIMIT_MS} ms`)));
+    asking.on('timeout', () => asking.destroy(new Error(`silent for ${UPGRADE_TIMEOUT_MS} ms`)));
     asking.on('error', ({ message }) => fail(message));
     asking.end();
   });
@@ -152,7 +152,7 @@ async function textOf(stream: Duplex): Promise<string> {
   stream.on('data', (chunk: Buffer) => {
     said.push(chunk);
     length += chunk.length;
-    if (length > WORDS_BYTES) stream.destroy();
+    if (length > ERROR_TEXT_LIMIT_BYTES) stream.destroy();
   });
   await finished(stream, { writable: false }).catch(() => undefined);
   return Buffer.concat(said).toString();

@@ -8,15 +8,15 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
 import { exitAtDeadline } from '../driver/graceful-stop.ts';
 import { isTerminal } from './container-request.ts';
-import { askToStop } from './container-stop.ts';
+import { requestStop } from './container-stop.ts';
 import type { CriClient } from './cri-client.ts';
 import { stateOf, statusOf, vanished } from './engine-status.ts';
 import { killContained } from './fence/pod-processes.ts';
 import type { Container } from './messages.generated.ts';
 import type { PodFences } from './pod-fences.ts';
-import type { PodGroups } from './pod-groups.ts';
+import type { PodCgroups } from './pod-groups.ts';
 import { LABEL } from './sandbox-config.ts';
-import { askEach } from './concurrent-queries.ts';
+import { queryEach } from './concurrent-queries.ts';
 import { createSandboxTable } from './sandbox-table.ts';
 import type { SandboxTable } from './sandbox-table.ts';
 
@@ -48,7 +48,7 @@ export interface EngineTableOptions {
   /** The address of pods that share the machine's network. */
   readonly nodeAddress: string;
   readonly fences: Pick<PodFences, 'didStop'>;
-  readonly groups: Pick<PodGroups, 'ranOutOfMemory'>;
+  readonly groups: Pick<PodCgroups, 'ranOutOfMemory'>;
 }
 
 const SIGKILL = 9;
@@ -106,7 +106,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
   /** Stops the container as at the end of its pod: with its signal, and by force after the pod's grace period. */
   const endUnseen = async (id: string, podUid: string): Promise<void> => {
     const graceMs = sandboxes.of(podUid).at(-1)?.sandbox.config.graceMs ?? 0;
-    const stopped = await askToStop(client, id, graceMs);
+    const stopped = await requestStop(client, id, graceMs);
     // If this fails, the next complete listing finds the container again.
     if (stopped.ok) await look(id);
   };
@@ -140,7 +140,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
       if (known === undefined || state === 'CONTAINER_UNKNOWN') return true;
       return RANK[known.status.state] < RANK[stateOf(state)];
     });
-    return askEach(news, ({ id, podSandboxId }) => look(id, podSandboxId));
+    return queryEach(news, ({ id, podSandboxId }) => look(id, podSandboxId));
   };
 
   return {

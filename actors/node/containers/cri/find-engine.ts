@@ -4,10 +4,10 @@ import { existsSync } from 'node:fs';
 import type { Result } from '../../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createCriClient } from './cri-client.ts';
-import { networkLack } from './engine-network.ts';
+import { missingForNetwork } from './engine-network.ts';
 
 /** An engine that does not answer within this time is not used. */
-const ANSWER_LIMIT_MS = 3_000;
+const CALL_TIMEOUT_MS = 3_000;
 
 /** Other conditions are only advice, such as a warning about settings that the engine's next release will drop. */
 const REQUIRED = ['RuntimeReady', 'NetworkReady'];
@@ -46,19 +46,19 @@ export async function findEngine(sockets: readonly string[]): Promise<Result<Fou
 async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
   const client = createCriClient(socket);
   try {
-    const version = await client.call('Version', {}, ANSWER_LIMIT_MS);
+    const version = await client.call('Version', {}, CALL_TIMEOUT_MS);
     if (!version.ok) {
       const isDisabled = version.error.code === 'unsupported';
       return isDisabled ? failed(new SkeinError('unsupported', CRI_DISABLED)) : version;
     }
-    const answer = await client.call('Status', {}, ANSWER_LIMIT_MS);
+    const answer = await client.call('Status', {}, CALL_TIMEOUT_MS);
     if (!answer.ok) return answer;
     const conditions = answer.value.status?.conditions ?? [];
     for (const type of REQUIRED) {
       const condition = conditions.find((one) => one.type === type);
       if (condition?.status === true) continue;
       // An engine without a pod network gets one as soon as this peer knows its pod range.
-      const lack = type === 'NetworkReady' ? await networkLack(client) : '';
+      const lack = type === 'NetworkReady' ? await missingForNetwork(client) : '';
       if (lack === undefined) continue;
       const remedy = lack === '' ? '' : `; ${lack}`;
       const why = `it says that it is not ready (${type}: ${condition?.message ?? 'not told'})${remedy}`;

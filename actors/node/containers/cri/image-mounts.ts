@@ -15,7 +15,7 @@ interface Engine {
  * The first engine releases that can mount an image, and a subPath of one. Support cannot be queried, and earlier
  * releases ignore unknown fields: a container would find nothing, or the whole image instead of the subPath.
  */
-const ABLE: Readonly<Record<string, { readonly whole: string; readonly part: string }>> = {
+const MIN_VERSIONS: Readonly<Record<string, { readonly whole: string; readonly part: string }>> = {
   containerd: { whole: '2.2', part: '2.2' },
   'cri-o': { whole: '1.31', part: '1.33' },
 };
@@ -26,7 +26,7 @@ export function imageMounter(
   mounts: readonly ImageMount[],
 ): Result<'engine' | 'peer'> {
   const hasPart = mounts.some(({ subPath }) => subPath !== '');
-  const first = ABLE[runtimeName]?.[hasPart ? 'part' : 'whole'];
+  const first = MIN_VERSIONS[runtimeName]?.[hasPart ? 'part' : 'whole'];
   if (first !== undefined && isFrom(runtimeVersion, first)) return ok('engine');
   if (runtimeName === 'containerd') return ok('peer');
   const what = hasPart ? 'a subPath of an image' : 'images';

@@ -23,7 +23,7 @@ import { mountSnapshot } from './snapshot-mount.ts';
 import type { SnapshotMount } from './snapshot-mount.ts';
 
 /** Without this label, containerd soon garbage-collects a snapshot that no container uses. */
-const KEPT = { 'containerd.io/gc.root': 'skein' };
+const GC_ROOT_LABEL = { 'containerd.io/gc.root': 'skein' };
 
 export interface ImageViews {
   /** Resolves with the host path that has the content for the mount. Idempotent. */
@@ -59,7 +59,7 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
     const root = await realpath(join(directory, podUid, name));
     if ((await mountsBelow(root)).includes(root)) return root;
     const parent = await layersOf(client, image);
-    const made = await containerd.call('view', { ...snapshot, parent, labels: KEPT });
+    const made = await containerd.call('view', { ...snapshot, parent, labels: GC_ROOT_LABEL });
     const isKnown = !made.ok && made.error.code === 'already-exists';
     const view = valueOf(isKnown ? await containerd.call('mounts', snapshot) : made);
     await mountSnapshot((view as { readonly mounts: readonly SnapshotMount[] }).mounts, root);

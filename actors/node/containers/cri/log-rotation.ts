@@ -3,8 +3,8 @@
 import { stat } from 'node:fs/promises';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
-import { moveAside } from '../../../objects/logs/rotated-files.ts';
-import type { LetGo } from '../../../objects/logs/rotated-files.ts';
+import { rotateFiles } from '../../../objects/logs/rotated-files.ts';
+import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogLimits {
   readonly logFileBytes: number;
@@ -15,11 +15,11 @@ export interface LogLimits {
 }
 
 /** Checks the logs of running containers. Returns a function that stops it. */
-export function keepLogsShort(
+export function startLogRotation(
   limits: LogLimits,
   statuses: () => readonly ContainerStatus[],
   reopen: (id: string) => Promise<Result<unknown>>,
-  letGo: (status: ContainerStatus) => LetGo,
+  letGo: (status: ContainerStatus) => DisposeFile,
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
   let isStopped = false;
@@ -50,13 +50,13 @@ export async function rotateLog(
   path: string,
   { logFileBytes, logFiles }: Omit<LogLimits, 'logLookMs'>,
   reopen: () => Promise<Result<unknown>>,
-  letGo?: LetGo,
+  letGo?: DisposeFile,
 ): Promise<void> {
   const size = await stat(path).then(
     (found) => found.size,
     () => undefined,
   );
   if (size !== undefined && size <= logFileBytes) return;
-  moveAside(path, logFiles, letGo);
+  rotateFiles(path, logFiles, letGo);
   await reopen();
 }

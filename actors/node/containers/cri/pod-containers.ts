@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { letGoAll } from '../../../objects/logs/log-inbox.ts';
+import { handOverAll } from '../../../objects/logs/log-inbox.ts';
 import type { ContainerConfig } from '../driver/container-config.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import {
@@ -13,19 +13,19 @@ import {
   requestedLimits,
   requestedSignal,
 } from './container-request.ts';
-import { askToStop } from './container-stop.ts';
-import type { EnginePart } from './engine-part.ts';
+import { requestStop } from './container-stop.ts';
+import type { CriDependencies } from './engine-part.ts';
 import type { HeldContainer } from './engine-table.ts';
 import { withImagesMounted } from './image-mounts.ts';
-import { givesDevices } from './required-features.ts';
+import { checkDeviceSupport } from './required-features.ts';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { FencedStop } from './fence/fence-files.ts';
 import type { PodIds } from './pod-fences.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
 
-const CREATE_LIMIT_MS = 60_000;
-const START_LIMIT_MS = 60_000;
-const REMOVE_LIMIT_MS = 60_000;
+const CREATE_TIMEOUT_MS = 60_000;
+const START_TIMEOUT_MS = 60_000;
+const REMOVE_TIMEOUT_MS = 60_000;
 
 export interface PodContainers {
   readonly create: (config: ContainerConfig) => Promise<Result<string>>;
@@ -35,7 +35,7 @@ export interface PodContainers {
   readonly remove: (id: string) => Promise<Result<void>>;
 }
 
-export function createPodContainers(part: EnginePart): PodContainers {
+export function createPodContainers(part: CriDependencies): PodContainers {
   const { client, table, fences, owner, logs, letGo, groups, views, machine } = part;
   const starting = createSingleFlight<Result<void>>();
   const find = ({ podUid, name, attempt }: ContainerConfig): HeldContainer | undefined =>
@@ -50,7 +50,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
     const { id, podUid } = status;
     const allowed = fences.starting(podUid, idsOf(part, podUid));
     if (!allowed.ok) return allowed;
-    const started = await client.call('StartContainer', { containerId: id }, START_LIMIT_MS);
+    const started = await client.call('StartContainer', { containerId: id }, START_TIMEOUT_MS);
     const seen = await table.look(id);
     // Although the engine does not answer, it may still start the container.
     if (!seen.ok) return seen;
@@ -68,7 +68,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
       if (known !== undefined) return ok(known.status.id);
       const held = table.sandboxes.of(podUid).at(-1);
       if (held?.sandbox.state !== 'ready') return notHere(`pod ${podUid}`);
-      const able = await givesDevices(client, config);
+      const able = await checkDeviceSupport(client, config);
       if (!able.ok) return able;
       const mounted = await withImagesMounted(client, views, config);
       if (!mounted.ok) return mounted;
@@ -87,7 +87,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
           cgroupParent: group.value,
         }),
       };
-      const created = await client.call('CreateContainer', request, CREATE_LIMIT_MS);
+      const created = await client.call('CreateContainer', request, CREATE_TIMEOUT_MS);
       if (created.ok) {
         const id = created.value.containerId;
         const heeded = await heedsStopSignal(client, id, config);
@@ -114,7 +114,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
       const held = table.container(id);
       if (held === undefined) return notHere(`container ${id}`);
       if (held.status.state !== 'running') return ok(undefined);
-      const stopped = await askToStop(client, id, graceMs);
+      const stopped = await requestStop(client, id, graceMs);
       if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
       const seen = await table.look(id);
       if (!seen.ok || seen.value?.status.state !== 'running') return seen.ok ? ok(undefined) : seen;
@@ -135,9 +135,9 @@ export function createPodContainers(part: EnginePart): PodContainers {
       if (held.status.state === 'running') {
         return failed(new SkeinError('conflict', `container ${id} still runs`));
       }
-      const removed = await client.call('RemoveContainer', { containerId: id }, REMOVE_LIMIT_MS);
+      const removed = await client.call('RemoveContainer', { containerId: id }, REMOVE_TIMEOUT_MS);
       if (!removed.ok && removed.error.code !== 'not-found') return removed;
-      letGoAll(held.status.logPath, letGo(held.status));
+      handOverAll(held.status.logPath, letGo(held.status));
       table.forgetContainer(id);
       return ok(undefined);
     },
@@ -149,7 +149,7 @@ export function createPodContainers(part: EnginePart): PodContainers {
  * container is checked for the signal.
  */
 async function heedsStopSignal(
-  { call }: EnginePart['client'],
+  { call }: CriDependencies['client'],
   containerId: string,
   { stopSignal }: ContainerConfig,
 ): Promise<Result<void>> {
@@ -157,13 +157,13 @@ async function heedsStopSignal(
   const made = await call('ContainerStatus', { containerId });
   if (made.ok && made.value.status?.stopSignal === requestedSignal(stopSignal))
     return ok(undefined);
-  await call('RemoveContainer', { containerId }, REMOVE_LIMIT_MS);
+  await call('RemoveContainer', { containerId }, REMOVE_TIMEOUT_MS);
   if (!made.ok) return made;
   const why = `lifecycle.stopSignal: this container engine cannot end a container by ${stopSignal}; leave it out, name it in the image (STOPSIGNAL), or take a newer engine`;
   return failed(new SkeinError('unsupported', why));
 }
 
-export const idsOf = ({ table }: EnginePart, podUid: string): PodIds => ({
+export const idsOf = ({ table }: CriDependencies, podUid: string): PodIds => ({
   sandboxIds: table.sandboxes.of(podUid).map(({ id }) => id),
   containerIds: table
     .containers()
@@ -173,7 +173,7 @@ export const idsOf = ({ table }: EnginePart, podUid: string): PodIds => ({
 
 /** The graceful stop for the fence process, which knows containers by their ids. */
 export function fencedStopOf(
-  { table }: EnginePart,
+  { table }: CriDependencies,
   podUid: string,
   { withinMs, hooks }: GracefulStop,
   socket: string,

@@ -4,17 +4,23 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createSingleFlight, ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { cpuWeightOf, hasGroup, memoryKills, removeGroup, weighGroup } from '../keeper/cgroup.ts';
+import {
+  cpuWeightOf,
+  hasCgroup,
+  memoryKills,
+  deleteCgroup,
+  setCgroupWeight,
+} from '../keeper/cgroup.ts';
 import { PODS_CGROUP, systemdPathOf, systemdSliceOf } from '../manifest/pod-cgroup.ts';
 import type { CriClient } from './cri-client.ts';
 
 const run = promisify(execFile);
-const SYSTEMD_LIMIT_MS = 10_000;
+const SYSTEMD_TIMEOUT_MS = 10_000;
 /** As long as the creation of a pod may take. */
-const NAME_LIMIT_MS = 120_000;
+const NAME_TIMEOUT_MS = 120_000;
 
 /** Cgroups are named by their path, as in `PodConfig`. */
-export interface PodGroups {
+export interface PodCgroups {
   /** The engine's name for the group. Waits for an engine that hangs, because a pod with a wrong name cannot start. */
   readonly name: (path: string | undefined) => Promise<Result<string | undefined>>;
   /** Sets the CPU weight of the pod's group, after the engine has created it. */
@@ -30,7 +36,7 @@ export interface PodGroups {
   readonly remove: (path: string | undefined) => Promise<void>;
 }
 
-export function createPodGroups(client: Pick<CriClient, 'call'>): PodGroups {
+export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
   let known: boolean | undefined;
   const asking = createSingleFlight<Result<boolean>>();
   /** The number of reported kills by path. */
@@ -50,20 +56,20 @@ export function createPodGroups(client: Pick<CriClient, 'call'>): PodGroups {
     (await isSystemd()) ? systemdPathOf(path) : path;
   return {
     name: async (path) => {
-      const told = await askSystemd(NAME_LIMIT_MS);
+      const told = await askSystemd(NAME_TIMEOUT_MS);
       if (!told.ok) return told;
       // With systemd, containerd cannot start a pod without a group.
       return ok(told.value ? systemdSliceOf(path ?? PODS_CGROUP) : path);
     },
     weigh: async (path, cpuShares) => {
       if (path === undefined || cpuShares === undefined) return;
-      if (!(await isSystemd())) weighGroup(path, cpuShares);
+      if (!(await isSystemd())) setCgroupWeight(path, cpuShares);
       else {
         const weight = `CPUWeight=${cpuWeightOf(cpuShares)}`;
         await systemctl('set-property', '--runtime', systemdSliceOf(path), weight);
       }
     },
-    isHere: async (path) => path !== undefined && hasGroup(await placeOf(path)),
+    isHere: async (path) => path !== undefined && hasCgroup(await placeOf(path)),
     ranOutOfMemory: async (path) => {
       if (path === undefined) return false;
       const kills = memoryKills(await placeOf(path));
@@ -76,7 +82,7 @@ export function createPodGroups(client: Pick<CriClient, 'call'>): PodGroups {
       toldKills.delete(path);
       // systemd keeps a slice until it is stopped explicitly.
       if (await isSystemd()) await systemctl('stop', systemdSliceOf(path));
-      else removeGroup(path);
+      else deleteCgroup(path);
     },
   };
 }
@@ -96,5 +102,5 @@ async function usesSystemd(
 
 /** A peer in a container may have no access to systemd. Then groups keep their default weight, and empty ones stay. */
 async function systemctl(...words: readonly string[]): Promise<void> {
-  await run('systemctl', words, { timeout: SYSTEMD_LIMIT_MS }).catch(() => undefined);
+  await run('systemctl', words, { timeout: SYSTEMD_TIMEOUT_MS }).catch(() => undefined);
 }

@@ -6,21 +6,21 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { createSingleFlight, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { letGoAll } from '../../../objects/logs/log-inbox.ts';
+import { handOverAll } from '../../../objects/logs/log-inbox.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
-import type { EnginePart } from './engine-part.ts';
+import type { CriDependencies } from './engine-part.ts';
 import { killContained } from './fence/pod-processes.ts';
 import { idsOf } from './pod-containers.ts';
-import { handlerName, meetsDemands } from './required-features.ts';
+import { handlerName, checkRequiredFeatures } from './required-features.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
 import type { WithSandboxImage } from './sandbox-image.ts';
 import type { HeldSandbox } from './sandbox-table.ts';
 import { freeUserIds } from './user-ranges.ts';
 
 /** Network plugins may be slow, and the sandbox image must be pulled once. */
-const RUN_LIMIT_MS = 120_000;
-const STOP_LIMIT_MS = 60_000;
+const RUN_TIMEOUT_MS = 120_000;
+const STOP_TIMEOUT_MS = 60_000;
 
 export interface PodSandboxes {
   readonly run: (config: PodConfig) => Promise<Result<PodSandbox>>;
@@ -29,7 +29,7 @@ export interface PodSandboxes {
 }
 
 export function createPodSandboxes(
-  part: EnginePart,
+  part: CriDependencies,
   withSandboxImage: WithSandboxImage,
 ): PodSandboxes {
   const { client, table, fences, owner, logs, letGo, groups, views } = part;
@@ -48,7 +48,7 @@ export function createPodSandboxes(
   };
 
   const make = async (asked: PodConfig): Promise<Result<PodSandbox>> => {
-    const able = await meetsDemands(client, asked);
+    const able = await checkRequiredFeatures(client, asked);
     if (!able.ok) return able;
     const config = withUsers(asked);
     const { uid, runtimeHandler } = config;
@@ -63,7 +63,9 @@ export function createPodSandboxes(
       config: sandboxConfig(config, { owner, logs, attempt, cgroupParent: group.value }),
       runtimeHandler: handlerName(runtimeHandler),
     };
-    const made = await withSandboxImage(() => client.call('RunPodSandbox', request, RUN_LIMIT_MS));
+    const made = await withSandboxImage(() =>
+      client.call('RunPodSandbox', request, RUN_TIMEOUT_MS),
+    );
     if (made.ok) {
       const { podSandboxId } = made.value;
       await groups.weigh(config.cgroupParent, config.cpuShares);
@@ -81,7 +83,7 @@ export function createPodSandboxes(
   };
   const end = async (id: string, uid: string): Promise<Result<void>> => {
     table.sandboxes.end(id, 'lost');
-    const stopped = await client.call('StopPodSandbox', { podSandboxId: id }, STOP_LIMIT_MS);
+    const stopped = await client.call('StopPodSandbox', { podSandboxId: id }, STOP_TIMEOUT_MS);
     if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
     const seen = await table.sandboxes.look(id);
     if (!seen.ok) return seen;
@@ -106,7 +108,7 @@ export function createPodSandboxes(
     return views.close(uid);
   };
   const discard = async (id: string): Promise<Result<unknown>> => {
-    const removed = await client.call('RemovePodSandbox', { podSandboxId: id }, STOP_LIMIT_MS);
+    const removed = await client.call('RemovePodSandbox', { podSandboxId: id }, STOP_TIMEOUT_MS);
     return removed.ok || removed.error.code !== 'not-found' ? removed : ok(undefined);
   };
   /** A sandbox that cannot be removed now is tried again, at the latest when the pod is removed. */
@@ -133,7 +135,7 @@ export function createPodSandboxes(
       if (!stopped.ok) return stopped;
       // Before the engine forgets the containers, so that a restarted peer still finds what is left to do.
       for (const { status } of table.containers()) {
-        if (status.podUid === uid) letGoAll(status.logPath, letGo(status));
+        if (status.podUid === uid) handOverAll(status.logPath, letGo(status));
       }
       for (const { id, sandbox } of table.sandboxes.of(uid)) {
         const removed = await discard(id);

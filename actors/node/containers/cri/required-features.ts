@@ -7,7 +7,7 @@ import type { PodConfig } from '../driver/pod-config.ts';
 import type { CriClient } from './cri-client.ts';
 
 /** Errors: unsupported, with the manifest's field that this engine does not support. */
-export async function meetsDemands(
+export async function checkRequiredFeatures(
   { call }: Pick<CriClient, 'call'>,
   { namespaces, security, runtimeHandler }: PodConfig,
 ): Promise<Result<void>> {
@@ -29,7 +29,7 @@ export async function meetsDemands(
 }
 
 /** Checks whether a container can have devices. Errors: unsupported. */
-export async function givesDevices(
+export async function checkDeviceSupport(
   { call }: Pick<CriClient, 'call'>,
   { devices = [] }: Pick<ContainerConfig, 'devices'>,
 ): Promise<Result<void>> {

@@ -14,7 +14,7 @@ import type { PodConfig } from '../driver/pod-config.ts';
 import type { CriClient } from './cri-client.ts';
 import { milliseconds } from './engine-status.ts';
 import type { PodSandbox as EngineSandbox, PodSandboxStatus } from './messages.generated.ts';
-import { askEach } from './concurrent-queries.ts';
+import { queryEach } from './concurrent-queries.ts';
 import { podConfigOf } from './sandbox-config.ts';
 
 export interface HeldSandbox {
@@ -83,7 +83,7 @@ export function createSandboxTable(client: CriClient, nodeAddress: string): Sand
       for (const { id, state } of listed) {
         if (state !== 'SANDBOX_READY' && before.has(id)) lose(id);
       }
-      return askEach(
+      return queryEach(
         listed.filter(({ id }) => !sandboxes.has(id)),
         ({ id }) => look(id),
       );

@@ -19,7 +19,7 @@ export interface SnapshotMount {
  * The arguments for mount(8) except the target, and the directory that their paths are relative to. Pure. Throws
  * `unsupported`.
  */
-export function mountWords(mounts: readonly SnapshotMount[]): {
+export function mountArguments(mounts: readonly SnapshotMount[]): {
   readonly words: readonly string[];
   readonly cwd: string;
 } {
@@ -46,7 +46,7 @@ export async function mountSnapshot(
   mounts: readonly SnapshotMount[],
   target: string,
 ): Promise<void> {
-  const { words, cwd } = mountWords(mounts);
+  const { words, cwd } = mountArguments(mounts);
   // The new mount API allows only 256 bytes per option.
   const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' };
   await promisify(execFile)('mount', [...words, target], { cwd, env });

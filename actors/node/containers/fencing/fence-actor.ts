@@ -74,18 +74,18 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'look':
-        return look(state, ctx);
+        return reconcile(state, ctx);
       case 'guard': {
         const { uid, settle } = message;
         const waiting = [...state.waiting, { uid, settle, sinceMs: ctx.clock.monotonicMs() }];
         const next = admitStarts({ ...state, waiting }, ctx);
-        return next.waiting.length === 0 ? next : look(next, ctx);
+        return next.waiting.length === 0 ? next : reconcile(next, ctx);
       }
       case 'retire':
         message.settle(state.held ?? state.args.extension);
         return { ...state, isRetired: true };
       case 'answered':
-        return answered({ ...state, isAsking: false }, message.outcome, ctx);
+        return handleLeaseResult({ ...state, isAsking: false }, message.outcome, ctx);
       case 'caught-up':
         return message.outcome.ok ? admitStarts({ ...state, hasCaughtUp: true }, ctx) : state;
       case 'armed': {
@@ -109,7 +109,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
 };
 
 /** Lifts the deadlines of local writers, and requests or renews the lease while another writer needs it. */
-function look(state: FenceState, ctx: Doing): FenceState {
+function reconcile(state: FenceState, ctx: Doing): FenceState {
   if (state.isRetired) return state;
   ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
   const { args, held } = state;
@@ -174,7 +174,7 @@ function withoutTimedOut({ waiting }: FenceState, ctx: Doing): FenceState['waiti
   return waiting.filter((each) => each.sinceMs > sinceMs);
 }
 
-function answered(state: FenceState, outcome: Result<HeldLease>, ctx: Doing): FenceState {
+function handleLeaseResult(state: FenceState, outcome: Result<HeldLease>, ctx: Doing): FenceState {
   if (state.isRetired) return state;
   if (!outcome.ok) {
     ctx.after('look', RETRY_MS, { type: 'look' });

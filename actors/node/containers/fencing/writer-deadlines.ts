@@ -23,7 +23,7 @@ import { isProvisionedHere } from '../../../objects/storage/volume-claims.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import type { StopHook } from '../driver/graceful-stop.ts';
 import { graceMsOf } from '../pod/pod-state.ts';
-import { lookTarget } from '../pod/prober.ts';
+import { handlerTarget } from '../pod/prober.ts';
 import type { HeldLease, LeaseSource } from './writer-lease.ts';
 
 export interface FenceArgs extends LeaseSource {
@@ -123,6 +123,6 @@ function stopHookOf(container: Container, address: string): StopHook | undefined
   if (exec !== undefined) return { type: 'exec', command: exec.command ?? [] };
   if (sleep !== undefined) return { type: 'sleep', ms: sleep.seconds * 1_000 };
   if (httpGet === undefined) return undefined;
-  const target = lookTarget({ httpGet }, 0, container, '', { address, ports: [] });
+  const target = handlerTarget({ httpGet }, 0, container, '', { address, ports: [] });
   return target.ok && target.value.type === 'http' ? target.value : undefined;
 }

@@ -34,7 +34,7 @@ const tryTo = (act: () => void): boolean => {
 };
 
 /** Creates a group such as `/skein/podX/main_0`, with its parents. Throws when this user may not. */
-export function makeGroup(path: string, resources: ContainerResources): void {
+export function makeCgroup(path: string, resources: ContainerResources): void {
   for (const tree of trees()) mkdirSync(join(tree, path), { recursive: true });
   if (isUnified()) passControllersDown(dirname(path));
   const { memoryLimitBytes } = resources;
@@ -48,8 +48,8 @@ export function makeGroup(path: string, resources: ContainerResources): void {
 }
 
 /** Throws unless this user may create groups below `path`. The group may exist already and belong to another user. */
-export function claimGroup(path: string): void {
-  makeGroup(path, {});
+export function claimCgroup(path: string): void {
+  makeCgroup(path, {});
   for (const tree of trees()) accessSync(join(tree, path), constants.W_OK);
 }
 
@@ -62,8 +62,8 @@ function limitSwap(path: string, memoryLimitBytes: number): void {
 }
 
 /** Sets the CPU weight of a group, if this user may. */
-export const weighGroup = (path: string, cpuShares: number): boolean =>
-  tryTo(() => makeGroup(path, { cpuShares }));
+export const setCgroupWeight = (path: string, cpuShares: number): boolean =>
+  tryTo(() => makeCgroup(path, { cpuShares }));
 
 /** In cgroup v2, a group has only the controllers that its parent enables for it. */
 function passControllersDown(path: string): void {
@@ -105,7 +105,7 @@ function oldLimits(resources: ContainerResources): Limits {
  * Runs `act` as a member of the group, so that processes started by it are in the group from the beginning. `act` must
  * be synchronous.
  */
-export function inGroup<T>(path: string, act: () => T): T {
+export function inCgroup<T>(path: string, act: () => T): T {
   const homes = trees().map((tree) => ({ tree, home: ownGroupIn(tree) }));
   const moveTo = (directory: string): void =>
     writeFileSync(join(directory, 'cgroup.procs'), String(process.pid));
@@ -118,14 +118,14 @@ export function inGroup<T>(path: string, act: () => T): T {
 }
 
 /** Moves a running process into a group. */
-export function enterGroup(path: string, pid: number): void {
+export function enterCgroup(path: string, pid: number): void {
   for (const tree of trees()) {
     tryTo(() => writeFileSync(join(tree, path, 'cgroup.procs'), String(pid)));
   }
 }
 
 /** Sends SIGKILL to all processes in a group, if it exists. */
-export function killGroup(path: string): void {
+export function killCgroup(path: string): void {
   tryTo(() => {
     const pids = readFileSync(join(memoryTree(), path, 'cgroup.procs'), 'latin1').split('\n');
     // A process of another pid namespace is listed as 0.
@@ -144,7 +144,7 @@ function ownGroupIn(tree: string): string {
   return existsSync(path) ? path : tree;
 }
 
-export const hasGroup = (path: string): boolean => existsSync(join(memoryTree(), path));
+export const hasCgroup = (path: string): boolean => existsSync(join(memoryTree(), path));
 
 /** How many processes of the cgroup the kernel has OOM-killed. */
 export function memoryKills(path: string): number {
@@ -171,7 +171,7 @@ function numberIn(file: string, pattern: RegExp): number {
 /**
  * Removes a group and its children from all hierarchies, since engines use more of them. A group with processes stays.
  */
-export function removeGroup(path: string): void {
+export function deleteCgroup(path: string): void {
   const all =
     isUnified() || !existsSync(ROOT) ? [ROOT] : readdirSync(ROOT).map((name) => `${ROOT}/${name}`);
   for (const tree of all) {

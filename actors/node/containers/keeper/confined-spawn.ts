@@ -5,7 +5,7 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { withScore } from '../../../objects/containers/processes/oom-score.ts';
-import { inGroup, makeGroup } from './cgroup.ts';
+import { inCgroup, makeCgroup } from './cgroup.ts';
 import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 
 /** A program of util-linux that can set what Node's spawn cannot. */
@@ -34,12 +34,12 @@ export function spawnConfined(
   const scored = (act: () => ChildProcess): ChildProcess =>
     oomScoreAdjust === undefined ? act() : withScore(oomScoreAdjust, act);
   if (group === undefined) return scored(start);
-  makeGroup(group.path, group.resources);
+  makeCgroup(group.path, group.resources);
   // If the program reached its memory limit while the keeper is still in the cgroup, the kernel would kill the keeper.
   let child: ChildProcess | undefined;
   const startStopped = (): ChildProcess => signalGroup((child = start()), 'SIGSTOP');
   try {
-    return inGroup(group.path, () => scored(startStopped));
+    return inCgroup(group.path, () => scored(startStopped));
   } finally {
     if (child !== undefined) signalGroup(child, 'SIGCONT');
   }

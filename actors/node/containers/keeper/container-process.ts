@@ -8,7 +8,7 @@
 
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { letGoTo, noteLoss } from '../../../objects/logs/log-inbox.ts';
+import { handOverTo, noteLoss } from '../../../objects/logs/log-inbox.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
 import { exitAtDeadline } from '../driver/graceful-stop.ts';
 import type { StopHook } from '../driver/graceful-stop.ts';
@@ -16,7 +16,7 @@ import { createAttachments } from './attachments.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
 import { closePipes } from './container-pipes.ts';
 import type { ContainerPipes } from './container-pipes.ts';
-import { memoryKills, removeGroup } from './cgroup.ts';
+import { memoryKills, deleteCgroup } from './cgroup.ts';
 import { runBeside } from './first-process.ts';
 import type { Ending, FirstProcess } from './first-process.ts';
 import type { KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
@@ -31,7 +31,7 @@ import { kill, killStrays } from './stray-processes.ts';
 const OUTPUT_WAIT_MS = 1_000;
 
 /** If the disk was full, the write is repeated after this time. */
-const RECORD_AGAIN_MS = 1_000;
+const RECORD_RETRY_MS = 1_000;
 
 const OUTPUTS = ['stdout', 'stderr'] as const;
 
@@ -48,7 +48,7 @@ export interface ContainerProcess {
   readonly attach: (output: AttachedOutput, stdin: boolean) => Attachment | undefined;
 }
 
-export interface KeptInstance {
+export interface SupervisedInstance {
   readonly instance: string;
   readonly directory: string;
   readonly config: ProcessConfig;
@@ -58,19 +58,19 @@ export interface KeptInstance {
  * `exited` is called once, even if the container could not be started. If the disk can take it, the exit is stored
  * first.
  */
-export function keepContainerProcess(
+export function superviseContainerProcess(
   keeper: KeeperConfig,
-  { instance, directory, config }: KeptInstance,
+  { instance, directory, config }: SupervisedInstance,
   { startedAtMs, running, ended }: FirstProcess,
   exited: (exit: ContainerExit) => void,
 ): ContainerProcess {
   const logName = `${keeper.podUid}_${instance}`;
-  const log = openLogFile(config.logPath, keeper, letGoTo(keeper.logInbox, logName), () =>
+  const log = openLogFile(config.logPath, keeper, handOverTo(keeper.logInbox, logName), () =>
     noteLoss(keeper.logInbox, logName),
   );
   const finish = (ending: Ending): void => {
     closeLog(log);
-    if (config.group !== undefined) removeGroup(config.group.path);
+    if (config.group !== undefined) deleteCgroup(config.group.path);
     const exit = { ...ending, startedAtMs, finishedAtMs: Date.now() };
     recordExit(join(directory, 'exit.json'), exit);
     exited(exit);
@@ -172,7 +172,7 @@ function recordExit(path: string, exit: ContainerExit): void {
   try {
     writeRecord(path, exit);
   } catch {
-    if (existsSync(dirname(path))) setTimeout(() => recordExit(path, exit), RECORD_AGAIN_MS);
+    if (existsSync(dirname(path))) setTimeout(() => recordExit(path, exit), RECORD_RETRY_MS);
   }
 }
 

@@ -16,7 +16,7 @@ export interface Deadline {
 }
 
 /** Timers do not count time during suspension, so the clock is read at least this often. */
-const LOOK_MS = 100;
+const CHECK_INTERVAL_MS = 100;
 
 /** `passed` is called once for each deadline that was neither removed nor changed in time. */
 export function createDeadline(passed: () => void): Deadline {
@@ -25,7 +25,7 @@ export function createDeadline(passed: () => void): Deadline {
   const look = (atMs: number): void => {
     const leftMs = atMs - sinceBootMs();
     if (leftMs <= 0) return passed();
-    timer = setTimeout(() => look(atMs), Math.min(leftMs, LOOK_MS));
+    timer = setTimeout(() => look(atMs), Math.min(leftMs, CHECK_INTERVAL_MS));
   };
   return {
     set: (atMs) => {

@@ -18,7 +18,7 @@ import {
 const SMALL = '--max-old-space-size=16 --max-semi-space-size=1 --v8-pool-size=1 --no-warnings';
 
 /** If the program reports nothing for this long, its start has failed. */
-const START_LIMIT_MS = 10_000;
+const START_TIMEOUT_MS = 10_000;
 
 export interface DetachedProgram {
   /** The program's name in messages and in its error file: `keeper` writes to keeper.err. */
@@ -32,7 +32,7 @@ export interface DetachedProgram {
 /** Resolves once the program reports its start, or ends because another one is already running. */
 export async function launchDetached(plan: DetachedProgram): Promise<Result<void>> {
   try {
-    return await firstWord(plan, start(plan));
+    return await waitForStart(plan, start(plan));
   } catch (error) {
     return failed(asSkeinError(error));
   }
@@ -56,7 +56,7 @@ function start({ what, program, words, directory }: DetachedProgram): ChildProce
   }
 }
 
-function firstWord(
+function waitForStart(
   { what, directory }: DetachedProgram,
   child: ChildProcess,
 ): Promise<Result<void>> {
@@ -69,7 +69,7 @@ function firstWord(
     };
     const fail = (why: string): void =>
       settle(failed(new SkeinError('unavailable', `no ${what} started in ${directory}: ${why}`)));
-    const limit = setTimeout(() => fail(`silent for ${START_LIMIT_MS} ms`), START_LIMIT_MS);
+    const limit = setTimeout(() => fail(`silent for ${START_TIMEOUT_MS} ms`), START_TIMEOUT_MS);
     child.on('error', (error) => fail(error.message));
     // There is no stream if the process has run out of file descriptors. An error event follows then.
     child.stdout?.on('error', () => undefined).once('data', () => settle(ok(undefined)));

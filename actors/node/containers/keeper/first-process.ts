@@ -19,7 +19,7 @@ import { INSTANCE_VARIABLE } from './stray-processes.ts';
  * Only its parent is notified when a process exits, so other keepers poll this often. Without /proc, each poll runs
  * `ps`.
  */
-const LOOK_MS = process.platform === 'linux' ? 100 : 1_000;
+const POLL_INTERVAL_MS = process.platform === 'linux' ? 100 : 1_000;
 
 /** The exit code that Kubernetes shows when a program could not be started. */
 const START_ERROR_CODE = 128;
@@ -81,7 +81,7 @@ export function leftFirstProcess(directory: string): FirstProcess | undefined {
   if (started === undefined || !isAlive(started.process) || !hasPipes(directory)) return undefined;
   const ended = new Promise<Ending>((resolve) => {
     const look = (): void => {
-      if (isAlive(started.process)) setTimeout(look, LOOK_MS);
+      if (isAlive(started.process)) setTimeout(look, POLL_INTERVAL_MS);
       else resolve(UNKNOWN_ENDING);
     };
     look();

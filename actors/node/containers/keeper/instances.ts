@@ -4,9 +4,9 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerExit } from '../driver/container-driver.ts';
 import type { GracefulStop } from '../driver/graceful-stop.ts';
-import { keepContainerProcess } from './container-process.ts';
+import { superviseContainerProcess } from './container-process.ts';
 import type { Attachment, AttachedOutput } from './attachments.ts';
-import type { ContainerProcess, KeptInstance } from './container-process.ts';
+import type { ContainerProcess, SupervisedInstance } from './container-process.ts';
 import {
   leftFirstProcess,
   startFirstProcess,
@@ -64,9 +64,9 @@ export function createInstances(
     waiting.delete(instance);
   };
 
-  const keep = (kept: KeptInstance, first: FirstProcess): void => {
+  const keep = (kept: SupervisedInstance, first: FirstProcess): void => {
     const { instance } = kept;
-    const child = keepContainerProcess(config, kept, first, (exit) => ended(instance, exit));
+    const child = superviseContainerProcess(config, kept, first, (exit) => ended(instance, exit));
     running.set(instance, child);
     changed({ instance, state: 'running', startedAtMs: child.startedAtMs });
   };

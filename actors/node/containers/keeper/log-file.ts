@@ -3,8 +3,8 @@
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { createLineCutter, criTime, formatCriLine } from '../../../objects/logs/cri-log.ts';
 import type { CriStream, LineCutter } from '../../../objects/logs/cri-log.ts';
-import { moveAside } from '../../../objects/logs/rotated-files.ts';
-import type { LetGo } from '../../../objects/logs/rotated-files.ts';
+import { rotateFiles } from '../../../objects/logs/rotated-files.ts';
+import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogFile {
   readonly write: (stream: CriStream, chunk: Buffer) => void;
@@ -25,7 +25,7 @@ export interface LogLimits {
 export function openLogFile(
   path: string,
   limits: LogLimits,
-  letGo?: LetGo,
+  letGo?: DisposeFile,
   noteLoss: () => void = () => undefined,
 ): LogFile {
   let file: number | undefined;
@@ -53,7 +53,7 @@ export function openLogFile(
     return file;
   };
   const rotate = (): void => {
-    moveAside(path, limits.logFiles, letGo);
+    rotateFiles(path, limits.logFiles, letGo);
     const before = file;
     open();
     if (before !== undefined) closeSync(before);

@@ -8,7 +8,7 @@ import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { Attachment } from './attachments.ts';
 import { outputTo, takeInput } from './attached-connection.ts';
 import { createDeadline, sinceBootMs } from './deadline.ts';
-import { createFuse, wasFuseLit } from './watchdog.ts';
+import { createWatchdog, hadWatchdog } from './watchdog.ts';
 import { createInstances } from './instances.ts';
 import { createLineReader, KEEPER_VERSION } from './keeper-protocol.ts';
 import type {
@@ -21,16 +21,16 @@ import type {
 import { claimName, KEEPER_CONFIG, KEEPER_SOCKET } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { claimRecord, readRecord, readRecordIfWhole } from './record-file.ts';
-import { outliveStrayErrors, tellStandardError } from './stray-errors.ts';
+import { outliveStrayErrors, logToStandardError } from './stray-errors.ts';
 
 /** A keeper without containers and requests ends after this time; the next start creates another. */
-const IDLE_MS = 60_000;
+const IDLE_TIMEOUT_MS = 60_000;
 
 /** The grace period for containers when the keeper gets SIGTERM, as at a shutdown of the machine. */
 const SHUTDOWN_GRACE_MS = 10_000;
 
 /** How long connections have to receive the last messages. */
-const FAREWELL_MS = 1_000;
+const DRAIN_TIMEOUT_MS = 1_000;
 
 process.umask(0o077);
 // The pod must continue when the terminal or the peer ends.
@@ -54,11 +54,11 @@ const instances = createInstances(config, (status) => {
 const deadline = createDeadline(() => instances.expireAll({ withinMs: 0, hooks: {} }));
 let beginGracefulStop = (): void => undefined;
 const gracefulStop = createDeadline(() => beginGracefulStop());
-const fuse = createFuse(instances.groups, [String(generation + 1)]);
+const fuse = createWatchdog(instances.groups, [String(generation + 1)]);
 let idleTimer: NodeJS.Timeout | undefined;
 
 // Containers that had a deadline must not continue if the deadline is unknown.
-instances.inherit(inheritedMs !== undefined || !wasFuseLit());
+instances.inherit(inheritedMs !== undefined || !hadWatchdog());
 setDeadline(inheritedMs);
 
 for (const name of readdirSync('.')) if (name === KEEPER_SOCKET) unlinkSync(name);
@@ -68,7 +68,7 @@ server.on('error', (error) => {
   if (!server.listening) throw error;
 });
 server.listen(KEEPER_SOCKET, () => {
-  outliveStrayErrors(tellStandardError);
+  outliveStrayErrors(logToStandardError);
   // The starting process waits for this byte. If it has died meanwhile, the keeper continues.
   try {
     writeSync(1, 'r');
@@ -178,7 +178,7 @@ function send(socket: Socket, reply: KeeperReply): void {
 function watchIdleness(): void {
   clearTimeout(idleTimer);
   if (clients.size === 0 && attachments.size === 0 && instances.runningCount() === 0) {
-    idleTimer = setTimeout(end, IDLE_MS);
+    idleTimer = setTimeout(end, IDLE_TIMEOUT_MS);
   }
 }
 
@@ -188,6 +188,6 @@ function end(): void {
   clearTimeout(idleTimer);
   server.close(() => process.exit(0));
   // Attached clients may not be reading, so this does not wait for them.
-  setTimeout(() => process.exit(0), FAREWELL_MS).unref();
+  setTimeout(() => process.exit(0), DRAIN_TIMEOUT_MS).unref();
   for (const client of [...clients, ...attachments.keys()]) client.end();
 }

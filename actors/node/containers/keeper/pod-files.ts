@@ -3,7 +3,7 @@
 export const KEEPER_CONFIG = 'keeper.json';
 export const KEEPER_SOCKET = 'keeper.sock';
 /** Exists while the pod has a deadline, and identifies its watchdog process. */
-export const FUSE_RECORD = 'fuse.json';
+export const WATCHDOG_RECORD = 'fuse.json';
 
 /** Also the mark in the environment of the container's processes. */
 export const containerId = (podUid: string, instance: string): string => `${podUid}/${instance}`;

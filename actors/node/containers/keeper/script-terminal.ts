@@ -23,7 +23,7 @@ export const createTerminal = (command: readonly string[]): readonly string[] =>
  * setting it is tried this often, with this pause.
  */
 const RESIZE_TRIES = 200;
-const RESIZE_AGAIN_MS = 50;
+const RESIZE_RETRY_MS = 50;
 
 /**
  * Terminals that are being resized, by pid, with the next size. They are resized one after the other, since of two
@@ -43,7 +43,7 @@ function applySize(pid: number, tries: number): void {
   const size = wanted.get(pid);
   const terminal = size === undefined ? undefined : terminalOf(pid);
   if (size !== undefined && terminal === undefined && tries > 1) {
-    setTimeout(() => applySize(pid, tries - 1), RESIZE_AGAIN_MS).unref();
+    setTimeout(() => applySize(pid, tries - 1), RESIZE_RETRY_MS).unref();
     return;
   }
   if (size === undefined || terminal === undefined) {

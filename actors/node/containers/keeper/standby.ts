@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 
 /** The pause before a failed shell is replaced, so that there is no rapid loop. */
-const AGAIN_MS = 50;
+const RESTART_DELAY_MS = 50;
 
 /** Sent when the shell is not needed any more. */
 const OUT = 'out';
@@ -45,7 +45,7 @@ export function startStandby({ script, words, started }: StandbyPlan, firstLine 
     shell.unref();
     const again = (): void => {
       shell = undefined;
-      setTimeout(start, AGAIN_MS);
+      setTimeout(start, RESTART_DELAY_MS);
     };
     shell.once('exit', again);
     // A machine without a shell has no standby. If only processes or file descriptors ran out, a later attempt may

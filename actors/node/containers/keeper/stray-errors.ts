@@ -16,7 +16,7 @@ export function outliveStrayErrors(tell: (error: Error) => void): void {
 }
 
 /** For a process whose standard error is a file, which may be on a full disk. */
-export function tellStandardError(error: Error): void {
+export function logToStandardError(error: Error): void {
   try {
     writeSync(2, `${new Date().toISOString()} ${error.stack ?? error.message}\n`);
   } catch {

@@ -52,16 +52,16 @@ export function kill(pid: number, signal: NodeJS.Signals): void {
  * While a process starts another program (exec), it has no environment for some microseconds, or longer on a busy
  * machine. So it is read again this often.
  */
-const LOOKS = 200;
-const LOOK_AGAIN_MS = 1;
+const READ_ATTEMPTS = 200;
+const READ_RETRY_MS = 1;
 const sleeper = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 
 function environmentOf(pid: string): readonly string[] {
   try {
-    for (let look = 0; look < LOOKS; look++) {
+    for (let look = 0; look < READ_ATTEMPTS; look++) {
       const text = readFileSync(`/proc/${pid}/environ`, 'latin1');
       if (text !== '' || hasNoEnvironment(pid)) return text.split('\0');
-      Atomics.wait(sleeper, 0, 0, LOOK_AGAIN_MS);
+      Atomics.wait(sleeper, 0, 0, READ_RETRY_MS);
     }
   } catch {
     // The process has ended, or belongs to another user.

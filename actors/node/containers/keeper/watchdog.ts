@@ -1,4 +1,4 @@
-// The watchdog (`Fuse`): a shell that enforces a pod's deadline if its keeper is killed.
+// The watchdog (`Watchdog`): a shell that enforces a pod's deadline if its keeper is killed.
 //
 //   keeper --the deadline and the process groups, sent at each change--> its standby shell
 //   keeper killed --> the shell starts the next keeper, and tells it the deadline
@@ -7,7 +7,7 @@
 
 import { existsSync, rmSync } from 'node:fs';
 import type { ProcessIdentity } from './keeper-protocol.ts';
-import { FUSE_RECORD } from './pod-files.ts';
+import { WATCHDOG_RECORD } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { readRecordIfWhole, writeRecord } from './record-file.ts';
 import { startStandby } from './standby.ts';
@@ -24,7 +24,7 @@ due=\${told%%:*}
 while read -r now _ < /proc/uptime && [ "\${now%.*}\${now#*.}0" -lt "$due" ]; do sleep 0.05; done
 for group in \${told#*:}; do kill -s KILL -- "-$group"; done`;
 
-export interface Fuse {
+export interface Watchdog {
   /** The deadline by `sinceBootMs`; without one there is no watchdog. */
   readonly set: (atMs: number | undefined) => void;
   /** Updates the list of running groups. */
@@ -32,14 +32,17 @@ export interface Fuse {
 }
 
 /** Whether the last keeper of the pod in the current directory had a deadline when it ended. */
-export const wasFuseLit = (): boolean => existsSync(FUSE_RECORD);
+export const hadWatchdog = (): boolean => existsSync(WATCHDOG_RECORD);
 
 /**
  * `groups` returns the pids of the group leaders; `words` are the next keeper's arguments before the deadline. The
  * first `set` ends the previous keeper's watchdog.
  */
-export function createFuse(groups: () => readonly number[], words: readonly string[]): Fuse {
-  let earlier = readRecordIfWhole(FUSE_RECORD) as ProcessIdentity | undefined;
+export function createWatchdog(
+  groups: () => readonly number[],
+  words: readonly string[],
+): Watchdog {
+  let earlier = readRecordIfWhole(WATCHDOG_RECORD) as ProcessIdentity | undefined;
   let shell: Standby | undefined;
   let dueMs = 0;
   const line = (): string => `${Math.floor(dueMs)}:${groups().join(' ')}`;
@@ -50,7 +53,7 @@ export function createFuse(groups: () => readonly number[], words: readonly stri
       if (atMs === undefined) {
         shell?.dismiss();
         shell = undefined;
-        rmSync(FUSE_RECORD, { force: true });
+        rmSync(WATCHDOG_RECORD, { force: true });
       } else {
         dueMs = atMs;
         tell();
@@ -65,7 +68,7 @@ export function createFuse(groups: () => readonly number[], words: readonly stri
 /** Without a shell the record names this keeper, because it must still show that the pod has a deadline. */
 function record(pid = process.pid): void {
   try {
-    writeRecord(FUSE_RECORD, identityOf(pid) ?? identityOf(process.pid));
+    writeRecord(WATCHDOG_RECORD, identityOf(pid) ?? identityOf(process.pid));
   } catch {
     // The disk is full. The next keeper will not find this watchdog, which then ends the pod at its last deadline.
   }

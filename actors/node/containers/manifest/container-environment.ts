@@ -19,7 +19,7 @@ import { serviceVariables } from './service-variables.ts';
 import { ENVIRONMENT_LIMIT, expandVariables } from './variable-expansion.ts';
 
 /** The node of a pod, and the objects with its settings. */
-export interface PodPlace {
+export interface PodContext {
   readonly nodeName: string;
   readonly hostIP: string;
   /** HOST:PORT of the API of the node's peer. */
@@ -39,7 +39,7 @@ export interface ContainerCommand {
 export function containerCommand(
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodPlace,
+  place: PodContext,
 ): Result<ContainerCommand> {
   const variables = containerVariables(pod, container, place);
   if (!variables.ok) return variables;
@@ -71,7 +71,7 @@ function tooLarge(): Result<never> {
 export function containerVariables(
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodPlace,
+  place: PodContext,
 ): Result<Readonly<Record<string, string>>> {
   // The address of the API's Service works only on some machines, so the node's own values replace it.
   const all: Record<string, string> = {
@@ -116,7 +116,7 @@ function settingsIn(
   kind: 'ConfigMap' | 'Secret',
   name: string,
   pod: Stored<'Pod'>,
-  { objects }: PodPlace,
+  { objects }: PodContext,
 ): Settings | 'closed' | undefined {
   const found = objects.get(kind, pod.metadata?.namespace ?? '', name);
   if (found !== undefined && isClosed(found)) return 'closed';
@@ -131,7 +131,7 @@ const notFound = (message: string): Result<never> => failed(new SkeinError('not-
 /** Printable and without `=`; other names cannot be used and are skipped. */
 const isVariableName = (name: string): boolean => /^[ -<>-~]+$/.test(name);
 
-function allOf(source: EnvFromSource, pod: Stored<'Pod'>, place: PodPlace): Result<Settings> {
+function allOf(source: EnvFromSource, pod: Stored<'Pod'>, place: PodContext): Result<Settings> {
   const { configMapRef, secretRef, prefix = '' } = source;
   const kind = configMapRef === undefined ? 'Secret' : 'ConfigMap';
   const { name = '', optional } = configMapRef ?? secretRef ?? {};
@@ -151,7 +151,7 @@ function valueOf(
   { name, value = '', valueFrom }: EnvVar,
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodPlace,
+  place: PodContext,
   known: Settings,
 ): Result<string | undefined> {
   if (valueFrom === undefined || value !== '') {
@@ -175,7 +175,7 @@ function keyValue(
   kind: 'ConfigMap' | 'Secret',
   ref: { readonly name?: string; readonly key: string; readonly optional?: boolean },
   pod: Stored<'Pod'>,
-  place: PodPlace,
+  place: PodContext,
 ): Result<string | undefined> {
   const { name = '', key, optional } = ref;
   const found = settingsIn(kind, name, pod, place);
@@ -187,7 +187,7 @@ function keyValue(
 }
 
 /** The fields that the downward API offers for variables. */
-function fieldValue(pod: Stored<'Pod'>, place: PodPlace, path: string): Result<string> {
+function fieldValue(pod: Stored<'Pod'>, place: PodContext, path: string): Result<string> {
   switch (path) {
     case 'spec.nodeName':
       return ok(place.nodeName);

@@ -46,7 +46,7 @@ export interface PodNode extends NodeMemory {
 }
 
 /** What must exist before a container can be created. */
-export interface ContainerParts {
+export interface ContainerInputs {
   readonly node: PodNode;
   /** The objects with its settings. */
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
@@ -103,7 +103,7 @@ export function containerConfigOf(
   pod: Stored<'Pod'>,
   container: Container,
   attempt: number,
-  parts: ContainerParts,
+  parts: ContainerInputs,
 ): Result<ContainerConfig> {
   const { node, sandbox, mounts, image, volumeImages = new Map(), target, objects } = parts;
   const place = { nodeName: node.name, hostIP: node.hostIP, api: node.api, objects, sandbox };

@@ -15,9 +15,9 @@ export interface NodeMemory {
 
 const CPU_PERIOD_US = 100_000;
 /** The smallest quota that the kernel accepts. */
-const QUOTA_LEAST_US = 1_000;
+const MIN_QUOTA_US = 1_000;
 const SHARES_OF_A_CORE = 1_024;
-const SHARES_LEAST = 2;
+const MIN_SHARES = 2;
 const SHARES_LIMIT = 262_144;
 
 /** Guaranteed containers are killed last, after the machine's own programs. */
@@ -46,13 +46,10 @@ export function resourcesOf(
 export const podSharesOf = (pod: Stored<'Pod'>): number => sharesOf(podRequests(pod).cpuMillis);
 
 const sharesOf = (cpuMillis: number): number =>
-  Math.min(
-    SHARES_LIMIT,
-    Math.max(SHARES_LEAST, Math.floor((cpuMillis * SHARES_OF_A_CORE) / 1_000)),
-  );
+  Math.min(SHARES_LIMIT, Math.max(MIN_SHARES, Math.floor((cpuMillis * SHARES_OF_A_CORE) / 1_000)));
 
 const quotaOf = (cpuMillis: number): number =>
-  Math.max(QUOTA_LEAST_US, Math.floor((cpuMillis * CPU_PERIOD_US) / 1_000));
+  Math.max(MIN_QUOTA_US, Math.floor((cpuMillis * CPU_PERIOD_US) / 1_000));
 
 /** When memory runs out, a Burstable container is killed later the more of the machine's memory it requested. */
 function oomScoreAdjustOf(

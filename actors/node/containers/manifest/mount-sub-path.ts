@@ -5,7 +5,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { containerVariables } from './container-environment.ts';
-import type { PodPlace } from './container-environment.ts';
+import type { PodContext } from './container-environment.ts';
 import { expandVariables } from './variable-expansion.ts';
 
 /** Linux's PATH_MAX. */
@@ -17,7 +17,7 @@ const invalid = (message: string): Result<never> => failed(new SkeinError('inval
 export type SubPathOf = (mount: VolumeMount) => Result<string>;
 
 /** The variables are built once for all mounts of the container. */
-export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodPlace): SubPathOf {
+export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodContext): SubPathOf {
   let variables: ReturnType<typeof containerVariables> | undefined;
   return ({ subPath = '', subPathExpr: expression = '' }) => {
     if (expression === '') return ok(subPath);

@@ -5,7 +5,7 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ImageMount } from '../driver/container-config.ts';
-import type { PodPlace } from './container-environment.ts';
+import type { PodContext } from './container-environment.ts';
 import { volumeImagesOf } from './container-images.ts';
 import type { VolumeImages } from './container-images.ts';
 import { subPathsOf } from './mount-sub-path.ts';
@@ -15,7 +15,7 @@ export function imageMountsOf(
   pod: Stored<'Pod'>,
   container: Container,
   held: VolumeImages,
-  place: PodPlace,
+  place: PodContext,
 ): Result<readonly ImageMount[]> {
   const mounts: ImageMount[] = [];
   const subPathOf = subPathsOf(pod, container, place);

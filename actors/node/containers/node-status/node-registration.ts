@@ -10,7 +10,7 @@ import { LOOPBACK_RANGE_KEY, nodeObject } from './node-object.ts';
 import type { NodeSelf } from './node-object.ts';
 import { freePodRange, nodeAddressIn, podRangeKey } from './pod-range.ts';
 
-const BARRIER_MS = 2_000;
+const BARRIER_TIMEOUT_MS = 2_000;
 const RETRY_MS = 250;
 
 export interface RegistrationOptions {
@@ -28,7 +28,7 @@ export interface RegistrationOptions {
   readonly signal: AbortSignal;
 }
 
-export interface NodePlace {
+export interface NodeAddresses {
   /** The address of the Node and of its NodePorts. */
   readonly nodeAddress: string;
   /** The loopback address at which this peer serves Services, so that other machines cannot use them. */
@@ -44,11 +44,11 @@ export interface NodePlace {
  * Finds the addresses of this peer. A known peer keeps its own, even while it is partitioned; a new one allocates a
  * range through the Raft log, so that no two peers of a zone share one. Resolves with undefined when aborted.
  */
-export async function takePlace(
+export async function allocateNodeAddresses(
   options: RegistrationOptions,
   self: Pick<NodeSelf, 'name' | 'peerId'>,
-): Promise<NodePlace | undefined> {
-  const placeIn = (loopbackRange: string | undefined): NodePlace => {
+): Promise<NodeAddresses | undefined> {
+  const placeIn = (loopbackRange: string | undefined): NodeAddresses => {
     const frontAddress = loopbackRange === undefined ? '127.0.0.1' : nodeAddressIn(loopbackRange);
     return { nodeAddress: options.machineAddress ?? frontAddress, frontAddress, loopbackRange };
   };
@@ -68,7 +68,7 @@ export async function takePlace(
       }
       return placeIn(own);
     }
-    const current = await store.barrier(BARRIER_MS);
+    const current = await store.barrier(BARRIER_TIMEOUT_MS);
     const range = current.ok
       ? freePodRange(store.view, self.peerId, (each) => takenHere.has(each))
       : undefined;
@@ -95,7 +95,7 @@ async function take(store: Store, range: string, peerId: string): Promise<boolea
   return taken.ok && taken.value.succeeded;
 }
 
-export interface KeptNode {
+export interface NodeRegistration {
   /** Resolves once the zone has this peer's Node; false when the peer ended before. */
   readonly registered: Promise<boolean>;
   /** Stops recreating the Node, because this peer is leaving. */
@@ -103,7 +103,7 @@ export interface KeptNode {
 }
 
 /** Writes the Node, and recreates it if it is deleted while its peer is running. */
-export function keepNode(options: RegistrationOptions, self: NodeSelf): KeptNode {
+export function maintainNode(options: RegistrationOptions, self: NodeSelf): NodeRegistration {
   const { objects, log, signal } = options;
   const leaving = new AbortController();
   const ending = AbortSignal.any([signal, leaving.signal]);
@@ -121,7 +121,7 @@ export function keepNode(options: RegistrationOptions, self: NodeSelf): KeptNode
 export async function registerNode(options: RegistrationOptions, self: NodeSelf): Promise<boolean> {
   const { store, objects, clock, log } = options;
   while (!options.signal.aborted) {
-    const current = await store.barrier(BARRIER_MS);
+    const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (current.ok) {
       const existing = objects.view.get('Node', '', self.name);
       const { stateBytes = 0 } = store.status();

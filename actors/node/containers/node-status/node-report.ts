@@ -5,9 +5,9 @@ import { withCondition, withoutCondition } from '../../../kinds/meta/conditions.
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import {
   INGRESS_CONDITION,
-  standingCondition,
+  readinessCondition,
 } from '../../../objects/ingress/ingress-readiness.ts';
-import type { IngressStanding } from '../../../objects/ingress/ingress-readiness.ts';
+import type { IngressReadiness } from '../../../objects/ingress/ingress-readiness.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { Pressure } from '../pressure/signals.ts';
 
@@ -104,18 +104,21 @@ export interface NodeReport {
   /** The engine does not answer: running containers continue, but new ones could not start. */
   readonly isEngineAway?: boolean;
   /** Undefined until it is known; `standing` is undefined if this machine has no Ingress to serve. */
-  readonly ingress?: { readonly standing: IngressStanding | undefined };
+  readonly ingress?: { readonly standing: IngressReadiness | undefined };
 }
 
 /** The taint that keeps new pods away until the engine is back. */
-export const ENGINE_AWAY = 'skein.dev/container-engine-unavailable';
+export const ENGINE_UNAVAILABLE_TAINT = 'skein.dev/container-engine-unavailable';
 
 function engineTaints(taints: readonly Taint[], isAway: boolean, nowMs: number): readonly Taint[] {
-  const isTainted = taints.some(({ key }) => key === ENGINE_AWAY);
+  const isTainted = taints.some(({ key }) => key === ENGINE_UNAVAILABLE_TAINT);
   if (isAway === isTainted) return taints;
   return isAway
-    ? [...taints, { key: ENGINE_AWAY, effect: 'NoSchedule', timeAdded: timestamp(nowMs) }]
-    : taints.filter(({ key }) => key !== ENGINE_AWAY);
+    ? [
+        ...taints,
+        { key: ENGINE_UNAVAILABLE_TAINT, effect: 'NoSchedule', timeAdded: timestamp(nowMs) },
+      ]
+    : taints.filter(({ key }) => key !== ENGINE_UNAVAILABLE_TAINT);
 }
 
 type Quantities = Readonly<Record<string, string>>;
@@ -141,7 +144,7 @@ function withIngress(
 ): readonly NodeCondition[] {
   return standing === undefined
     ? withoutCondition(conditions, INGRESS_CONDITION)
-    : withCondition<NodeCondition>(conditions, standingCondition(standing), timestamp(nowMs));
+    : withCondition<NodeCondition>(conditions, readinessCondition(standing), timestamp(nowMs));
 }
 
 /** The updated Node; equal to the old one when nothing has changed. */

@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import type { IngressStanding } from '../../../objects/ingress/ingress-readiness.ts';
+import type { IngressReadiness } from '../../../objects/ingress/ingress-readiness.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import { reportedNode } from './node-report.ts';
 import type { NodeReport } from './node-report.ts';
 import type { Pressure } from '../pressure/signals.ts';
 
-const ENGINE_MS = 15_000;
+const ENGINE_POLL_INTERVAL_MS = 15_000;
 const RETRY_MS = 1_000;
 
 export interface NodeStatusOptions {
@@ -19,15 +19,15 @@ export interface NodeStatusOptions {
   readonly driver: Pick<ContainerDriver, 'engine' | 'images'>;
 }
 
-type EngineNews = Omit<NodeReport, 'pressures' | 'ingress'>;
+type EngineStatusUpdate = Omit<NodeReport, 'pressures' | 'ingress'>;
 
 export type NodeStatusMessage =
   | { readonly type: 'pressures'; readonly pressures: ReadonlySet<Pressure> }
-  | { readonly type: 'ingress'; readonly standing: IngressStanding | undefined }
+  | { readonly type: 'ingress'; readonly standing: IngressReadiness | undefined }
   /** The Node has changed: somebody may have overwritten this peer's values. */
   | { readonly type: 'look' }
   | { readonly type: 'ask-engine' }
-  | { readonly type: 'engine'; readonly outcome: Result<EngineNews> }
+  | { readonly type: 'engine'; readonly outcome: Result<EngineStatusUpdate> }
   | { readonly type: 'written'; readonly outcome: Result<unknown> };
 
 interface NodeStatusState extends NodeStatusOptions {
@@ -52,28 +52,30 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
     const { report, driver } = state;
     switch (message.type) {
       case 'pressures':
-        return tell({ ...state, report: { ...report, pressures: message.pressures } }, ctx);
+        return writeStatus({ ...state, report: { ...report, pressures: message.pressures } }, ctx);
       case 'ingress':
-        return tell({ ...state, report: { ...report, ingress: message } }, ctx);
+        return writeStatus({ ...state, report: { ...report, ingress: message } }, ctx);
       case 'look':
-        return tell(state, ctx);
+        return writeStatus(state, ctx);
       case 'ask-engine':
         ctx.run(
-          () => askEngine(driver, report),
+          () => queryEngine(driver, report),
           (outcome) => ({ type: 'engine', outcome }),
         );
         return state;
       case 'engine': {
-        ctx.after('engine', ENGINE_MS, { type: 'ask-engine' });
+        ctx.after('engine', ENGINE_POLL_INTERVAL_MS, { type: 'ask-engine' });
         const { outcome } = message;
         return outcome.ok
-          ? tell({ ...state, report: { ...report, ...outcome.value } }, ctx)
+          ? writeStatus({ ...state, report: { ...report, ...outcome.value } }, ctx)
           : state;
       }
       case 'written': {
         const { ok: written } = message.outcome;
         if (!written) ctx.after('look', RETRY_MS, { type: 'look' });
-        return written ? tell({ ...state, isWriting: false }, ctx) : { ...state, isWriting: false };
+        return written
+          ? writeStatus({ ...state, isWriting: false }, ctx)
+          : { ...state, isWriting: false };
       }
       default:
         return unreachable(message);
@@ -83,10 +85,10 @@ export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStat
 };
 
 /** An engine that is down still has its images, so the last known list stays. */
-async function askEngine(
+async function queryEngine(
   { engine, images }: NodeStatusOptions['driver'],
   known: NodeReport,
-): Promise<EngineNews> {
+): Promise<EngineStatusUpdate> {
   const [told, listed] = await Promise.all([engine?.(), images?.list()]);
   return {
     engine: told?.ok === true ? told.value : known.engine,
@@ -96,7 +98,7 @@ async function askEngine(
 }
 
 /** Only one write at a time, each based on the newest revision of the Node. */
-function tell(state: NodeStatusState, ctx: Doing): NodeStatusState {
+function writeStatus(state: NodeStatusState, ctx: Doing): NodeStatusState {
   const { objects, name, report, isWriting } = state;
   const node = objects.view.get('Node', '', name);
   if (isWriting || node === undefined) return state;

@@ -21,15 +21,15 @@ export function conditionsOf(
   wildcardPorts: readonly number[],
   nowMs: number,
 ): PodCondition[] {
-  const containersReady = containersReadySaid(life, phase);
-  const said: [string, Said][] = [
+  const containersReady = containersReadyState(life, phase);
+  const said: [string, ConditionState][] = [
     ['PodReadyToStartContainers', { status: life.sandbox.type === 'ready' ? 'True' : 'False' }],
-    ['Initialized', initializedSaid(life, phase)],
-    ['Ready', containersReady.status === 'True' ? gatesSaid(pod) : containersReady],
+    ['Initialized', initializedState(life, phase)],
+    ['Ready', containersReady.status === 'True' ? readinessGatesState(pod) : containersReady],
     ['ContainersReady', containersReady],
     ['PodScheduled', { status: 'True' }],
   ];
-  const wildcard = wildcardSaid(wildcardPorts, pod);
+  const wildcard = wildcardState(wildcardPorts, pod);
   if (wildcard !== undefined) said.push([WILDCARD_CONDITION, wildcard]);
   if (life.ending?.failure?.reason === EVICTED) said.push(['DisruptionTarget', DISRUPTED]);
   const own = new Set(said.map(([type]) => type));
@@ -37,12 +37,12 @@ export function conditionsOf(
   return [...said.map(([type, now]) => condition(pod, type, now, nowMs)), ...others];
 }
 
-type Said = Pick<PodCondition, 'status' | 'reason' | 'message'>;
+type ConditionState = Pick<PodCondition, 'status' | 'reason' | 'message'>;
 
-const TRUE: Said = { status: 'True' };
+const TRUE: ConditionState = { status: 'True' };
 
 /** Tells controllers that count failures that this one was not the pod's own fault. */
-const DISRUPTED: Said = {
+const DISRUPTED: ConditionState = {
   status: 'True',
   reason: 'TerminationByKubelet',
   message: 'the node ran short of something, or the pod took more than it may',
@@ -51,7 +51,7 @@ const DISRUPTED: Said = {
 const names = (containers: readonly ContainerLife[]): string =>
   `[${containers.map(({ name }) => name).join(' ')}]`;
 
-function containersReadySaid(life: PodLife, phase: PodPhase): Said {
+function containersReadyState(life: PodLife, phase: PodPhase): ConditionState {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
   const unready = servingContainers(life).filter((container) => !isReady(container));
@@ -60,7 +60,7 @@ function containersReadySaid(life: PodLife, phase: PodPhase): Said {
   return { status: 'False', reason: 'ContainersNotReady', message };
 }
 
-function initializedSaid(life: PodLife, phase: PodPhase): Said {
+function initializedState(life: PodLife, phase: PodPhase): ConditionState {
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
   if (isInitialized(life)) return TRUE;
   const incomplete = life.containers.filter(
@@ -71,7 +71,7 @@ function initializedSaid(life: PodLife, phase: PodPhase): Said {
 }
 
 /** Readiness gates: conditions that others must set to True before the pod is ready. */
-function gatesSaid({ spec, status }: Stored<'Pod'>): Said {
+function readinessGatesState({ spec, status }: Stored<'Pod'>): ConditionState {
   const missing = (spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
     const now = findCondition(status?.conditions, conditionType)?.status;
     if (now === 'True') return [];
@@ -83,7 +83,7 @@ function gatesSaid({ spec, status }: Stored<'Pod'>): Said {
   return { status: 'False', reason: 'ReadinessGatesNotReady', message: missing.join(', ') };
 }
 
-function wildcardSaid(ports: readonly number[], pod: Stored<'Pod'>): Said | undefined {
+function wildcardState(ports: readonly number[], pod: Stored<'Pod'>): ConditionState | undefined {
   if (ports.length > 0) {
     return {
       status: 'True',
@@ -96,7 +96,12 @@ function wildcardSaid(ports: readonly number[], pod: Stored<'Pod'>): Said | unde
 }
 
 /** The time of the last transition changes only together with the status. */
-function condition(pod: Stored<'Pod'>, type: string, said: Said, nowMs: number): PodCondition {
+function condition(
+  pod: Stored<'Pod'>,
+  type: string,
+  said: ConditionState,
+  nowMs: number,
+): PodCondition {
   const before = findCondition(pod.status?.conditions, type);
   const isSame = before?.status === said.status && before.lastTransitionTime !== undefined;
   const { generation } = pod.metadata ?? {};

@@ -7,7 +7,7 @@ import type { VolumeImages, WantedImage } from '../manifest/container-images.ts'
 import { stopped, waiting } from './pod-events.ts';
 import { awaitedImage, graceMsOf, isStarted, specOf } from './pod-state.ts';
 import type { ContainerLife, HookKind, RunningContainer, StopOrder } from './pod-state.ts';
-import { look } from './probe-state.ts';
+import { markProbing } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
 import { backoffAfterRestart, waitAfterEnd } from './restart-backoff.ts';
 import { isRestarted } from './restart-rules.ts';
@@ -236,7 +236,7 @@ function stopAlone(
 }
 
 /** After a hook or a long wait for other containers, a container still has at least this long to end by itself. */
-const GRACE_LEAST_MS = 2_000;
+const MIN_GRACE_MS = 2_000;
 
 /** The next step for a container that must stop: its preStop hook, then the signal, once its turn has come. */
 export function stepStopping(container: ContainerLife, nowMs: number, isTurn = true): Step {
@@ -248,7 +248,7 @@ export function stepStopping(container: ContainerLife, nowMs: number, isTurn = t
     return hook.isUnderWay ? keep(container) : runHook(container, run, leftMs);
   }
   if (stop.isAsked || !isTurn) return keep(container);
-  const graceMs = Math.max(leftMs, Math.min(stop.graceMs, GRACE_LEAST_MS));
+  const graceMs = Math.max(leftMs, Math.min(stop.graceMs, MIN_GRACE_MS));
   return {
     container: { ...container, run: { ...run, stop: { ...stop, isAsked: true } } },
     actions: [{ type: 'stop', name, id, graceMs }],
@@ -289,7 +289,7 @@ function stepProbes(
     if (leftMs > 0) {
       wakeInMs = Math.min(wakeInMs ?? Infinity, leftMs);
     } else {
-      next[kind] = look(state);
+      next[kind] = markProbing(state);
       actions.push({ type: 'look', name, kind, id });
     }
   }

@@ -9,7 +9,7 @@ import type { ContainerLife, PodLife } from './pod-state.ts';
 import type { PodEvent } from './pod-events.ts';
 import { isRestarted } from './restart-rules.ts';
 
-export interface PodNews {
+export interface PodEventMessage {
   readonly type: 'Normal' | 'Warning';
   readonly reason: string;
   readonly message: string;
@@ -17,14 +17,14 @@ export interface PodNews {
   readonly container: string;
 }
 
-const normal = (reason: string, message: string, container: string): PodNews => ({
+const normal = (reason: string, message: string, container: string): PodEventMessage => ({
   type: 'Normal',
   reason,
   message,
   container,
 });
 
-const warning = (reason: string, message: string, container: string): PodNews => ({
+const warning = (reason: string, message: string, container: string): PodEventMessage => ({
   type: 'Warning',
   reason,
   message,
@@ -32,16 +32,16 @@ const warning = (reason: string, message: string, container: string): PodNews =>
 });
 
 /** The Events for a pod's event; `life` is the state before it. */
-export function newsOfEvent(
+export function messagesOfEvent(
   pod: Stored<'Pod'>,
   life: PodLife,
   event: PodEvent,
-): readonly PodNews[] {
+): readonly PodEventMessage[] {
   switch (event.type) {
     case 'container-changed':
-      return newsOfStatus(pod, life, event);
+      return messagesOfStatus(pod, life, event);
     case 'image-found':
-      return newsOfImage(wantedBy(pod, life, event.name), event);
+      return messagesOfImage(wantedBy(pod, life, event.name), event);
     case 'image-pulled': {
       const { name, image, tookMs } = event;
       const took = `in ${(tookMs / 1_000).toFixed(3)}s`;
@@ -53,7 +53,7 @@ export function newsOfEvent(
       ];
     }
     case 'container-refused':
-      return newsOfRefusal(wantedBy(pod, life, event.name), event);
+      return messagesOfRefusal(wantedBy(pod, life, event.name), event);
     case 'sandbox-failed':
       // A sandbox failure is irrelevant for a pod that was deleted meanwhile.
       return life.ending === undefined ? [warning(event.reason, event.message, '')] : [];
@@ -72,17 +72,17 @@ export function newsOfEvent(
         : [warning('FailedPreStopHook', `PreStopHook failed: ${problem}`, name)];
     }
     case 'looked':
-      return newsOfLook(event);
+      return messagesOfProbe(event);
     default:
       return [];
   }
 }
 
-function newsOfLook({
+function messagesOfProbe({
   kind,
   name,
   outcome,
-}: Extract<PodEvent, { type: 'looked' }>): readonly PodNews[] {
+}: Extract<PodEvent, { type: 'looked' }>): readonly PodEventMessage[] {
   if (outcome === undefined) return [];
   const probe = `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
   if (typeof outcome === 'string')
@@ -93,7 +93,7 @@ function newsOfLook({
 }
 
 /** The Events for an action. */
-export function newsOfAction(action: ContainerAction): readonly PodNews[] {
+export function messagesOfAction(action: ContainerAction): readonly PodEventMessage[] {
   if (action.type === 'tell') {
     const { reason, why, name } = action;
     return [reason === 'BackOff' ? warning(reason, why, name) : normal(reason, why, name)];
@@ -103,7 +103,7 @@ export function newsOfAction(action: ContainerAction): readonly PodNews[] {
 }
 
 /** Reports missing pull secrets, although the registry may not need them. */
-export function newsOfSecrets(missing: readonly string[]): readonly PodNews[] {
+export function messagesOfSecrets(missing: readonly string[]): readonly PodEventMessage[] {
   if (missing.length === 0) return [];
   const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`;
   return [warning('FailedToRetrieveImagePullSecret', message, '')];
@@ -112,10 +112,10 @@ export function newsOfSecrets(missing: readonly string[]): readonly PodNews[] {
 const wantedBy = (pod: Stored<'Pod'>, { containers }: PodLife, name: string): WantedImage =>
   awaitedImage(pod, containers.find((container) => container.name === name) ?? { name });
 
-function newsOfImage(
+function messagesOfImage(
   wanted: WantedImage,
   { name, image }: Extract<PodEvent, { type: 'image-found' }>,
-): readonly PodNews[] {
+): readonly PodEventMessage[] {
   const problem = pullProblem(wanted, image !== undefined);
   if (problem === 'pull') return [];
   if (problem === undefined) {
@@ -127,20 +127,20 @@ function newsOfImage(
   return [warning(first, message, name), warning('Failed', `Error: ${reason}`, name)];
 }
 
-function newsOfRefusal(
+function messagesOfRefusal(
   wanted: WantedImage,
   { name, reason, message }: Extract<PodEvent, { type: 'container-refused' }>,
-): readonly PodNews[] {
+): readonly PodEventMessage[] {
   if (reason !== 'ErrImagePull') return [warning('Failed', `Error: ${message}`, name)];
   const failed = `Failed to pull image "${wanted.image}": ${message}`;
   return [warning('Failed', failed, name), warning('Failed', `Error: ${reason}`, name)];
 }
 
-function newsOfStatus(
+function messagesOfStatus(
   pod: Stored<'Pod'>,
   life: PodLife,
   { status }: Extract<PodEvent, { type: 'container-changed' }>,
-): readonly PodNews[] {
+): readonly PodEventMessage[] {
   const { name, attempt, exit } = status;
   const known = life.containers.find((container) => container.name === name);
   if (known === undefined || known.attempt !== attempt || known.run.type === 'exited') return [];
@@ -153,16 +153,16 @@ function newsOfStatus(
       : [];
   if (status.state === 'running') return started;
   if (exit?.reason === 'StartError') return [warning('Failed', `Error: ${exit.message}`, name)];
-  return exit === undefined ? [] : [...started, ...newsOfExit(pod, life, known, exit.exitCode)];
+  return exit === undefined ? [] : [...started, ...messagesOfExit(pod, life, known, exit.exitCode)];
 }
 
 /** An exit is reported only when a back-off follows; the first restart happens at once. */
-function newsOfExit(
+function messagesOfExit(
   pod: Stored<'Pod'>,
   life: PodLife,
   container: ContainerLife,
   exitCode: number,
-): readonly PodNews[] {
+): readonly PodEventMessage[] {
   const { name, backoffMs, run } = container;
   const isReplaced = run.type === 'running' && run.stop?.isReplaced === true;
   if (life.ending !== undefined || backoffMs === 0 || isReplaced) return [];

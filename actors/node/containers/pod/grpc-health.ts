@@ -12,7 +12,7 @@ const STATUSES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
  * Resolves with an error text, or undefined when the server is healthy. `address` is HOST:PORT; `service` is '' for
  * the whole server.
  */
-export function askHealth(
+export function checkGrpcHealth(
   address: string,
   service: string,
   signal: AbortSignal,

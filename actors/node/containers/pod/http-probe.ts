@@ -4,7 +4,7 @@ import { request as httpRequest } from 'node:http';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { bracketed } from './prober.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 import type { ProbeTarget } from './prober.ts';
 
 type HttpTarget = Extract<ProbeTarget, { type: 'http' }>;
@@ -16,7 +16,7 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** How much of an answer's body is quoted in messages. */
 const QUOTE_BYTES = 1_024;
 
-export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promise<LookOutcome> {
+export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promise<ProbeOutcome> {
   try {
     return await follow(target, signal);
   } catch (error) {
@@ -39,15 +39,15 @@ const isWithoutTls = (error: unknown): boolean =>
   (error as NodeJS.ErrnoException).code === 'EPROTO' &&
   (error as Error).message.includes('wrong version number');
 
-async function follow(target: HttpTarget, signal: AbortSignal): Promise<LookOutcome> {
+async function follow(target: HttpTarget, signal: AbortSignal): Promise<ProbeOutcome> {
   const { isHook = false } = target;
   const headers = headersOf(target);
   let url = urlOf(target);
   for (let asked = 1; ; asked++) {
-    const answer = await ask(url, headers, signal);
+    const answer = await sendRequest(url, headers, signal);
     const { statusCode = 0 } = answer;
-    const next = REDIRECTS.includes(statusCode) ? placeOf(answer, url) : undefined;
-    if (next?.hostname !== url.hostname) return judge(answer, isHook);
+    const next = REDIRECTS.includes(statusCode) ? redirectUrlOf(answer, url) : undefined;
+    if (next?.hostname !== url.hostname) return evaluateResponse(answer, isHook);
     answer.destroy();
     if (asked === REQUESTS_LIMIT) return `stopped after ${REQUESTS_LIMIT} redirects`;
     // The manifest's Host header is only meant for the manifest's URL.
@@ -60,14 +60,14 @@ const urlOf = ({ isTls, host, port, path }: HttpTarget): URL =>
   new URL(`${isTls ? 'https' : 'http'}://${bracketed(host)}:${port}${path}`);
 
 /** Undefined if the answer contains no usable URL. */
-function placeOf({ headers }: IncomingMessage, from: URL): URL | undefined {
+function redirectUrlOf({ headers }: IncomingMessage, from: URL): URL | undefined {
   const { location = '' } = headers;
   if (location === '' || !URL.canParse(location, from.href)) return undefined;
   const place = new URL(location, from);
   return ['http:', 'https:'].includes(place.protocol) ? place : undefined;
 }
 
-async function judge(answer: IncomingMessage, isHook: boolean): Promise<LookOutcome> {
+async function evaluateResponse(answer: IncomingMessage, isHook: boolean): Promise<ProbeOutcome> {
   const { statusCode = 0 } = answer;
   const isRedirect = statusCode >= 300 && statusCode < 400;
   if (isRedirect && !isHook) {
@@ -87,7 +87,7 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
   return body.slice(0, QUOTE_BYTES);
 }
 
-function ask(
+function sendRequest(
   url: URL,
   headers: Readonly<Record<string, string | string[]>>,
   signal: AbortSignal,

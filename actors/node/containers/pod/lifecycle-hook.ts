@@ -8,7 +8,7 @@ import type { PodEvent } from './pod-events.ts';
 import { specOf } from './pod-state.ts';
 import type { PodLife } from './pod-state.ts';
 import { problemOf } from './probe-result.ts';
-import { lookTarget } from './prober.ts';
+import { handlerTarget } from './prober.ts';
 import type { Prober } from './prober.ts';
 
 interface Hooked {
@@ -43,7 +43,7 @@ export async function runHook(
     await wait(clock, Math.min(handler.sleep.seconds * 1_000, limitMs));
     return ended(undefined);
   }
-  const target = lookTarget(handler, limitMs, spec, id, life.sandbox.sandbox);
+  const target = handlerTarget(handler, limitMs, spec, id, life.sandbox.sandbox);
   if (!target.ok) return ended(target.error.message);
   const { value } = target;
   const asked = value.type === 'http' ? { ...value, isHook: true } : value;

@@ -4,10 +4,10 @@ import { connect } from 'node:net';
 import { abortWithin, unreachable } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import { runCommand } from '../driver/run-command.ts';
-import { askHealth } from './grpc-health.ts';
+import { checkGrpcHealth } from './grpc-health.ts';
 import { lookByHttp } from './http-probe.ts';
 import { bracketed } from './prober.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 import type { Prober, ProbeTarget } from './prober.ts';
 
 type TcpTarget = Extract<ProbeTarget, { type: 'tcp' }>;
@@ -22,7 +22,7 @@ export function createNodeProber(driver: Commanding): Prober {
     look: async (target, signal) => {
       const deadline = abortWithin(signal, target.timeoutMs);
       try {
-        return await lookAt(driver, target, deadline);
+        return await runProbe(driver, target, deadline);
       } catch (error) {
         const late = deadline.aborted ? `no answer within ${target.timeoutMs} ms` : undefined;
         return late ?? (error as Error).message;
@@ -31,28 +31,28 @@ export function createNodeProber(driver: Commanding): Prober {
   };
 }
 
-function lookAt(
+function runProbe(
   driver: Commanding,
   target: ProbeTarget,
   signal: AbortSignal,
-): Promise<LookOutcome> {
+): Promise<ProbeOutcome> {
   switch (target.type) {
     case 'http':
       return lookByHttp(target, signal);
     case 'tcp':
-      return lookByTcp(target, signal);
+      return probeByTcp(target, signal);
     case 'exec':
-      return lookByExec(driver, target, signal);
+      return probeByExec(driver, target, signal);
     case 'grpc': {
       const { host, port, service } = target;
-      return askHealth(`${bracketed(host)}:${port}`, service, signal);
+      return checkGrpcHealth(`${bracketed(host)}:${port}`, service, signal);
     }
     default:
       return unreachable(target);
   }
 }
 
-function lookByTcp({ host, port }: TcpTarget, signal: AbortSignal): Promise<string | undefined> {
+function probeByTcp({ host, port }: TcpTarget, signal: AbortSignal): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, signal });
     socket.on('error', reject);
@@ -63,11 +63,11 @@ function lookByTcp({ host, port }: TcpTarget, signal: AbortSignal): Promise<stri
   });
 }
 
-async function lookByExec(
+async function probeByExec(
   driver: Commanding,
   { containerId, command, timeoutMs }: ExecTarget,
   signal: AbortSignal,
-): Promise<LookOutcome> {
+): Promise<ProbeOutcome> {
   const ended = await runCommand(driver, containerId, command, timeoutMs, signal);
   if (!ended.ok) {
     const { code, message } = ended.error;

@@ -15,11 +15,11 @@ import { graceMsOf, specOf } from './pod-state.ts';
 import type { PodLife } from './pod-state.ts';
 import { decide } from './pod-lifecycle.ts';
 import type { PodAction } from './pod-lifecycle.ts';
-import { newsOfAction, newsOfEvent, newsOfSecrets } from './event-messages.ts';
-import type { PodNews } from './event-messages.ts';
+import { messagesOfAction, messagesOfEvent, messagesOfSecrets } from './event-messages.ts';
+import type { PodEventMessage } from './event-messages.ts';
 import { probeTarget } from './prober.ts';
 import { missingPullSecrets } from './pull-credentials.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
 
 export type PodMessage =
@@ -101,7 +101,7 @@ function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
     );
     return state;
   }
-  for (const news of newsOfEvent(pod, life, event)) tellNews(state, news);
+  for (const news of messagesOfEvent(pod, life, event)) reportEvents(state, news);
   return proceed(state, afterEvent(pod, life, event, steadyMs(state, ctx)), ctx);
 }
 
@@ -120,7 +120,7 @@ function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
 function perform(state: PodState, action: PodAction, ctx: Doing): void {
   const { driver, uid, pod } = state;
   if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
-    for (const news of newsOfAction(action)) tellNews(state, news);
+    for (const news of messagesOfAction(action)) reportEvents(state, news);
   }
   switch (action.type) {
     case 'tell':
@@ -130,8 +130,8 @@ function perform(state: PodState, action: PodAction, ctx: Doing): void {
     case 'find-image':
       return answer(ctx, () => findImage(state, action), refusedBy(action.name));
     case 'pull-image':
-      for (const news of newsOfSecrets(missingPullSecrets(pod, state.objects)))
-        tellNews(state, news);
+      for (const news of messagesOfSecrets(missingPullSecrets(pod, state.objects)))
+        reportEvents(state, news);
       return answer(ctx, () => pullImage(state, action, ctx.clock), refusedBy(action.name));
     case 'start':
       return answer(ctx, () => launchContainer(state, action), refusedBy(action.name));
@@ -147,7 +147,7 @@ function perform(state: PodState, action: PodAction, ctx: Doing): void {
       return answer(ctx, (signal) => runHook(state, action, ctx.clock, signal), failed);
     }
     case 'look':
-      return lookAt(state, action, ctx);
+      return runProbe(state, action, ctx);
     case 'stop':
       return ask(ctx, `stop ${action.id}`, () => driver.stopContainer(action.id, action.graceMs), {
         retry: { type: 'stop-failed', id: action.id },
@@ -234,13 +234,13 @@ async function runSandbox({
     : sandboxFailed(made.error.message);
 }
 
-function lookAt(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: Doing): void {
+function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: Doing): void {
   const { pod, life, prober } = state;
   const { name, kind, id } = action;
   const spec = specOf(pod, name);
   const probe = spec?.[`${kind}Probe`];
   if (spec === undefined || probe === undefined || life.sandbox.type !== 'ready') return;
-  const looked = (outcome: LookOutcome): PodMessage =>
+  const looked = (outcome: ProbeOutcome): PodMessage =>
     happened({ type: 'looked', name, kind, id, outcome });
   const target = probeTarget(probe, spec, id, life.sandbox.sandbox);
   if (!target.ok) return ctx.self.tell(looked({ unknown: target.error.message }));
@@ -250,7 +250,7 @@ function lookAt(state: PodState, action: Extract<PodAction, { type: 'look' }>, c
   );
 }
 
-function tellNews({ parent, uid }: PodState, news: PodNews): void {
+function reportEvents({ parent, uid }: PodState, news: PodEventMessage): void {
   parent.tell({ type: 'pod-news', uid, news });
 }
 

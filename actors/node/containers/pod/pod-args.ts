@@ -2,9 +2,9 @@
 
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { FoundPod } from './pod-adoption.ts';
-import type { PodNews } from './event-messages.ts';
+import type { PodEventMessage } from './event-messages.ts';
 import type { Prober } from './prober.ts';
-import type { StartLine } from './start-queue.ts';
+import type { StartQueue } from './start-queue.ts';
 import type { Ending, PodLife } from './pod-state.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import type { PodDevices } from '../devices/pod-devices.ts';
@@ -17,7 +17,7 @@ import type { PodNode } from '../manifest/container-plan.ts';
 /** The messages from a pod's actor to the containers actor. */
 export type PodReport =
   | { readonly type: 'life-changed'; readonly uid: string; readonly life: PodLife }
-  | { readonly type: 'pod-news'; readonly uid: string; readonly news: PodNews };
+  | { readonly type: 'pod-news'; readonly uid: string; readonly news: PodEventMessage };
 
 export interface PodArgs {
   readonly pod: Stored<'Pod'>;
@@ -31,7 +31,7 @@ export interface PodArgs {
   /** Absent when containers get no files besides their volumes. */
   readonly files?: PodFiles | undefined;
   readonly node: PodNode;
-  readonly starts: Pick<StartLine, 'join'>;
+  readonly starts: Pick<StartQueue, 'join'>;
   /** For pull secrets, and for objects that variables refer to. */
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly parent: ActorRef<PodReport>;

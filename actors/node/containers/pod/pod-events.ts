@@ -8,9 +8,9 @@ import type { HeldImage, PulledImage } from '../../../objects/images/image-store
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
 import { awaitedImage, graceMsOf, specOf } from './pod-state.ts';
 import type { ContainerLife, Ending, HookKind, PodLife, StopOrder } from './pod-state.ts';
-import { afterLook } from './probe-state.ts';
+import { afterProbe } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 import { backoffAfterRestart, waitAfterRefusal } from './restart-backoff.ts';
 
 export type PodEvent =
@@ -73,7 +73,7 @@ export type PodEvent =
       readonly kind: ProbeKind;
       /** The id of the probed instance. */
       readonly id: string;
-      readonly outcome: LookOutcome;
+      readonly outcome: ProbeOutcome;
     }
   /** The pod must end; a repeated request can only shorten the grace period. With a failure, its logs and status stay. */
   | {
@@ -95,7 +95,7 @@ export function afterEvent(
       const sandbox = { type: 'ready', sandbox: event.sandbox } as const;
       const containers = life.containers.map((container) => renewed(pod, container));
       // Containers may have been refused because the sandbox was missing, so they try again.
-      return hurried({ ...life, sandbox, containers, initialized: 0 }, nowMs);
+      return retryAtOnce({ ...life, sandbox, containers, initialized: 0 }, nowMs);
     }
     case 'sandbox-failed': {
       const waitMs = waitAfterRefusal(life.sandbox.type === 'failed' ? life.sandbox.waitMs : 0);
@@ -123,7 +123,7 @@ export function afterEvent(
       };
     }
     case 'awaited-changed':
-      return hurried(life, nowMs);
+      return retryAtOnce(life, nowMs);
     case 'end':
       return { ...life, ending: sooner(life.ending, event, nowMs) };
     case 'stop-failed':
@@ -186,7 +186,7 @@ function afterAnswer(
       const probe = spec?.[`${event.kind}Probe`];
       if (state === undefined || probe === undefined) return container;
       if (run.type !== 'running' || run.id !== event.id) return container;
-      const next = afterLook(state, probe, event.outcome, nowMs);
+      const next = afterProbe(state, probe, event.outcome, nowMs);
       return { ...container, probes: { ...container.probes, [event.kind]: next } };
     }
     default:
@@ -195,7 +195,7 @@ function afterAnswer(
 }
 
 /** Refused requests are repeated at once; if they fail again, the back-off continues as before. */
-function hurried(life: PodLife, nowMs: number): PodLife {
+function retryAtOnce(life: PodLife, nowMs: number): PodLife {
   const { sandbox } = life;
   return {
     ...life,
@@ -318,7 +318,7 @@ function afterStatus(
 }
 
 /** By then all machines know that the pod is terminating, and route new connections elsewhere. */
-const HEARD_MS = 1_000;
+const ENDPOINT_PROPAGATION_MS = 1_000;
 
 function sooner(
   before: Ending | undefined,
@@ -327,7 +327,7 @@ function sooner(
 ): Ending {
   const isAsked = failure === undefined;
   // Most of a short grace period is for the pod itself.
-  const leftAtMs = isServed ? nowMs + Math.min(HEARD_MS, graceMs / 4) : undefined;
+  const leftAtMs = isServed ? nowMs + Math.min(ENDPOINT_PROPAGATION_MS, graceMs / 4) : undefined;
   const next: Ending = { graceMs, deadlineMs: nowMs + graceMs, isAsked, failure, leftAtMs };
   if (before === undefined) return next;
   const time = before.deadlineMs <= next.deadlineMs ? before : next;

@@ -8,7 +8,7 @@
 //   (first probe after initialDelay)                    `- failure
 
 import type { Probe } from 'kubernetes-types/core/v1.d.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 
 export type ProbeKind = 'startup' | 'readiness' | 'liveness';
 
@@ -44,15 +44,15 @@ export function beginProbe(probe: Probe, startedAtMs: number): ProbeState {
   };
 }
 
-export function look(state: ProbeState): ProbeState {
+export function markProbing(state: ProbeState): ProbeState {
   return { ...state, isLooking: true };
 }
 
 /** The state after a result at `nowMs`. */
-export function afterLook(
+export function afterProbe(
   state: ProbeState,
   probe: Probe,
-  outcome: LookOutcome,
+  outcome: ProbeOutcome,
   nowMs: number,
 ): ProbeState {
   const nextAtMs = nowMs + periodMs(probe);

@@ -5,7 +5,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { lastingContainers } from '../../../kinds/pod/lasting-containers.ts';
 import type { PodSandbox } from '../driver/container-driver.ts';
-import type { LookOutcome } from './probe-result.ts';
+import type { ProbeOutcome } from './probe-result.ts';
 import { timeoutMs } from './probe-state.ts';
 
 export type ProbeTarget =
@@ -46,7 +46,7 @@ export type ProbeTarget =
 
 export interface Prober {
   /** Never rejects. */
-  readonly look: (target: ProbeTarget, signal: AbortSignal) => Promise<LookOutcome>;
+  readonly look: (target: ProbeTarget, signal: AbortSignal) => Promise<ProbeOutcome>;
 }
 
 /** IPv6 addresses need brackets before a port. */
@@ -60,10 +60,10 @@ export const probeTarget = (
   container: Container,
   containerId: string,
   sandbox: Pick<PodSandbox, 'address' | 'ports'>,
-): Result<ProbeTarget> => lookTarget(probe, timeoutMs(probe), container, containerId, sandbox);
+): Result<ProbeTarget> => handlerTarget(probe, timeoutMs(probe), container, containerId, sandbox);
 
 /** Errors: invalid (an undeclared port name, or no action). */
-export function lookTarget(
+export function handlerTarget(
   { exec, httpGet, tcpSocket, grpc }: Handler,
   limitMs: number,
   container: Container,

@@ -4,12 +4,12 @@ import type { Clock } from '../../../../runtime/index.ts';
 
 /** Starting a pod takes CPU more than anything else. */
 const STARTS_PER_CPU = 2;
-const STARTS_AT_LEAST = 4;
+const MIN_CONCURRENT_STARTS = 4;
 
 /** A start that takes longer is not waiting for CPU, so the next one begins. */
-const TURN_MS = 5_000;
+const TURN_TIMEOUT_MS = 5_000;
 
-export interface StartLine {
+export interface StartQueue {
   /** Registers a pod that is being prepared. It enters the queue when that is done, unless it has left before. */
   readonly join: (uid: string) => {
     /** Resolves with a function that ends the turn, or with undefined if the pod has left the queue. */
@@ -19,8 +19,8 @@ export interface StartLine {
   readonly leave: (uid: string) => void;
 }
 
-export function createStartLine(clock: Clock, cpus: number): StartLine {
-  const limit = Math.max(STARTS_AT_LEAST, STARTS_PER_CPU * Math.floor(cpus));
+export function createStartQueue(clock: Clock, cpus: number): StartQueue {
+  const limit = Math.max(MIN_CONCURRENT_STARTS, STARTS_PER_CPU * Math.floor(cpus));
   const joined = new Map<string, symbol>();
   const waiting = new Map<string, (isNext: boolean) => void>();
   let starting = 0;
@@ -42,10 +42,10 @@ export function createStartLine(clock: Clock, cpus: number): StartLine {
       starting--;
       next();
     };
-    const timer = clock.setTimer(TURN_MS, end);
+    const timer = clock.setTimer(TURN_TIMEOUT_MS, end);
     return end;
   };
-  const leave: StartLine['leave'] = (uid) => {
+  const leave: StartQueue['leave'] = (uid) => {
     joined.delete(uid);
     const call = waiting.get(uid);
     waiting.delete(uid);

@@ -47,7 +47,7 @@ export function usedBy(container: ContainerUsage, resource: Resource): number {
   }
 }
 
-function standingOf(using: UsingPod, resource: Resource) {
+function evictionRankOf(using: UsingPod, resource: Resource) {
   const { pod, containers, sharedBytes } = using;
   const own = containers.reduce((sum, one) => sum + usedBy(one, resource), 0);
   const used = resource === 'ephemeral-storage' ? own + sharedBytes : own;
@@ -80,7 +80,7 @@ export function evictionOrder(pods: readonly UsingPod[], resource: Resource): re
   return (
     pods
       .filter(({ pod }) => !isCritical(pod))
-      .map((using) => standingOf(using, resource))
+      .map((using) => evictionRankOf(using, resource))
       // Evicting a pod that uses nothing does not help. For processes that is unknown, as not every engine counts
       // them.
       .filter(({ used }) => used > 0 || resource === 'pids')

@@ -9,7 +9,7 @@ import type { Reading } from './signals.ts';
 const HIGH_MARK = 0.85;
 const LOW_MARK = 0.8;
 /** An image that was just pulled will probably be used soon. */
-const YOUNGEST_MS = 2 * 60_000;
+const MIN_IMAGE_AGE_MS = 2 * 60_000;
 
 export interface ImageRecord {
   /** When this peer first saw it. */
@@ -51,7 +51,7 @@ export function imagesToRemove(
 ): readonly HeldImage[] {
   const usedMs = ({ id }: HeldImage): number => records.get(id)?.usedMs ?? nowMs;
   const isOld = ({ id }: HeldImage): boolean =>
-    nowMs - (records.get(id)?.seenMs ?? nowMs) >= YOUNGEST_MS;
+    nowMs - (records.get(id)?.seenMs ?? nowMs) >= MIN_IMAGE_AGE_MS;
   const free = images
     .filter((image) => !image.isPinned && !needed.has(image.id) && isOld(image))
     .sort((a, b) => usedMs(a) - usedMs(b));

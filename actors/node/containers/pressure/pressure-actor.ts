@@ -12,21 +12,21 @@ import type { MachineState, ReadMachineState } from '../../../objects/containers
 import { excessBytes } from './image-collection.ts';
 import type { ImageRecords } from './image-collection.ts';
 import { chooseVictim, collectImages, findExcess, removeDead } from './reclaim.ts';
-import type { ReliefParts, Victim } from './reclaim.ts';
+import type { ReclaimDependencies, Victim } from './reclaim.ts';
 import { pressureOf, readingsOf } from './signals.ts';
 import type { Pressure } from './signals.ts';
 import { assess, DEFAULT_THRESHOLDS, isMemoryLow, NO_PRESSURE } from './thresholds.ts';
 import type { PressureMemory, Shortage, Threshold } from './thresholds.ts';
 
-const LOOK_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 /** When little is left, the machine is checked more often. */
-const LOOK_SOON_MS = 1_000;
+const URGENT_CHECK_INTERVAL_MS = 1_000;
 /** Counting files and listing images takes longer and is less urgent. */
-const TIDY_MS = 60_000;
+const HOUSEKEEPING_INTERVAL_MS = 60_000;
 /** How long an evicted pod may take to end before the next one is evicted. */
-const END_WAIT_MS = 30_000;
+const EVICTION_TIMEOUT_MS = 30_000;
 
-export interface PressureOptions extends ReliefParts {
+export interface PressureOptions extends ReclaimDependencies {
   readonly readMachine: ReadMachineState;
   /** By default those of the kubelet, with upper limits. */
   readonly thresholds?: readonly Threshold[];
@@ -65,7 +65,7 @@ type Doing = Context<PressureMessage>;
 export const pressureActor: Actor<PressureMessage, PressureState, PressureOptions> = {
   start: (options, ctx) => {
     ctx.self.tell({ type: 'look' });
-    ctx.after('tidy', TIDY_MS, { type: 'tidy' });
+    ctx.after('tidy', HOUSEKEEPING_INTERVAL_MS, { type: 'tidy' });
     return {
       ...options,
       memory: NO_PRESSURE,
@@ -83,14 +83,14 @@ export const pressureActor: Actor<PressureMessage, PressureState, PressureOption
         );
         return state;
       case 'looked':
-        return looked(state, message.outcome, ctx);
+        return handleMeasured(state, message.outcome, ctx);
       case 'relieved':
-        return relieved(state, message.outcome, ctx);
+        return handleRelieved(state, message.outcome, ctx);
       case 'tidy':
         tidy(state, ctx);
         return state;
       case 'tidied': {
-        ctx.after('tidy', TIDY_MS, { type: 'tidy' });
+        ctx.after('tidy', HOUSEKEEPING_INTERVAL_MS, { type: 'tidy' });
         if (!message.outcome.ok) return state;
         const { images, victims } = message.outcome.value;
         for (const victim of victims) state.evict(victim);
@@ -102,10 +102,14 @@ export const pressureActor: Actor<PressureMessage, PressureState, PressureOption
   },
 };
 
-function looked(state: PressureState, outcome: Result<MachineState>, ctx: Doing): PressureState {
+function handleMeasured(
+  state: PressureState,
+  outcome: Result<MachineState>,
+  ctx: Doing,
+): PressureState {
   if (!outcome.ok) {
     ctx.log.warn('what is left of the machine cannot be read', { why: outcome.error.message });
-    ctx.after('look', LOOK_MS, { type: 'look' });
+    ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
     return state;
   }
   const { thresholds = DEFAULT_THRESHOLDS } = state;
@@ -117,7 +121,7 @@ function looked(state: PressureState, outcome: Result<MachineState>, ctx: Doing)
   const next = { ...state, memory, told };
   const [shortage] = shortages;
   if (shortage === undefined) {
-    const waitMs = isMemoryLow(thresholds, readings) ? LOOK_SOON_MS : LOOK_MS;
+    const waitMs = isMemoryLow(thresholds, readings) ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS;
     ctx.after('look', waitMs, { type: 'look' });
     return next;
   }
@@ -153,21 +157,21 @@ async function relieve(
   return { ...nothing, victim: await chooseVictim(state, shortage) };
 }
 
-function relieved(state: PressureState, outcome: Result<Relief>, ctx: Doing): PressureState {
+function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doing): PressureState {
   if (!outcome.ok) {
     ctx.log.warn('no room could be made', { why: outcome.error.message });
-    ctx.after('look', LOOK_MS, { type: 'look' });
+    ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
     return state;
   }
   const { images, removed, victim } = outcome.value;
   const isWaiting = ctx.clock.monotonicMs() < (state.leaving?.untilMs ?? 0);
   const isMoving = removed > 0 || victim !== undefined || isWaiting;
-  ctx.after('look', isMoving ? LOOK_SOON_MS : LOOK_MS, { type: 'look' });
+  ctx.after('look', isMoving ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, { type: 'look' });
   if (removed > 0) ctx.log.info('removed what nobody needs', { removed });
   if (victim === undefined) return { ...state, images };
   ctx.log.warn('a pod has to go', { pod: victim.uid, why: victim.message });
   state.evict(victim);
-  const untilMs = ctx.clock.monotonicMs() + victim.graceMs + END_WAIT_MS;
+  const untilMs = ctx.clock.monotonicMs() + victim.graceMs + EVICTION_TIMEOUT_MS;
   return { ...state, images, leaving: { uid: victim.uid, untilMs } };
 }
 

@@ -21,7 +21,7 @@ import { hasStorageLimits, podDiskBytes, storageExcess } from './storage-limits.
 import type { PodDisk } from './storage-limits.ts';
 import type { Shortage } from './thresholds.ts';
 
-export interface ReliefParts {
+export interface ReclaimDependencies {
   readonly nodeName: string;
   readonly view: Pick<ObjectView, 'podsOnNode'>;
   readonly driver: Pick<
@@ -43,7 +43,7 @@ export interface Victim {
 
 /** Undefined when the shortage is over, or when no pod may be evicted. */
 export async function chooseVictim(
-  parts: ReliefParts,
+  parts: ReclaimDependencies,
   shortage: Shortage,
 ): Promise<Victim | undefined> {
   const { signal, graceMs } = shortage.threshold;
@@ -66,7 +66,7 @@ export async function chooseVictim(
 }
 
 /** Pods that have written more than their limits allow. */
-export async function findExcess(parts: ReliefParts): Promise<readonly Victim[]> {
+export async function findExcess(parts: ReclaimDependencies): Promise<readonly Victim[]> {
   const limited = parts.view
     .podsOnNode(parts.nodeName)
     .filter((pod) => isPodLive(pod) && hasStorageLimits(pod));
@@ -85,7 +85,7 @@ const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata?.uid ?? '';
 
 async function usageByPod({
   driver,
-}: ReliefParts): Promise<ReadonlyMap<string, readonly ContainerUsage[]>> {
+}: ReclaimDependencies): Promise<ReadonlyMap<string, readonly ContainerUsage[]>> {
   const found = new Map<string, ContainerUsage[]>();
   for (const usage of await driver.usage()) {
     found.set(usage.podUid, [...(found.get(usage.podUid) ?? []), usage]);
@@ -94,7 +94,7 @@ async function usageByPod({
 }
 
 /** Removes the remains of ended pods, and all instances before the newest. Returns how many. */
-export async function removeDead({ nodeName, view, driver }: ReliefParts): Promise<number> {
+export async function removeDead({ nodeName, view, driver }: ReclaimDependencies): Promise<number> {
   const listed = await driver.containers();
   if (!listed.ok) return 0;
   const over = new Set(view.podsOnNode(nodeName).filter(isPodTerminal).map(uidOf));
@@ -118,7 +118,7 @@ export interface ImageRound {
 
 /** Lists all images and removes unused ones until this many bytes are free; Infinity for all. */
 export async function collectImages(
-  parts: ReliefParts,
+  parts: ReclaimDependencies,
   before: ImageRecords,
   bytes: number,
   nowMs: number,
@@ -141,7 +141,7 @@ async function neededImages({
   nodeName,
   view,
   driver,
-}: ReliefParts): Promise<ReadonlySet<string> | undefined> {
+}: ReclaimDependencies): Promise<ReadonlySet<string> | undefined> {
   const pods = view.podsOnNode(nodeName).filter((pod) => !isPodTerminal(pod));
   const ids = new Set<string>();
   for (const image of new Set(pods.flatMap(podImages))) {

@@ -37,7 +37,7 @@ export const DEFAULT_THRESHOLDS: readonly Threshold[] = [
 ];
 
 /** The pressure transition period: a condition stays for this long after the shortage, so that it does not flap. */
-const CALM_MS = 5 * 60_000;
+const TRANSITION_PERIOD_MS = 5 * 60_000;
 
 export interface PressureMemory {
   /** The exceeded thresholds, and since when. */
@@ -98,7 +98,8 @@ export function assess(
   }
   const seenMs = new Map(before.seenMs);
   for (const { signal } of passed.keys()) seenMs.set(pressureOf(signal), nowMs);
-  for (const [pressure, atMs] of seenMs) if (nowMs - atMs >= CALM_MS) seenMs.delete(pressure);
+  for (const [pressure, atMs] of seenMs)
+    if (nowMs - atMs >= TRANSITION_PERIOD_MS) seenMs.delete(pressure);
   return {
     memory: { passed, seenMs },
     pressures: new Set(seenMs.keys()),

@@ -5,19 +5,19 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { ContainerConfig, ContainerResources } from '../driver/container-config.ts';
 import { mayLowerScore } from '../../../objects/containers/processes/oom-score.ts';
-import { claimGroup, hasGroup, makeGroup, weighGroup } from '../keeper/cgroup.ts';
+import { claimCgroup, hasCgroup, makeCgroup, setCgroupWeight } from '../keeper/cgroup.ts';
 import { PODS_CGROUP } from '../manifest/pod-cgroup.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
 import { idConflict, privilegedGroupsIn } from './id-conflicts.ts';
-import type { KeptPod, Confinement } from './keeper-pod.ts';
+import type { KeeperPod, Confinement } from './keeper-pod.ts';
 import { instanceOf } from './pod-directory.ts';
 import { rightsOf } from './process-rights.ts';
 
 /** Errors: invalid, for rights that are impossible here. */
-export type Confine = (config: ContainerConfig, pod: KeptPod) => Result<Confinement>;
+export type Confine = (config: ContainerConfig, pod: KeeperPod) => Result<Confinement>;
 
 /** Logs once each setting that cannot be enforced. */
-export function createConfinement(log: Logger, allPods: () => readonly KeptPod[]): Confine {
+export function createConfinement(log: Logger, allPods: () => readonly KeeperPod[]): Confine {
   const said = new Set<string>();
   const say = (what: string, why: string): void => {
     if (said.has(what)) return;
@@ -27,7 +27,7 @@ export function createConfinement(log: Logger, allPods: () => readonly KeptPod[]
   let hasGroups: boolean | undefined;
   const tryGroups = (): boolean => {
     try {
-      claimGroup(PODS_CGROUP);
+      claimCgroup(PODS_CGROUP);
       return true;
     } catch (error) {
       say('limits of CPU and memory', (error as Error).message);
@@ -49,7 +49,8 @@ export function createConfinement(log: Logger, allPods: () => readonly KeptPod[]
     }
     hasGroups ??= tryGroups();
     const { cgroupParent: parent, cpuShares } = pod.sandbox().config;
-    if (hasGroups && parent !== undefined && cpuShares !== undefined) weighGroup(parent, cpuShares);
+    if (hasGroups && parent !== undefined && cpuShares !== undefined)
+      setCgroupWeight(parent, cpuShares);
     const path = `${parent}/${instanceOf(config.name, config.attempt)}`;
     return ok({
       rights: granted.rights,
@@ -63,8 +64,8 @@ const GROUP_FILE = '/etc/group';
 
 function conflictOf(
   rights: ProcessRights,
-  pod: KeptPod,
-  all: readonly KeptPod[],
+  pod: KeeperPod,
+  all: readonly KeeperPod[],
 ): string | undefined {
   const own = pod.user();
   const { user, groups = [] } = rights;
@@ -88,10 +89,10 @@ export function reconfine(
   podCpuShares: number,
 ): Result<void> {
   const path = `${parent}/${instance}`;
-  if (parent === undefined || !hasGroup(path)) return ok(undefined);
+  if (parent === undefined || !hasCgroup(path)) return ok(undefined);
   try {
-    makeGroup(path, resources);
-    weighGroup(parent, podCpuShares);
+    makeCgroup(path, resources);
+    setCgroupWeight(parent, podCpuShares);
     return ok(undefined);
   } catch (error) {
     return failed(new SkeinError('unavailable', (error as Error).message));

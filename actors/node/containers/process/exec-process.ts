@@ -8,7 +8,7 @@ import type { Readable } from 'node:stream';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
-import { enterGroup } from '../keeper/cgroup.ts';
+import { enterCgroup } from '../keeper/cgroup.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 import { kill } from '../keeper/stray-processes.ts';
 import type { ProcessConfig } from '../keeper/keeper-protocol.ts';
@@ -36,7 +36,7 @@ function startOf(
 }
 
 /** Node drops the output of a child that exits before it is read. This stream buffers it. */
-function kept(output: Readable): Readable {
+function bufferOutput(output: Readable): Readable {
   const keeping = new PassThrough();
   output.once('close', () => keeping.end());
   return output.pipe(keeping, { end: false });
@@ -91,7 +91,7 @@ export function execProcess(
     return failed(new SkeinError('unavailable', why));
   }
   if (config.group !== undefined && child.pid !== undefined) {
-    enterGroup(config.group.path, child.pid);
+    enterCgroup(config.group.path, child.pid);
   }
   // A command may end before it has read its input, and a pipe may break. Neither is an error, because the exit is
   // reported.
@@ -99,8 +99,8 @@ export function execProcess(
   if (!options.stdin && !options.tty) child.stdin.end();
   return ok({
     stdin: child.stdin,
-    stdout: kept(child.stdout),
-    stderr: kept(child.stderr),
+    stdout: bufferOutput(child.stdout),
+    stderr: bufferOutput(child.stderr),
     resize: (columns, rows) => {
       if (options.tty && child.pid !== undefined) resizeTerminal(child.pid, columns, rows);
     },

@@ -10,7 +10,7 @@ import { readLines } from './keeper-client.ts';
 import { openKeeperSocket } from './keeper-socket.ts';
 
 /** Errors: not-found (it is not running), unavailable (no keeper), unsupported (an older keeper). */
-export function attachKept(
+export function attachThroughKeeper(
   podPath: string,
   instance: string,
   stdin: boolean,

@@ -35,7 +35,7 @@ interface ProcessBounds {
   readonly held: Confinement;
 }
 
-export interface KeptPod {
+export interface KeeperPod {
   readonly uid: string;
   /** The pod's directory. */
   readonly path: string;
@@ -66,7 +66,7 @@ export interface KeptPod {
   readonly close: () => void;
 }
 
-export interface KeptPodOptions {
+export interface KeeperPodOptions {
   readonly directory: PodDirectory;
   readonly path: string;
   readonly record: () => PodRecord;
@@ -75,14 +75,14 @@ export interface KeptPodOptions {
 }
 
 /** The attempts to reach a keeper in one call: it may die and be restarted in between. */
-const REACH_TRIES = 9;
+const CONNECT_ATTEMPTS = 9;
 /**
  * A keeper that somebody else has started is running before it listens. The wait doubles after each attempt, to ten
  * seconds in total.
  */
-const REACH_PAUSE_MS = 20;
+const CONNECT_RETRY_MS = 20;
 
-export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
+export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperPod {
   const { directory, log, record } = options;
   const known = new Map(directory.statuses().map((status) => [keyOf(status), status]));
   let client: KeeperClient | undefined;
@@ -104,7 +104,7 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
   };
   const reach = async (): Promise<Result<KeeperClient>> => {
     let last: Result<never> = failed(new SkeinError('unavailable', `pod ${uid} has no keeper`));
-    for (let i = 0; i < REACH_TRIES; i++) {
+    for (let i = 0; i < CONNECT_ATTEMPTS; i++) {
       if (isClosed) break;
       const { living, nextGeneration } = findKeeper(options.path);
       if (living === undefined) {
@@ -115,7 +115,7 @@ export function createKeptPod(uid: string, options: KeptPodOptions): KeptPod {
       const connected = await connectKeeper(options.path, { changed: update, lost });
       if (!connected.ok) {
         last = connected;
-        await setTimeout(REACH_PAUSE_MS * 2 ** i);
+        await setTimeout(CONNECT_RETRY_MS * 2 ** i);
         continue;
       }
       client = connected.value;

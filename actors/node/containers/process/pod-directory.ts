@@ -14,7 +14,7 @@ import { INSTANCES } from '../keeper/instances.ts';
 import type { KeeperConfig, ProcessConfig } from '../keeper/keeper-protocol.ts';
 import { containerId, KEEPER_CONFIG } from '../keeper/pod-files.ts';
 import { readRecord, readRecordIfWhole, writeRecord } from '../keeper/record-file.ts';
-import { letGoAll, letGoTo } from '../../../objects/logs/log-inbox.ts';
+import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox } from '../../../objects/logs/log-inbox.ts';
 import type { UserIds } from './pod-user.ts';
 
@@ -74,7 +74,7 @@ export function podDirectory(
     existsSync(instances) ? readdirSync(instances).filter((name) => /_\d+$/.test(name)) : [];
 
   const letLogGo = (instance: string): void =>
-    letGoAll(logPath(instance), letGoTo(logInbox, `${uid}_${instance}`));
+    handOverAll(logPath(instance), handOverTo(logInbox, `${uid}_${instance}`));
 
   return {
     path,

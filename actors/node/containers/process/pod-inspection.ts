@@ -1,7 +1,7 @@
 // Measures the resources that pods' processes use, and finds those that listen on all addresses.
 
 import type { ContainerUsage, WildcardListener } from '../driver/container-driver.ts';
-import type { KeptPod } from './keeper-pod.ts';
+import type { KeeperPod } from './keeper-pod.ts';
 import { processesOf, socketInodes, wildcardSockets } from './process-table.ts';
 
 interface Owner {
@@ -13,7 +13,7 @@ interface Owner {
  * Adds up the processes of each running container. The CPU time of a process whose parent did not wait for it is lost,
  * but the result never falls.
  */
-export function createUsageMeter(): (pods: readonly KeptPod[]) => Promise<ContainerUsage[]> {
+export function createUsageMeter(): (pods: readonly KeeperPod[]) => Promise<ContainerUsage[]> {
   let before = new Map<number, number>();
   return async (pods) => {
     const owners = ownersByLeader(pods);
@@ -40,7 +40,7 @@ export function createUsageMeter(): (pods: readonly KeptPod[]) => Promise<Contai
 
 /** Checks the table of listening sockets first, since usually nothing listens on all addresses. */
 export async function findWildcardListeners(
-  pods: readonly KeptPod[],
+  pods: readonly KeeperPod[],
 ): Promise<readonly WildcardListener[]> {
   if (pods.length === 0) return [];
   const sockets = new Map(wildcardSockets('self').map(({ inode, port }) => [inode, port]));
@@ -56,7 +56,7 @@ export async function findWildcardListeners(
   return found;
 }
 
-function ownersByLeader(pods: readonly KeptPod[]): Map<number, Owner> {
+function ownersByLeader(pods: readonly KeeperPod[]): Map<number, Owner> {
   return new Map(
     pods.flatMap((pod) =>
       pod.leaders().map(({ pid, name }): [number, Owner] => [pid, { podUid: pod.uid, name }]),

@@ -7,12 +7,12 @@ import type { Logger, Result } from '../../../../runtime/index.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import type { LogInbox } from '../../../objects/logs/log-inbox.ts';
-import { removeGroup } from '../keeper/cgroup.ts';
+import { deleteCgroup } from '../keeper/cgroup.ts';
 import { KEEPER_VERSION } from '../keeper/keeper-protocol.ts';
 import { killStrays } from '../keeper/stray-processes.ts';
 import { connectKeeper } from './keeper-client.ts';
-import { createKeptPod } from './keeper-pod.ts';
-import type { KeptPod } from './keeper-pod.ts';
+import { createKeeperPod } from './keeper-pod.ts';
+import type { KeeperPod } from './keeper-pod.ts';
 import type { PodAddressing } from './pod-addressing.ts';
 import { instanceOf, podDirectory, podUids } from './pod-directory.ts';
 import type { PodDirectory, PodRecord } from './pod-directory.ts';
@@ -24,8 +24,8 @@ export interface PodTable {
   readonly run: (config: PodConfig) => Promise<Result<PodSandbox>>;
   readonly stop: (uid: string) => Promise<Result<void>>;
   readonly remove: (uid: string) => Promise<Result<void>>;
-  readonly get: (uid: string) => KeptPod | undefined;
-  readonly all: () => readonly KeptPod[];
+  readonly get: (uid: string) => KeeperPod | undefined;
+  readonly all: () => readonly KeeperPod[];
   readonly close: () => void;
 }
 
@@ -42,7 +42,7 @@ export interface PodTableOptions {
 interface Entry {
   record: PodRecord;
   readonly directory: PodDirectory;
-  readonly pod: KeptPod;
+  readonly pod: KeeperPod;
 }
 
 export function createPodTable(
@@ -57,7 +57,7 @@ export function createPodTable(
 
   const enter = (record: PodRecord, directory: PodDirectory): Entry => {
     const { uid } = record.config;
-    const pod = createKeptPod(uid, {
+    const pod = createKeeperPod(uid, {
       directory,
       path: directory.path,
       record: () => entry.record,
@@ -144,7 +144,7 @@ export function createPodTable(
       const stopped = await stop(uid);
       if (!stopped.ok) return stopped;
       const group = entries.get(uid)?.record.config.cgroupParent;
-      if (group !== undefined) removeGroup(group);
+      if (group !== undefined) deleteCgroup(group);
       entries.get(uid)?.directory.remove();
       entries.get(uid)?.pod.close();
       entries.delete(uid);

@@ -7,7 +7,7 @@ import { programOf } from '../driver/container-config.ts';
 import type { ContainerDriver, ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import { createConfinement, reconfine } from './confinement.ts';
 import { execProcess } from './exec-process.ts';
-import { attachKept } from './keeper-attachment.ts';
+import { attachThroughKeeper } from './keeper-attachment.ts';
 import { hasTerminal, noTerminal } from '../keeper/script-terminal.ts';
 import { mountLinks } from './mount-links.ts';
 import { defaultPodUsers } from './pod-user.ts';
@@ -15,7 +15,7 @@ import type { PodUsers } from './pod-user.ts';
 import { containerId } from '../keeper/pod-files.ts';
 import { instanceOf, isPodUid } from './pod-directory.ts';
 import { createPodTable } from './pod-table.ts';
-import type { KeptPod } from './keeper-pod.ts';
+import type { KeeperPod } from './keeper-pod.ts';
 import { createUsageMeter, findWildcardListeners } from './pod-inspection.ts';
 import { podAddressing } from './pod-addressing.ts';
 import { INSTANCE_VARIABLE } from '../keeper/stray-processes.ts';
@@ -69,7 +69,7 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
   const confine = createConfinement(options.log, pods.all);
   const withInstance = async <T>(
     id: string,
-    act: (pod: KeptPod, instance: string) => Promise<Result<T>>,
+    act: (pod: KeeperPod, instance: string) => Promise<Result<T>>,
   ): Promise<Result<T>> => {
     const at = id.indexOf('/');
     const pod = pods.get(id.slice(0, at));
@@ -144,7 +144,7 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
       withInstance(id, async (pod, instance) =>
         pod.runningConfig(instance) === undefined
           ? notFound(`running container ${id}`)
-          : attachKept(pod.path, instance, stdin),
+          : attachThroughKeeper(pod.path, instance, stdin),
       ),
     usage: () => meter(pods.all()),
     diskUsage: async (uid) => {

@@ -8,7 +8,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 const RESIZED = ['cpu', 'memory'] as const;
 
 /** By the name of the container. */
-export type Given = ReadonlyMap<string, ResourceRequirements>;
+export type ActualResources = ReadonlyMap<string, ResourceRequirements>;
 
 const resizable = ({ spec }: Stored<'Pod'>): readonly Container[] => [
   ...(spec?.containers ?? []),
@@ -16,23 +16,29 @@ const resizable = ({ spec }: Stored<'Pod'>): readonly Container[] => [
 ];
 
 /** The resources that the manifest asks for. */
-export const askedFor = (pod: Stored<'Pod'>): Given =>
+export const desiredResources = (pod: Stored<'Pod'>): ActualResources =>
   new Map(resizable(pod).map(({ name, resources = {} }) => [name, resources]));
 
 /** After a restart of the peer, the status tells what containers had. */
-export function givenBefore(pod: Stored<'Pod'>): Given {
+export function resourcesFromStatus(pod: Stored<'Pod'>): ActualResources {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const shown = [...initContainerStatuses, ...containerStatuses].filter(
     ({ state, resources }) => state?.running !== undefined && resources !== undefined,
   );
-  return new Map([...askedFor(pod), ...shown.map((one) => [one.name, one.resources!] as const)]);
+  return new Map([
+    ...desiredResources(pod),
+    ...shown.map((one) => [one.name, one.resources!] as const),
+  ]);
 }
 
 const amounts = ({ requests, limits }: ResourceRequirements): unknown =>
   RESIZED.map((name) => [requests?.[name] ?? '', limits?.[name] ?? '']);
 
 /** The containers whose resources differ from their manifest. */
-export const resizedContainers = (pod: Stored<'Pod'>, given: Given): readonly Container[] =>
+export const resizedContainers = (
+  pod: Stored<'Pod'>,
+  given: ActualResources,
+): readonly Container[] =>
   resizable(pod).filter(({ name, resources = {} }) => {
     const has = given.get(name);
     return has !== undefined && !sameValue(amounts(has), amounts(resources));
@@ -41,7 +47,7 @@ export const resizedContainers = (pod: Stored<'Pod'>, given: Given): readonly Co
 /**
  * The manifest with the resources that its containers actually have. A container that restarts meanwhile gets no more.
  */
-export function asGiven(pod: Stored<'Pod'>, given: Given): Stored<'Pod'> {
+export function withActualResources(pod: Stored<'Pod'>, given: ActualResources): Stored<'Pod'> {
   const changed = new Set(resizedContainers(pod, given).map(({ name }) => name));
   if (changed.size === 0) return pod;
   const back = (containers: readonly Container[]): Container[] =>
@@ -60,7 +66,7 @@ export function asGiven(pod: Stored<'Pod'>, given: Given): Stored<'Pod'> {
 }
 
 /** Whether a container must restart, because its `resizePolicy` requires that for a changed resource. */
-export function needsRestart(container: Container, given: Given): boolean {
+export function needsRestart(container: Container, given: ActualResources): boolean {
   const { name, resources = {} } = container;
   const policies =
     (container as { readonly resizePolicy?: readonly ResizePolicy[] }).resizePolicy ?? [];

@@ -13,18 +13,18 @@ import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { allocated } from '../../../objects/scheduling/allocation.ts';
 import type { NodeAllocation } from '../../../objects/scheduling/allocation.ts';
 
-export type Verdict = 'promised' | 'fits' | Pending;
+export type ResizeDecision = 'promised' | 'fits' | Pending;
 
 export interface Pending {
   readonly reason: 'Deferred' | 'Infeasible';
   readonly message: string;
 }
 
-export function verdictOn(
+export function decideResize(
   pod: Stored<'Pod'>,
   node: Stored<'Node'>,
   allocation: NodeAllocation,
-): Verdict {
+): ResizeDecision {
   const { [pod.metadata?.uid ?? '']: held, ...others } = allocation;
   const [wanted, room, used] = [podRequests(pod), nodeAllocatable(node), allocated(others)];
   const amounts = [

@@ -12,7 +12,7 @@ import { createLogOutput } from './log-output.ts';
 import { readLogLines } from './log-reader.ts';
 
 /** The timeout for a new connection. */
-const CONNECT_LIMIT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /** The PodStreams of one node; `target.node` must be this node. */
 export function createLocalPodStreams(driver: ContainerDriver): PodStreams {
@@ -152,14 +152,14 @@ export function dial(host: string, port: number): Promise<Result<Duplex>> {
       host,
       port,
       noDelay: true,
-      timeout: CONNECT_LIMIT_MS,
+      timeout: CONNECT_TIMEOUT_MS,
       allowHalfOpen: true,
     });
     const fail = (why: string): void => {
       socket.destroy();
       resolve(failed(new SkeinError('unavailable', `${host}:${port}: ${why}`)));
     };
-    socket.once('timeout', () => fail(`no connection within ${CONNECT_LIMIT_MS} ms`));
+    socket.once('timeout', () => fail(`no connection within ${CONNECT_TIMEOUT_MS} ms`));
     socket.once('error', (error) => fail(error.message));
     socket.once('connect', () => {
       socket.setTimeout(0);

@@ -11,7 +11,7 @@ const CHUNK_BYTES = 64 * 1024;
 const NEWLINE = 0x0a;
 
 /** Notifications of changes may get lost, so the file is checked at least this often. */
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 export interface LogReading {
   /** Only the last lines; undefined for all. */
@@ -25,7 +25,7 @@ export interface LogReading {
 }
 
 /** One file of the log. It may be renamed or deleted while it is read; its number determines the next file. */
-interface LogPart {
+interface LogFilePart {
   readonly file: FileHandle;
   readonly number: number;
 }
@@ -45,7 +45,7 @@ export async function* readLogLines(path: string, reading: LogReading): AsyncGen
 async function* linesOfAll(path: string, reading: LogReading): AsyncGenerator<Buffer> {
   const begin = await findBegin(path, reading.tailLines);
   let part = await openAfter(path, begin.number - 1);
-  let next: LogPart | undefined;
+  let next: LogFilePart | undefined;
   let offset = part?.number === begin.number ? begin.offset : 0;
   let changes: Changes | undefined;
   try {
@@ -101,7 +101,7 @@ async function* linesFrom(
 }
 
 /** The oldest file with a higher number; undefined when there is none. */
-async function openAfter(path: string, number: number): Promise<LogPart | undefined> {
+async function openAfter(path: string, number: number): Promise<LogFilePart | undefined> {
   for (const next of filesOfLog(path)) {
     const file = next.number > number ? await openNumber(path, next.number) : undefined;
     if (file !== undefined) return { file, number: next.number };
@@ -110,7 +110,7 @@ async function openAfter(path: string, number: number): Promise<LogPart | undefi
 }
 
 /** An engine opens the new file slightly before it leaves the old one, so the new one counts only when it has content. */
-async function openBegunAfter(path: string, number: number): Promise<LogPart | undefined> {
+async function openBegunAfter(path: string, number: number): Promise<LogFilePart | undefined> {
   const next = await openAfter(path, number);
   if (next === undefined || (await next.file.stat()).size > 0) return next;
   await next.file.close();
@@ -194,7 +194,7 @@ function watchDirectory(path: string): Changes {
     next: async (signal) => {
       if (!hasChanged && !signal.aborted) {
         await new Promise<void>((resolve) => {
-          const timer = setTimeout(resolve, LOOK_MS);
+          const timer = setTimeout(resolve, POLL_INTERVAL_MS);
           wake = () => {
             clearTimeout(timer);
             resolve();

@@ -18,7 +18,7 @@ import {
   readFirstFrame,
   receiveFrames,
 } from './stream-frames.ts';
-import type { Answer, ExitAnswer } from './stream-frames.ts';
+import type { StreamResponse, ExitResponse } from './stream-frames.ts';
 
 /** The mesh protocols of this file. */
 export const podProtocols = {
@@ -38,11 +38,11 @@ export interface MeshPodStreamsOptions {
   readonly local: PodStreams;
   readonly mesh: Pick<Mesh, 'memberNamed' | 'openStream' | 'handleStream'>;
   /** Whether a client at another peer may connect to a pod here. Older peers do not send the client's address. */
-  readonly mayConnect?: (asked: AskedConnection) => boolean;
+  readonly mayConnect?: (asked: ConnectionRequest) => boolean;
 }
 
 /** A connection to a pod here that another peer asks for. */
-export interface AskedConnection {
+export interface ConnectionRequest {
   /** The id of that peer. */
   readonly from: string;
   readonly client: string;
@@ -53,8 +53,8 @@ export interface AskedConnection {
 
 const judgedBy = (
   local: PodStreams,
-  protocol: AskedConnection['protocol'],
-  mayConnect: (asked: Omit<AskedConnection, 'from'>) => boolean,
+  protocol: ConnectionRequest['protocol'],
+  mayConnect: (asked: Omit<ConnectionRequest, 'from'>) => boolean,
 ): PodStreams => ({
   ...local,
   connect: async (target, port, client) =>
@@ -64,7 +64,7 @@ const judgedBy = (
 });
 
 /** A peer publishes its load once it accepts streams. A peer of version 0.1.0 crashes on an earlier stream. */
-const hasTakenUpWork = ({ facts }: Member): boolean => facts.load !== undefined;
+const acceptsStreams = ({ facts }: Member): boolean => facts.load !== undefined;
 
 /** Also answers other peers, until `close`. */
 export function createPodStreams(
@@ -77,7 +77,7 @@ export function createPodStreams(
     ),
     ...(['TCP', 'UDP'] as const).map((protocol) =>
       mesh.handleStream(connectProtocol(protocol), (from, header, stream) => {
-        const mayConnect = (asked: Omit<AskedConnection, 'from'>): boolean =>
+        const mayConnect = (asked: Omit<ConnectionRequest, 'from'>): boolean =>
           options.mayConnect?.({ ...asked, from }) ?? true;
         servePlain('connect', judgedBy(local, protocol, mayConnect), header, stream);
       }),
@@ -101,7 +101,7 @@ export function createPodStreams(
         new SkeinError('unavailable', `node "${target.node}" cannot be reached: it is ${state}`),
       );
     }
-    if (!hasTakenUpWork(member)) {
+    if (!acceptsStreams(member)) {
       return failed(new SkeinError('unavailable', `node "${target.node}" is only starting`));
     }
     const stream = await mesh.openStream(member.peer, protocol, header);
@@ -140,7 +140,7 @@ export function createPodStreams(
 async function answered(stream: Duplex): Promise<Result<Duplex>> {
   try {
     const { payload } = await readFirstFrame(stream);
-    const answer = JSON.parse(payload.toString('utf8')) as Answer;
+    const answer = JSON.parse(payload.toString('utf8')) as StreamResponse;
     if (answer.ok) return ok(stream);
     stream.destroy();
     return failed(new SkeinError(answer.code, answer.message));
@@ -178,7 +178,7 @@ function remoteSession(stream: Duplex, hasInput: boolean): ExecSession {
           stderr.end();
           return undefined;
         case frameTypes.exit: {
-          const exit = JSON.parse(payload.toString('utf8')) as ExitAnswer;
+          const exit = JSON.parse(payload.toString('utf8')) as ExitResponse;
           stdout.end();
           stderr.end();
           if ('code' in exit) resolve(ok(exit.code));

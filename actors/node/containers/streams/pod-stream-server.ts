@@ -11,7 +11,7 @@ import type {
   PodStreams,
   PodTarget,
 } from '../../../objects/containers/pod-streams.ts';
-import type { Answer, ExitAnswer } from './stream-frames.ts';
+import type { StreamResponse, ExitResponse } from './stream-frames.ts';
 import { encodeFrame, frameTypes, receiveFrames, sendFrames } from './stream-frames.ts';
 
 /** Sends one answer, then raw bytes: a log, or a connection to a port. */
@@ -107,7 +107,7 @@ function joinSession(session: ExecSession, stream: Duplex): void {
   stream.once('error', () => session.kill());
   void exited.then(async (exit) => {
     if (exit.ok) await Promise.all(outputs);
-    const answer: ExitAnswer = exit.ok
+    const answer: ExitResponse = exit.ok
       ? { code: exit.value }
       : { error: exit.error.message, errorCode: exit.error.code };
     send(frameTypes.exit, JSON.stringify(answer));
@@ -118,7 +118,7 @@ function joinSession(session: ExecSession, stream: Duplex): void {
 /** False when the request has failed. */
 function sendAnswer(stream: Duplex, result: Result<unknown>): boolean {
   if (stream.destroyed) return result.ok;
-  const answer: Answer = result.ok
+  const answer: StreamResponse = result.ok
     ? { ok: true }
     : { ok: false, code: result.error.code, message: result.error.message };
   stream.write(encodeFrame(frameTypes.answer, Buffer.from(JSON.stringify(answer))));

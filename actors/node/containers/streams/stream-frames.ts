@@ -28,12 +28,12 @@ export interface Frame {
 }
 
 /** The first frame of every stream. */
-export type Answer =
+export type StreamResponse =
   | { readonly ok: true }
   | { readonly ok: false; readonly code: ErrorCode; readonly message: string };
 
 /** The last frame of an exec. */
-export type ExitAnswer =
+export type ExitResponse =
   | { readonly code: number }
   | { readonly error: string; readonly errorCode: ErrorCode };
 

@@ -6,35 +6,35 @@
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type {
-  AskedVolume,
-  BroughtPlace,
-  BroughtVolume,
-  VolumeBringer,
+  RequestedVolume,
+  AttachedPath,
+  AttachedVolume,
+  VolumeAttacher,
   VolumeUser,
 } from '../../../objects/storage/volume-attacher.ts';
 import type { MachineRecords } from '../machine-records.ts';
 
 /** The durable record of a volume, from before it is attached until it has been detached. */
-export interface BroughtRecord extends BroughtVolume {
+export interface AttachmentRecord extends AttachedVolume {
   readonly bringer: string;
   readonly users: readonly VolumeUser[];
 }
 
 /** A volume for which this machine has an attacher. */
-export interface BroughtPlan {
+export interface AttachmentPlan {
   readonly type: 'brought';
   readonly bringer: string;
-  readonly volume: BroughtVolume;
-  readonly asked: AskedVolume;
+  readonly volume: AttachedVolume;
+  readonly asked: RequestedVolume;
 }
 
-export interface BroughtVolumes {
+export interface AttachedVolumes {
   /** Undefined if no attacher here handles such volumes. Errors are shown in a FailedMount event. */
-  readonly planFor: (asked: AskedVolume) => Result<BroughtPlan> | undefined;
+  readonly planFor: (asked: RequestedVolume) => Result<AttachmentPlan> | undefined;
   /** Idempotent, and called before each container start. Work that this run of the peer has done is not repeated. */
-  readonly open: (plan: BroughtPlan) => Promise<Result<BroughtPlace>>;
+  readonly open: (plan: AttachmentPlan) => Promise<Result<AttachedPath>>;
   /** The pod runs, and its claim may have changed. Opens the volume if this run of the peer has not done so. */
-  readonly refresh: (plan: BroughtPlan) => Promise<Result<void>>;
+  readonly refresh: (plan: AttachmentPlan) => Promise<Result<void>>;
   /** Releases the pod's volumes. Idempotent, and must be repeated after a failure. */
   readonly release: (podUid: string) => Promise<Result<void>>;
   /** The uids of pods that have attached volumes. */
@@ -48,28 +48,28 @@ const isUser =
   (other: VolumeUser): boolean =>
     one.podUid === other.podUid && one.name === other.name;
 
-const userOf = ({ asked }: BroughtPlan): VolumeUser => ({
+const userOf = ({ asked }: AttachmentPlan): VolumeUser => ({
   podUid: asked.pod.metadata?.uid ?? '',
   name: asked.name,
 });
 
-const sameDetails = (a: BroughtVolume['details'], b: BroughtVolume['details']): boolean =>
+const sameDetails = (a: AttachedVolume['details'], b: AttachedVolume['details']): boolean =>
   Object.keys({ ...a, ...b }).every((key) => a[key] === b[key]);
 
-export function createBroughtVolumes(
-  bringers: readonly VolumeBringer[],
-  records: MachineRecords<BroughtRecord>,
-): BroughtVolumes {
-  let reading: Promise<Result<Map<string, BroughtRecord>>> | undefined;
+export function createAttachedVolumes(
+  bringers: readonly VolumeAttacher[],
+  records: MachineRecords<AttachmentRecord>,
+): AttachedVolumes {
+  let reading: Promise<Result<Map<string, AttachmentRecord>>> | undefined;
   let writing: Promise<unknown> = Promise.resolve();
   /** Serialises the work for each volume. */
   const turns = new Map<string, Promise<unknown>>();
   /** What this run of the peer knows to be mounted: by volume, and by volume and pod. */
-  const placed = new Map<string, BroughtPlace>();
-  const opened = new Map<string, Map<string, BroughtPlace>>();
+  const placed = new Map<string, AttachedPath>();
+  const opened = new Map<string, Map<string, AttachedPath>>();
 
   /** A failure is not cached: the next call reads again. */
-  const all = async (): Promise<Result<Map<string, BroughtRecord>>> => {
+  const all = async (): Promise<Result<Map<string, AttachmentRecord>>> => {
     reading ??= records
       .read()
       .then((read) => (read.ok ? ok(new Map(read.value.map((one) => [one.id, one]))) : read));
@@ -77,7 +77,7 @@ export function createBroughtVolumes(
     if (!known.ok) reading = undefined;
     return known;
   };
-  const write = (known: ReadonlyMap<string, BroughtRecord>): Promise<Result<void>> => {
+  const write = (known: ReadonlyMap<string, AttachmentRecord>): Promise<Result<void>> => {
     const written = writing.then(() => records.write([...known.values()]));
     writing = written.catch(() => undefined);
     return written;
@@ -93,7 +93,7 @@ export function createBroughtVolumes(
     return done;
   };
 
-  const bringerOf = (name: string): Result<VolumeBringer> => {
+  const bringerOf = (name: string): Result<VolumeAttacher> => {
     const found = bringers.find((one) => one.name === name);
     if (found !== undefined) return ok(found);
     const why = `this peer has no way to take back volumes of type ${name}: start it as it was started before`;
@@ -102,8 +102,8 @@ export function createBroughtVolumes(
 
   /** Removes this user from the volume. A volume without users is detached and its record deleted. */
   const without = async (
-    known: Map<string, BroughtRecord>,
-    record: BroughtRecord,
+    known: Map<string, AttachmentRecord>,
+    record: AttachmentRecord,
     leaving: readonly VolumeUser[],
   ): Promise<Result<void>> => {
     const bringer = bringerOf(record.bringer);
@@ -127,8 +127,8 @@ export function createBroughtVolumes(
 
   /** Recorded before anything is done, so that all of it can be undone. */
   const noted = async (
-    known: Map<string, BroughtRecord>,
-    { bringer, volume }: BroughtPlan,
+    known: Map<string, AttachmentRecord>,
+    { bringer, volume }: AttachmentPlan,
     user: VolumeUser,
   ): Promise<Result<void>> => {
     const before = known.get(volume.id);
@@ -149,7 +149,7 @@ export function createBroughtVolumes(
     return write(known);
   };
 
-  const open = async ({ bringer: name, volume, asked }: BroughtPlan, user: VolumeUser) => {
+  const open = async ({ bringer: name, volume, asked }: AttachmentPlan, user: VolumeUser) => {
     const bringer = bringerOf(name);
     if (!bringer.ok) return bringer;
     const { perPod } = bringer.value;
@@ -161,7 +161,7 @@ export function createBroughtVolumes(
       placed.set(volume.id, place);
     }
     if (perPod === undefined) return ok(place);
-    const mine = opened.get(volume.id) ?? new Map<string, BroughtPlace>();
+    const mine = opened.get(volume.id) ?? new Map<string, AttachedPath>();
     opened.set(volume.id, mine);
     const key = `${user.podUid}/${user.name}`;
     const known = mine.get(key);
@@ -171,7 +171,7 @@ export function createBroughtVolumes(
     return own;
   };
 
-  const openFor = async (plan: BroughtPlan): Promise<Result<BroughtPlace>> => {
+  const openFor = async (plan: AttachmentPlan): Promise<Result<AttachedPath>> => {
     const known = await all();
     if (!known.ok) return known;
     const user = userOf(plan);

@@ -5,7 +5,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Mount } from '../driver/container-config.ts';
-import type { PodPlace } from '../manifest/container-environment.ts';
+import type { PodContext } from '../manifest/container-environment.ts';
 import { volumeImagesOf } from '../manifest/container-images.ts';
 import { subPathsOf } from '../manifest/mount-sub-path.ts';
 import type { ClaimPlan } from './claim-plan.ts';
@@ -31,7 +31,7 @@ export interface MountSources {
   readonly disk: VolumeDisk;
   readonly volumes: ReadonlyMap<string, ReadyVolume>;
   readonly user: PodUser | undefined;
-  readonly place: PodPlace;
+  readonly place: PodContext;
 }
 
 /** Changes no owner. */

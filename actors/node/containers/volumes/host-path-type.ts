@@ -34,7 +34,7 @@ const NAMES: Readonly<Record<FileType, string>> = {
 };
 
 /** Decides whether to use a path, to create it first, or to refuse it with a message. */
-export function judgeHostPath(
+export function decideHostPath(
   path: string,
   wanted: HostPathType,
   found: FileType,

@@ -14,7 +14,7 @@ import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { fileReferences, refersTo } from '../pod/pod-references.ts';
 import type { PodVolumes, VolumeUsage } from './pod-volumes.ts';
-import type { BroughtVolumes } from './attached-volumes.ts';
+import type { AttachedVolumes } from './attached-volumes.ts';
 import { containerMounts } from './container-mounts.ts';
 import {
   findMounted,
@@ -35,7 +35,7 @@ export interface NodeVolumesOptions {
   readonly objects: Pick<ObjectView, 'get' | 'getByUid' | 'list' | 'podsOnNode' | 'watch'>;
   readonly disk: VolumeDisk;
   /** Absent where volumes are only directories of this machine. */
-  readonly brought?: BroughtVolumes;
+  readonly brought?: AttachedVolumes;
   readonly signToken: AccountTokens['sign'];
   readonly isAgeing?: AccountTokens['isAgeing'];
   /** Absent where no keys can be made. */
@@ -65,11 +65,11 @@ const ROOT_CERTIFICATES = 'kube-root-ca.crt';
 /** A failed update is tried again after this time. */
 const RETRY_MS = 10_000;
 /** Volumes whose driver asks for it are refreshed this often. */
-const REFRESH_MS = 60_000;
+const REFRESH_INTERVAL_MS = 60_000;
 /**
  * How long a stopping peer waits for volume operations. Its pods keep running, but should not be without it for long.
  */
-const FAREWELL_MS = 2_000;
+const SHUTDOWN_TIMEOUT_MS = 2_000;
 /** Node's timers are limited to 24 days; tokens are renewed sooner. */
 const LONGEST_WAIT_MS = 24 * 3_600_000;
 
@@ -103,7 +103,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       one.tokens.renewAtMs() ?? Infinity,
       one.certificates.renewAtMs() ?? Infinity,
     );
-    const dueMs = Math.min(atMs - clock.wallMs(), isRenewed ? REFRESH_MS : Infinity);
+    const dueMs = Math.min(atMs - clock.wallMs(), isRenewed ? REFRESH_INTERVAL_MS : Infinity);
     if (one.isReleased || (isWell && dueMs === Infinity)) return;
     const waitMs = isWell ? Math.max(0, dueMs) : RETRY_MS;
     one.timer = clock.setTimer(Math.min(waitMs, LONGEST_WAIT_MS), () => refreshSoon(one));
@@ -145,7 +145,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     if (one === undefined) return void meetAgain(object);
     one.pod = object;
     if (hasEnded(object)) return void releaseEnded(one);
-    if (saysOther(object, previous)) refreshSoon(one);
+    if (changesDownwardFiles(object, previous)) refreshSoon(one);
   };
   const changed = (change: ObjectChange): void => {
     const { kind, key } = change;
@@ -246,7 +246,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       stopWatching();
       const ended = Promise.all([...held.values()].map(end));
       // A server or driver may not answer for minutes. The next run of the peer goes on with its volumes.
-      await Promise.race([ended, wait(clock, FAREWELL_MS)]);
+      await Promise.race([ended, wait(clock, SHUTDOWN_TIMEOUT_MS)]);
       brought?.close();
       await disk.close();
     },
@@ -281,7 +281,7 @@ const hasEnded = (pod: Stored<'Pod'>): boolean =>
   (pod.status?.containerStatuses ?? []).every(({ state }) => state?.running === undefined);
 
 /** Whether files of the downward API would change. */
-const saysOther = (pod: Stored<'Pod'>, previous: Stored<'Pod'> | undefined): boolean => {
+const changesDownwardFiles = (pod: Stored<'Pod'>, previous: Stored<'Pod'> | undefined): boolean => {
   const said = ({ metadata, spec }: Stored<'Pod'>): string =>
     JSON.stringify([
       metadata?.labels,

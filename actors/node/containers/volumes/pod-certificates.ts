@@ -13,13 +13,13 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
-import type { CertificateWish } from './volume-file.ts';
+import type { CertificateSpec } from './volume-file.ts';
 
 const KIND = 'PodCertificateRequest';
 /** Responses arrive by watch. This poll covers a request that was lost. */
-const LOOK_AGAIN_MS = 60_000;
+const POLL_INTERVAL_MS = 60_000;
 /** A signer that has refused is asked again after this time. */
-const ASK_AGAIN_MS = 10 * 60_000;
+const DENIAL_RETRY_MS = 10 * 60_000;
 
 export interface PodKey {
   /** PKCS #8, as PEM. */
@@ -57,7 +57,7 @@ export interface PodCertificates {
    */
   readonly credentialsFor: (
     pod: Stored<'Pod'>,
-    wish: CertificateWish,
+    wish: CertificateSpec,
   ) => Promise<Result<Credentials>>;
   /** When to call again; undefined without certificates. */
   readonly renewAtMs: () => number | undefined;
@@ -91,7 +91,7 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
     renewAtMs: () => {
       const nowMs = clock.wallMs();
       const times = [...held.values()].map(({ issued, asked }) =>
-        asked === undefined && issued !== undefined ? issued.renewAtMs : nowMs + LOOK_AGAIN_MS,
+        asked === undefined && issued !== undefined ? issued.renewAtMs : nowMs + POLL_INTERVAL_MS,
       );
       return times.length === 0 ? undefined : Math.min(...times);
     },
@@ -102,7 +102,7 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
 async function obtain(
   options: PodCertificatesOptions,
   pod: Stored<'Pod'>,
-  wish: CertificateWish,
+  wish: CertificateSpec,
   one: Held,
 ): Promise<Result<Issued>> {
   const { signers, objects, clock } = options;
@@ -117,11 +117,11 @@ async function obtain(
   if (answer?.type === 'Issued') {
     const { certificateChain = '', beginRefreshAt = '', notAfter = '' } = request!.status!;
     // A signer whose clock is behind must not be asked without a pause.
-    const renewAtMs = Math.max(Date.parse(beginRefreshAt), clock.wallMs() + LOOK_AGAIN_MS);
+    const renewAtMs = Math.max(Date.parse(beginRefreshAt), clock.wallMs() + POLL_INTERVAL_MS);
     return ok({ key, chain: certificateChain, renewAtMs, endsAtMs: Date.parse(notAfter) });
   }
   if (answer !== undefined) {
-    if (clock.wallMs() < atMs + ASK_AGAIN_MS) {
+    if (clock.wallMs() < atMs + DENIAL_RETRY_MS) {
       const why = `${answer.type}, ${answer.reason}: ${answer.message}`;
       return refusal('forbidden', `signer "${signerName}" has answered ${about} with ${why}`);
     }
@@ -143,7 +143,7 @@ async function obtain(
 function requestFor(
   { objects, nodeName, clock, random }: PodCertificatesOptions,
   pod: Stored<'Pod'>,
-  { request: name, source }: CertificateWish,
+  { request: name, source }: CertificateSpec,
   stubPKCS10Request: string,
 ): Result<Stored<'PodCertificateRequest'>> {
   const { namespace = '', name: podName, uid: podUID } = pod.metadata ?? {};

@@ -6,7 +6,7 @@ import { accountClaims } from '../../../objects/pki/account-claims.ts';
 import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { TokenWish } from './volume-file.ts';
+import type { TokenSpec } from './volume-file.ts';
 
 /** A token is renewed when this part of its lifetime has passed, and at the latest after a day. */
 const RENEWAL_FRACTION = 0.8;
@@ -34,7 +34,7 @@ export interface PodTokens {
   /**
    * Returns the present token while it is fresh. Errors: not-found (the account does not exist), and those of signing.
    */
-  readonly tokenFor: (pod: Stored<'Pod'>, wish: TokenWish) => Promise<Result<string>>;
+  readonly tokenFor: (pod: Stored<'Pod'>, wish: TokenSpec) => Promise<Result<string>>;
   /** When the next token must be renewed; undefined without tokens. */
   readonly renewAtMs: () => number | undefined;
 }
@@ -68,7 +68,7 @@ export function createPodTokens(options: PodTokensOptions): PodTokens {
 async function signToken(
   { sign, objects, nodeName, clock, random }: PodTokensOptions,
   pod: Stored<'Pod'>,
-  { audience, seconds }: TokenWish,
+  { audience, seconds }: TokenSpec,
 ): Promise<Result<PodToken>> {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
   const accountName = pod.spec?.serviceAccountName ?? 'default';

@@ -9,13 +9,13 @@ import {
   pendingRestoreRemedy,
 } from '../../../objects/storage/pending-restore.ts';
 import { claimNameOf, claimNamesOf } from '../../../objects/storage/volume-claims.ts';
-import type { BroughtPlan, BroughtVolumes } from './attached-volumes.ts';
+import type { AttachmentPlan, AttachedVolumes } from './attached-volumes.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import { claimAccess } from './container-mounts.ts';
 import type { ReadyVolume } from './container-mounts.ts';
 import type { Credentials, PodCertificates } from './pod-certificates.ts';
 import type { PodTokens } from './pod-tokens.ts';
-import type { VolumeDisk, VolumePlace, WrittenFile } from './volume-disk.ts';
+import type { VolumeDisk, VolumeLocation, WrittenFile } from './volume-disk.ts';
 import { bytesOfFiles, POD_FILES_LIMIT_BYTES, tooManyFileBytes } from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 import { notSetUp, planVolume } from './volume-plan.ts';
@@ -34,7 +34,7 @@ export interface HeldPod {
 }
 
 export interface VolumeWork extends VolumeSources {
-  readonly brought?: BroughtVolumes;
+  readonly brought?: AttachedVolumes;
   readonly disk: VolumeDisk;
   readonly log: Logger;
   /** The pods on this node that may have files of the claim open. */
@@ -103,7 +103,7 @@ async function make(
   plan: VolumePlan,
 ): Promise<Result<ReadyVolume>> {
   const { disk } = work;
-  const place = placeOf(one.pod, volume);
+  const place = volumeLocationOf(one.pod, volume);
   switch (plan.type) {
     case 'files':
       return at(await writeFiles(work, one, volume, plan), true);
@@ -114,7 +114,7 @@ async function make(
       return checked.ok ? ok({ path: plan.path, isReadOnly: false, isOwned: false }) : checked;
     }
     case 'brought':
-      return openBrought(work, one, volume, plan);
+      return openAttached(work, one, volume, plan);
     default:
       return openClaim(work, one.pod, volume, plan);
   }
@@ -134,11 +134,11 @@ async function openClaim(
   return opened.ok ? ok({ path, isReadOnly, isOwned, claim: plan, isShared }) : opened;
 }
 
-async function openBrought(
+async function openAttached(
   work: VolumeWork,
   { pod, volumes }: HeldPod,
   volume: Volume,
-  plan: BroughtPlan,
+  plan: AttachmentPlan,
 ): Promise<Result<ReadyVolume>> {
   const isKnown = volumes.has(volume.name);
   const place = await work.brought!.open(plan);
@@ -166,7 +166,7 @@ async function openBrought(
 const at = (path: Result<string>, isReadOnly: boolean): Result<ReadyVolume> =>
   path.ok ? ok({ path: path.value, isReadOnly, isOwned: true }) : path;
 
-const placeOf = ({ metadata, spec }: Stored<'Pod'>, { name }: Volume): VolumePlace => ({
+const volumeLocationOf = ({ metadata, spec }: Stored<'Pod'>, { name }: Volume): VolumeLocation => ({
   podUid: metadata?.uid ?? '',
   volume: name,
   group: spec?.securityContext?.fsGroup,
@@ -190,7 +190,7 @@ async function writeFiles(
     if (!content.ok) return content;
     written.push({ ...file, content: content.value });
   }
-  return disk.writeFiles(placeOf(one.pod, volume), written, isSecret);
+  return disk.writeFiles(volumeLocationOf(one.pod, volume), written, isSecret);
 }
 
 /** `issued` has what other files of this write got: a key and its certificate must be of the same renewal. */

@@ -19,7 +19,7 @@ export interface PodUser {
   readonly gid: number;
 }
 
-export interface VolumePlace {
+export interface VolumeLocation {
   readonly podUid: string;
   readonly volume: string;
   /** The pod's fsGroup, which may read the volume and write where the pod may. */
@@ -52,13 +52,13 @@ export interface DirectoryUsage {
  * timeout (a hung disk or server, which blocks nothing else).
  */
 export interface VolumeDisk {
-  readonly makeEmpty: (place: VolumePlace, plan: EmptyPlan) => Promise<Result<string>>;
+  readonly makeEmpty: (place: VolumeLocation, plan: EmptyPlan) => Promise<Result<string>>;
   /**
    * Replaces all files at once: readers see either all old ones or all new ones. Writes nothing if nothing has
    * changed.
    */
   readonly writeFiles: (
-    place: VolumePlace,
+    place: VolumeLocation,
     files: readonly WrittenFile[],
     isSecret: boolean,
   ) => Promise<Result<string>>;

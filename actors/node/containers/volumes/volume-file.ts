@@ -4,16 +4,16 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { PodCertificateProjection } from '../../../kinds/certificates/certificate-kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { BroughtVolumes } from './attached-volumes.ts';
+import type { AttachedVolumes } from './attached-volumes.ts';
 
 /** A token that is signed when the file is written, and renewed before it expires. */
-export interface TokenWish {
+export interface TokenSpec {
   readonly audience: string;
   readonly seconds: number;
 }
 
 /** A key and its certificate, which a signer issues and renews. */
-export interface CertificateWish {
+export interface CertificateSpec {
   /** The name of its PodCertificateRequest. */
   readonly request: string;
   readonly source: PodCertificateProjection;
@@ -24,7 +24,7 @@ export interface CertificateWish {
 export interface VolumeFile {
   /** The path inside the volume, such as `tls/key.pem`. */
   readonly path: string;
-  readonly content: Uint8Array | TokenWish | CertificateWish;
+  readonly content: Uint8Array | TokenSpec | CertificateSpec;
   readonly mode: number;
   /** The only user who may read it; if absent, the mode decides. */
   readonly user?: number;
@@ -35,7 +35,7 @@ export interface VolumeSources {
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly nodeName: string;
   /** Absent where volumes are only directories of this machine. */
-  readonly brought?: Pick<BroughtVolumes, 'planFor'>;
+  readonly brought?: Pick<AttachedVolumes, 'planFor'>;
 }
 
 /** The limit on the total size of ConfigMaps, Secrets and downward API files in the volumes of one pod. */

@@ -10,7 +10,7 @@ import type { Volume } from 'kubernetes-types/core/v1.d.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { BroughtPlan } from './attached-volumes.ts';
+import type { AttachmentPlan } from './attached-volumes.ts';
 import { boundClaim, claimPlan } from './claim-plan.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import { configMapFiles } from './config-map-files.ts';
@@ -35,7 +35,7 @@ export interface HostPlan {
   readonly pathType: HostPathType;
 }
 
-export type VolumePlan = EmptyPlan | FilesPlan | HostPlan | ClaimPlan | BroughtPlan;
+export type VolumePlan = EmptyPlan | FilesPlan | HostPlan | ClaimPlan | AttachmentPlan;
 
 /** Errors are shown in a FailedMount event: not-found (wait for it), invalid, unsupported. */
 export function planVolume(

@@ -4,7 +4,7 @@ import type { Check } from '../finding.ts';
 
 const NEEDED = ['cpu', 'memory', 'pids'];
 
-export const controlGroupCheck: Check = ({ peers }) =>
+export const cgroupCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) => {
     const { engines = [], controllers = NEEDED } = machine ?? {};
     const missing = NEEDED.filter((one) => !controllers.includes(one));

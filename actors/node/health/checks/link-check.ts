@@ -1,20 +1,20 @@
 // Finds pairs of peers without a direct link: names, direction and reason, once for each pair.
 
 import { DIAL_REASON } from '../../../../mesh/index.ts';
-import type { Examination, Examined } from '../examination.ts';
+import type { Examination, ExaminedPeer } from '../examination.ts';
 import type { Check, Finding } from '../finding.ts';
 
 /** A new link needs a moment, so shorter problems are ignored. */
-const PATIENCE_MS = 5_000;
+const GRACE_PERIOD_MS = 5_000;
 
-type Crooked = Examined['crooked'][number];
+type IndirectLink = ExaminedPeer['crooked'][number];
 
 /** The reports of both sides about their link. */
 interface Pair {
   readonly one: string;
   readonly other: string;
   /** By the id of the reporting peer. */
-  readonly said: Map<string, Crooked>;
+  readonly said: Map<string, IndirectLink>;
 }
 
 export const linkCheck: Check = (examination) => {
@@ -68,7 +68,7 @@ function findingOf(examination: Examination, pair: Pair): readonly Finding[] {
       },
     ];
   }
-  if (said.every(({ forMs }) => forMs < PATIENCE_MS)) return [];
+  if (said.every(({ forMs }) => forMs < GRACE_PERIOD_MS)) return [];
   return [
     {
       check: 'links',

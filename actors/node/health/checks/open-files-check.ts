@@ -4,13 +4,13 @@ import type { Check } from '../finding.ts';
 
 const FULL = 0.8;
 /** Enough for the links, watches and Services of a medium cluster. */
-const LEAST = 4_096;
+const MIN_OPEN_FILES = 4_096;
 
 export const openFilesCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }) => {
-    const { used, most } = machine?.openFiles ?? { used: 0, most: LEAST };
+    const { used, most } = machine?.openFiles ?? { used: 0, most: MIN_OPEN_FILES };
     const isFull = used > most * FULL;
-    if (!isFull && most >= LEAST) return [];
+    if (!isFull && most >= MIN_OPEN_FILES) return [];
     return [
       {
         check: 'open files',

@@ -3,16 +3,16 @@
 import type { Check, Finding } from '../finding.ts';
 
 /** Over the mesh; see actors/node/routing/pod-network/. */
-const CARRIED = 'skein-mesh';
-const USUAL_PORT = 7_480;
+const MESH_LINK = 'skein-mesh';
+const DEFAULT_PORT = 7_480;
 
 /** Firewalls deny incoming traffic by default, including traffic from the pod network's links. */
-const openPorts = (port = USUAL_PORT): string => {
+const openPorts = (port = DEFAULT_PORT): string => {
   const last = port + 2;
   return `ufw allow ${port}:${last}/udp, or firewall-cmd --permanent --add-port=${port}-${last}/udp and firewall-cmd --reload`;
 };
 
-export const podWayCheck: Check = ({ peers }) => {
+export const podPathCheck: Check = ({ peers }) => {
   const closed = peers.flatMap(({ name, machine }) =>
     (machine?.podWays ?? [])
       .filter(({ isOpen }) => !isOpen)
@@ -26,7 +26,7 @@ export const podWayCheck: Check = ({ peers }) => {
   );
   const carried = peers.flatMap(({ name, machine }) =>
     (machine?.podWays ?? [])
-      .filter(({ isOpen, link }) => isOpen && link === CARRIED)
+      .filter(({ isOpen, link }) => isOpen && link === MESH_LINK)
       .map((way) => ({ name, way })),
   );
   // Each pair once, although both ends report it.

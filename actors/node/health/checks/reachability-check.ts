@@ -1,14 +1,14 @@
 // Finds members that did not answer, and members that are considered dead.
 
-import { ANSWER_LIMIT_MS } from '../examination.ts';
+import { REPORT_TIMEOUT_MS } from '../examination.ts';
 import type { Check } from '../finding.ts';
 
-export const silenceCheck: Check = ({ silent, dead, nameOf }) => [
+export const reachabilityCheck: Check = ({ silent, dead, nameOf }) => [
   ...silent.map(({ peer, reason }) => ({
     check: 'answers',
     severity: 'fault' as const,
     peers: [nameOf(peer)],
-    sentence: `${nameOf(peer)} did not answer within ${ANSWER_LIMIT_MS / 1_000} s (${reason})`,
+    sentence: `${nameOf(peer)} did not answer within ${REPORT_TIMEOUT_MS / 1_000} s (${reason})`,
     remedy: 'see whether its machine is overloaded, and what its log says',
   })),
   ...dead.map((peer) => ({

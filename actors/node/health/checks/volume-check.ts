@@ -2,7 +2,7 @@
 // machines.
 
 import { lostClaimRemedy } from '../../../objects/storage/lost-claims.ts';
-import { sayingOff } from '../../../objects/storage/volume-holders.ts';
+import { declareOffInstruction } from '../../../objects/storage/volume-holders.ts';
 import { VOLUME_PACKAGES } from '../../../objects/storage/volume-packages.ts';
 import type { Check } from '../finding.ts';
 
@@ -37,7 +37,7 @@ export const heldVolumeCheck: Check = ({ heldVolumes = [] }) =>
     peers: [node],
     about: volume,
     sentence: `volume ${volume} is still mounted on ${node}, which does not answer: other pods wait for it`,
-    remedy: `make sure that the machine is off, then ${sayingOff(volume, node, hasNode)}`,
+    remedy: `make sure that the machine is off, then ${declareOffInstruction(volume, node, hasNode)}`,
   }));
 
 export const lostClaimCheck: Check = ({ peers, localClaims = [] }) => {

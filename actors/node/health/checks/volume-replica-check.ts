@@ -2,7 +2,7 @@
 
 import type { Check } from '../finding.ts';
 
-export const copiesCheck: Check = ({ lonely = [], unfit = [] }) => [
+export const volumeReplicaCheck: Check = ({ lonely = [], unfit = [] }) => [
   ...lonely.map(({ claim, why }) => ({
     check: 'copies',
     severity: 'fault' as const,

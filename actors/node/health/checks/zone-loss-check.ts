@@ -2,7 +2,7 @@
 
 import type { Check } from '../finding.ts';
 
-export const lossCheck: Check = ({ losses = [] }) =>
+export const zoneLossCheck: Check = ({ losses = [] }) =>
   losses.map(({ zone, other, missingMillis }) => ({
     check: 'zones',
     severity: 'note',

@@ -4,11 +4,11 @@
 import { createServer } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { USUAL_DOORS } from '../../../objects/ingress/http-routes.ts';
-import { doorMark } from '../proxy-site.ts';
+import { DEFAULT_LISTEN_PORTS } from '../../../objects/ingress/http-routes.ts';
+import { portMark } from '../proxy-site.ts';
 
 /** The bind addresses of a configuration, with the ports that clients use. */
-const placesIn = (text: string): ReadonlyMap<string, number> =>
+const bindAddressesIn = (text: string): ReadonlyMap<string, number> =>
   new Map([...text.matchAll(/^ {2}bind (\S+) name (\d+)/gm)].map(([, at, port]) => [at!, +port!]));
 
 /**
@@ -16,22 +16,22 @@ const placesIn = (text: string): ReadonlyMap<string, number> =>
  * details list the ports if everything else can be served without them. No Gateway gets a port in `kept`, which is
  * reserved for the peer: the peer may not be listening there yet, and could not start while the proxy does.
  */
-export async function checkPlaces(
+export async function checkBindAddresses(
   next: string,
   running: string,
   kept: readonly number[] = [],
 ): Promise<Result<void>> {
-  const held = placesIn(running);
+  const held = bindAddressesIn(running);
   let first: { readonly code: string; readonly at: string } | undefined;
   const marks = new Set<string>();
-  for (const [at, port] of placesIn(next)) {
-    const isUsual = USUAL_DOORS.some((door) => door.port === port);
+  for (const [at, port] of bindAddressesIn(next)) {
+    const isUsual = DEFAULT_LISTEN_PORTS.some((door) => door.port === port);
     const isKept = !isUsual && kept.some((one) => at.endsWith(`:${one}`));
     const code = isKept ? 'EADDRINUSE' : held.has(at) ? undefined : await refusalAt(at);
     if (code !== 'EADDRINUSE' && code !== 'EACCES') continue;
     if (isUsual) return failed(portError(code, at, {}));
     first ??= { code, at };
-    if (code === first.code) marks.add(doorMark(port));
+    if (code === first.code) marks.add(portMark(port));
   }
   if (first === undefined) return ok(undefined);
   const at = marks.size === 1 ? first.at : 'this port';

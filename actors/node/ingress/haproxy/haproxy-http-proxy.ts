@@ -19,14 +19,14 @@ import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { wait } from '../../../../runtime/index.ts';
 import type { HttpProxy } from '../http-proxy.ts';
-import { ADMIN_SOCKET, CONFIGURATION, filesOf, OWN_CERTIFICATE } from '../proxy-files.ts';
-import type { ProxyPlace } from '../proxy-files.ts';
+import { ADMIN_SOCKET, CONFIGURATION, filesOf, DEFAULT_CERTIFICATE } from '../proxy-files.ts';
+import type { ProxyEnvironment } from '../proxy-files.ts';
 import { findRejected, newParts } from '../proxy-probe.ts';
 import type { Probe } from '../proxy-probe.ts';
 import type { ProxySite } from '../proxy-site.ts';
 import { updateOf } from '../proxy-update.ts';
 import type { LoadedSite } from '../proxy-update.ts';
-import { checkPlaces } from './free-ports.ts';
+import { checkBindAddresses } from './free-ports.ts';
 import { check, findProgram, isAlive, ownUser, start, stopOrphan } from './haproxy-program.ts';
 import { command, masterAt, watchEnd } from './proxy-console.ts';
 import type { ProxyMaster } from './proxy-console.ts';
@@ -39,10 +39,10 @@ const NEXT = 'next.cfg';
 const PROBE = 'probe.cfg';
 
 /** How long HAProxy may take to load its configuration, and how often it is polled. */
-const LOAD_LIMIT_MS = 15_000;
-const LOOK_MS = 20;
+const RELOAD_TIMEOUT_MS = 15_000;
+const POLL_INTERVAL_MS = 20;
 
-export interface HaproxyOptions extends Pick<ProxyPlace, 'directory' | 'ports'> {
+export interface HaproxyOptions extends Pick<ProxyEnvironment, 'directory' | 'ports'> {
   /** The addresses to listen on, as they are now. */
   readonly addresses: () => readonly string[];
   /** Creates the default certificate for hosts that have none: chain and key, as PEM. */
@@ -53,7 +53,7 @@ export interface HaproxyOptions extends Pick<ProxyPlace, 'directory' | 'ports'> 
 }
 
 interface Running {
-  readonly place: ProxyPlace;
+  readonly place: ProxyEnvironment;
   readonly site: LoadedSite;
 }
 
@@ -76,7 +76,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     stopWatching ??= watchEnd(at(MASTER_SOCKET), () => {
       stopWatching = undefined;
       // The master re-executes itself at each reload, which closes its connections.
-      if (isAlive(directory, PID_FILE, lastPid)) clock.setTimer(LOOK_MS, watch);
+      if (isAlive(directory, PID_FILE, lastPid)) clock.setTimer(POLL_INTERVAL_MS, watch);
       else listeners.forEach((ended) => ended());
     });
   };
@@ -95,8 +95,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       await chown(directory, 0, user.group);
       await chmod(directory, 0o710);
     }
-    await readFile(at(OWN_CERTIFICATE)).catch(async () =>
-      put(OWN_CERTIFICATE, await options.makeCertificate()),
+    await readFile(at(DEFAULT_CERTIFICATE)).catch(async () =>
+      put(DEFAULT_CERTIFICATE, await options.makeCertificate()),
     );
     known ??= await readFile(at(RUNNING), 'utf8').then(
       (text) => JSON.parse(text) as Running,
@@ -106,13 +106,13 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
 
   /** During a reload the master is alive but does not answer. */
   const findMaster = async (): Promise<ProxyMaster | undefined> => {
-    const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
+    const endMs = clock.monotonicMs() + RELOAD_TIMEOUT_MS;
     for (;;) {
       const master = await masterAt(at(MASTER_SOCKET));
       lastPid = master?.pid ?? lastPid;
       const isOver = clock.monotonicMs() > endMs;
       if (master !== undefined || isOver || !isAlive(directory, PID_FILE, lastPid)) return master;
-      await wait(clock, LOOK_MS);
+      await wait(clock, POLL_INTERVAL_MS);
     }
   };
 
@@ -123,7 +123,11 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     isRunning: boolean,
   ): Promise<Result<void>> => {
     const running = isRunning ? await readFile(at(CONFIGURATION), 'utf8').catch(() => '') : '';
-    const places = await checkPlaces(await readFile(at(NEXT), 'utf8'), running, options.ownPorts);
+    const places = await checkBindAddresses(
+      await readFile(at(NEXT), 'utf8'),
+      running,
+      options.ownPorts,
+    );
     if (!places.ok) return places;
     const faults = await check(program, directory, NEXT);
     if (faults === undefined) return ok(undefined);
@@ -153,9 +157,9 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const before = await findMaster();
     if (before === undefined) return failed(new SkeinError('unavailable', 'the proxy has ended'));
     process.kill(before.pid, 'SIGUSR2');
-    const endMs = clock.monotonicMs() + LOAD_LIMIT_MS;
+    const endMs = clock.monotonicMs() + RELOAD_TIMEOUT_MS;
     while (clock.monotonicMs() < endMs) {
-      await wait(clock, LOOK_MS);
+      await wait(clock, POLL_INTERVAL_MS);
       const now = await findMaster();
       if (now === undefined || now.failures > before.failures) break;
       if (now.reloads > before.reloads) return ok(undefined);
@@ -166,7 +170,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   /** Removes the keys of certificates that are no longer served. */
   const removeOld = async (files: ReadonlyMap<string, string>): Promise<void> => {
     const pems = (await readdir(directory)).filter((name) => /\.pem(\.part)?$/.test(name));
-    const old = pems.filter((name) => name !== OWN_CERTIFICATE && !files.has(name));
+    const old = pems.filter((name) => name !== DEFAULT_CERTIFICATE && !files.has(name));
     await Promise.all(old.map((name) => rm(at(name), { force: true })));
   };
 

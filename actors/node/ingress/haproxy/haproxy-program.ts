@@ -10,10 +10,15 @@ import type { ProxyUser } from '../proxy-files.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 
 /** System services often have a short PATH. */
-const MORE_PLACES = ['/usr/sbin', '/usr/local/sbin', '/usr/local/bin', '/opt/homebrew/bin'];
+const EXTRA_PROGRAM_DIRECTORIES = [
+  '/usr/sbin',
+  '/usr/local/sbin',
+  '/usr/local/bin',
+  '/opt/homebrew/bin',
+];
 
 export function findProgram(): string | undefined {
-  const places = [...(process.env['PATH'] ?? '').split(':'), ...MORE_PLACES];
+  const places = [...(process.env['PATH'] ?? '').split(':'), ...EXTRA_PROGRAM_DIRECTORIES];
   return places.map((place) => join(place, 'haproxy')).find((path) => existsSync(path));
 }
 

@@ -6,7 +6,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { ProxyCommand } from '../proxy-update.ts';
 
 /** A proxy that does not respond for this long is stuck. */
-const SILENCE_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 const PROMPT = /(?:^|\n)> $/;
 
 /** Sends commands one after the other. Errors: unavailable, and conflict when an answer is not the expected one. */
@@ -22,7 +22,7 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
     };
     const ask = ({ text }: ProxyCommand): void => void socket.write(`${text}\n`);
     socket.setEncoding('utf8');
-    socket.setTimeout(SILENCE_MS, () =>
+    socket.setTimeout(RESPONSE_TIMEOUT_MS, () =>
       end(failed(new SkeinError('unavailable', 'the proxy does not answer'))),
     );
     socket.on('error', (error) => end(failed(asSkeinError(error))));
@@ -52,13 +52,13 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
 /**
  * Sends one command, and resolves with all output until the proxy closes the connection; undefined if nothing listens.
  */
-export function say(path: string, text: string): Promise<string | undefined> {
+export function sendCommand(path: string, text: string): Promise<string | undefined> {
   return new Promise((settle) => {
     // HAProxy closes the connection once our side has ended.
     const socket = connect(path, () => void socket.end(`${text}\n`));
     let answer = '';
     socket.setEncoding('utf8');
-    socket.setTimeout(SILENCE_MS, () => socket.destroy());
+    socket.setTimeout(RESPONSE_TIMEOUT_MS, () => socket.destroy());
     socket.on('data', (chunk: string) => (answer += chunk));
     socket.on('error', () => settle(undefined));
     socket.on('close', () => settle(answer));
@@ -84,7 +84,7 @@ export interface ProxyMaster {
 }
 
 export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
-  const answer = await say(path, 'show proc');
+  const answer = await sendCommand(path, 'show proc');
   const found = /^(\d+)\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(answer ?? '');
   if (found === null) return undefined;
   const [, pid, reloads, failures = '0'] = found;

@@ -1,23 +1,23 @@
 // Exports pod logs to an external sink with the log replication mechanism: whatever the sink has not acknowledged is
 // sent again.
 
-import type { CopyBatch } from '../replicas/replica-batch.ts';
-import type { CopyLink } from '../replicas/replica-session.ts';
+import type { ReplicationBatch } from '../replicas/replica-batch.ts';
+import type { ReplicationLink } from '../replicas/replica-session.ts';
 import { fileName } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
 import type { Cursor, LogTarget } from './log-target.ts';
 import { lokiStreams, wholeLines } from './loki-lines.ts';
 
 /** The most backlog that is sent after an outage of the sink, measured by its size in the archive. */
-const HAND_IN_LIMIT_BYTES = 1024 ** 3;
+const BACKLOG_LIMIT_BYTES = 1024 ** 3;
 
-export function createExportLink(target: LogTarget, node: string): CopyLink {
+export function createExportLink(target: LogTarget, node: string): ReplicationLink {
   const known = new Map<string, PodRecord>();
   let cursor: Cursor = { upToMs: 0, growing: {}, whole: [] };
   return {
     begin: async () => {
       cursor = await target.readCursor();
-      return { ...cursor, roomBytes: HAND_IN_LIMIT_BYTES };
+      return { ...cursor, roomBytes: BACKLOG_LIMIT_BYTES };
     },
     take: async (batch) => {
       for (const pod of batch.pods) known.set(pod.uid, pod);
@@ -37,7 +37,7 @@ export function createExportLink(target: LogTarget, node: string): CopyLink {
 
 function cursorAfter(
   { upToMs, growing, whole }: Cursor,
-  { parts, atMs, isAll }: CopyBatch,
+  { parts, atMs, isAll }: ReplicationBatch,
   sizes: readonly number[],
 ): Cursor {
   const ended = parts.filter(({ endedMs }) => endedMs !== undefined).map(fileName);

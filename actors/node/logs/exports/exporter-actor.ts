@@ -2,16 +2,16 @@
 
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { LiveLog } from '../archive-paths.ts';
-import { openCopySession } from '../replicas/replica-session.ts';
-import type { CopySession } from '../replicas/replica-session.ts';
+import { openReplicationSession } from '../replicas/replica-session.ts';
+import type { ReplicationSession } from '../replicas/replica-session.ts';
 import type { OwnLogs } from '../replicas/own-logs.ts';
 import type { LogArchive } from '../log-archive.ts';
 import { createExportLink } from './export-link.ts';
 import type { LogTarget } from './log-target.ts';
 
-const LOOK_MS = 3_000;
+const POLL_INTERVAL_MS = 3_000;
 const PAUSE_MS = 100;
-const AGAIN_MS = 10_000;
+const EXPORT_RETRY_MS = 10_000;
 
 export interface ExporterOptions {
   /** The name of this peer's node. */
@@ -22,18 +22,18 @@ export interface ExporterOptions {
   readonly liveLogs: () => Promise<readonly LiveLog[]>;
 }
 
-interface Looked {
-  readonly session: CopySession;
+interface PollResult {
+  readonly session: ReplicationSession;
   readonly hasMore: boolean;
 }
 
 type ExporterMessage =
   | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<Looked> }
+  | { readonly type: 'looked'; readonly outcome: Result<PollResult> }
   | { readonly type: 'arrived'; readonly name: string };
 
 interface ExporterState extends ExporterOptions {
-  readonly session: CopySession | undefined;
+  readonly session: ReplicationSession | undefined;
   /** The last attempt failed, and that was logged. */
   readonly isStuck: boolean;
   readonly stop: () => void;
@@ -46,7 +46,7 @@ export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOption
     const stop = options.watch((name) => {
       if (name !== undefined) ctx.self.tell({ type: 'arrived', name });
     });
-    ctx.after('look', LOOK_MS, { type: 'look' });
+    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
     return { ...options, session: undefined, isStuck: false, stop };
   },
   receive: (state, message, ctx) => {
@@ -58,7 +58,7 @@ export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOption
         );
         return state;
       case 'looked':
-        return looked(state, message.outcome, ctx);
+        return handlePolled(state, message.outcome, ctx);
       case 'arrived':
         state.session?.arrived(message.name);
         return state;
@@ -70,22 +70,26 @@ export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOption
 async function send(
   { own, target, node, liveLogs, session: open }: ExporterState,
   { clock }: Doing,
-): Promise<Looked> {
+): Promise<PollResult> {
   const files = own.files(await liveLogs());
   const session =
-    open ?? (await openCopySession(createExportLink(target, node), own, clock, files));
+    open ?? (await openReplicationSession(createExportLink(target, node), own, clock, files));
   return { session, hasMore: await session.round(files) };
 }
 
-function looked(state: ExporterState, outcome: Result<Looked>, ctx: Doing): ExporterState {
+function handlePolled(
+  state: ExporterState,
+  outcome: Result<PollResult>,
+  ctx: Doing,
+): ExporterState {
   if (outcome.ok) {
     const { session, hasMore } = outcome.value;
-    ctx.after('look', hasMore ? PAUSE_MS : LOOK_MS, { type: 'look' });
+    ctx.after('look', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'look' });
     return { ...state, session, isStuck: false };
   }
   if (!state.isStuck) {
     ctx.log.warn('logs cannot be sent on: they wait', { why: outcome.error.message });
   }
-  ctx.after('look', AGAIN_MS, { type: 'look' });
+  ctx.after('look', EXPORT_RETRY_MS, { type: 'look' });
   return { ...state, session: undefined, isStuck: true };
 }

@@ -2,7 +2,7 @@
 
 import { parseCriLine } from '../../../objects/logs/cri-log.ts';
 import type { CriStream } from '../../../objects/logs/cri-log.ts';
-import type { CopyPart } from '../replicas/replica-batch.ts';
+import type { ReplicationBatchPart } from '../replicas/replica-batch.ts';
 import { readLineTime } from '../found-line.ts';
 import { readLogName } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
@@ -20,7 +20,10 @@ const LINE_LIMIT_BYTES = 64 * 1024;
 const FRACTION = [20, 29] as const;
 
 /** The length of the complete lines in this part. The rest is read again later. */
-export function wholeLines({ bytes, endedMs }: Pick<CopyPart, 'bytes' | 'endedMs'>): number {
+export function wholeLines({
+  bytes,
+  endedMs,
+}: Pick<ReplicationBatchPart, 'bytes' | 'endedMs'>): number {
   const edge = bytes.lastIndexOf(NEWLINE) + 1;
   const isLong = edge === 0 && bytes.length >= LINE_LIMIT_BYTES;
   return endedMs !== undefined || isLong ? bytes.length : edge;
@@ -28,7 +31,7 @@ export function wholeLines({ bytes, endedMs }: Pick<CopyPart, 'bytes' | 'endedMs
 
 /** One or two streams, since stderr has its own label. */
 export function lokiStreams(
-  { log, bytes }: Pick<CopyPart, 'log' | 'bytes'>,
+  { log, bytes }: Pick<ReplicationBatchPart, 'log' | 'bytes'>,
   pod: PodRecord,
   node: string,
 ): readonly LokiStream[] {

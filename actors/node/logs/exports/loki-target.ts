@@ -10,9 +10,9 @@ import { heldFiles } from '../replicas/replica-protocol.ts';
 import type { LogTarget } from './log-target.ts';
 
 const PUSH_PATH = '/loki/api/v1/push';
-const ANSWER_LIMIT_MS = 15_000;
+const PUSH_TIMEOUT_MS = 15_000;
 /** How much of Loki's error response is reported. */
-const TOLD_LETTERS = 300;
+const ERROR_TEXT_LIMIT = 300;
 const BAD_REQUEST = 400;
 
 const cursorFile = heldFiles.omit({ roomBytes: true });
@@ -28,15 +28,15 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
   let refused = '';
   return {
     push: async (streams) => {
-      const { url, headers } = await readPlace(file);
+      const { url, headers } = await readTargetFile(file);
       const answer = await fetch(url, {
         method: 'POST',
         headers: { ...headers, 'content-type': 'application/json' },
         body: JSON.stringify({ streams }),
         redirect: 'error',
-        signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
+        signal: AbortSignal.timeout(PUSH_TIMEOUT_MS),
       });
-      const said = (await answer.text()).trim().slice(0, TOLD_LETTERS);
+      const said = (await answer.text()).trim().slice(0, ERROR_TEXT_LIMIT);
       if (answer.ok) return;
       const why = `${new URL(url).host} answers ${answer.status}: ${said}`;
       if (answer.status !== BAD_REQUEST) throw new SkeinError('unavailable', why);
@@ -59,7 +59,7 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
   };
 }
 
-async function readPlace(
+async function readTargetFile(
   file: string,
 ): Promise<{ readonly url: string; readonly headers: Readonly<Record<string, string>> }> {
   const [first = '', ...others] = (await readFile(file, 'utf8')).trim().split('\n');

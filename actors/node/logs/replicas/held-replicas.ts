@@ -1,9 +1,9 @@
 // The port for the replicas of other peers' pod logs on this machine's disk.
 
-import type { LogQuestion } from '../peer-query.ts';
+import type { PeerLogQuery } from '../peer-query.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 
-export interface HeldCopies {
+export interface HeldLogReplicas {
   /** The names of the nodes whose logs are replicated here, by peer. */
   readonly nodes: () => Readonly<Record<string, string>>;
   /** Prepares to receive a peer's logs, and returns what is already here. */
@@ -13,5 +13,5 @@ export interface HeldCopies {
   /** The time up to which this peer's logs are replicated here. Undefined if there is no replica. */
   readonly writtenToMs: (peer: string) => number | undefined;
   /** Lines and the end of an answer, as in `found-line.ts`. */
-  readonly search: (peer: string, question: LogQuestion) => AsyncIterable<unknown>;
+  readonly search: (peer: string, question: PeerLogQuery) => AsyncIterable<unknown>;
 }

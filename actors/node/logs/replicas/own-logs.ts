@@ -4,7 +4,7 @@
 import type { LiveLog } from '../archive-paths.ts';
 import type { NumberedFile } from '../segment-name.ts';
 import type { PodRecord } from '../pod-record.ts';
-import type { CopyBatch } from './replica-batch.ts';
+import type { ReplicationBatch } from './replica-batch.ts';
 
 export interface OwnFile extends NumberedFile {
   readonly podUid: string;
@@ -39,5 +39,5 @@ export interface OwnLogs {
   ) => Promise<ReadBytes | undefined>;
   /** Undefined while the log's pod is unknown. */
   readonly podOf: (uid: string) => PodRecord | undefined;
-  readonly zip: (batch: CopyBatch) => Promise<Uint8Array>;
+  readonly zip: (batch: ReplicationBatch) => Promise<Uint8Array>;
 }

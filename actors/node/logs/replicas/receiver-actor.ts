@@ -1,27 +1,29 @@
 // The actor that receives replicas of other peers' pod logs, and advertises by gossip whose replicas it holds.
 
 import type { Mesh } from '../../../../mesh/index.ts';
-import { doorOf } from '../../../../runtime/index.ts';
+import { receiverChecksOf } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
-import { copiesProtocol } from './replica-protocol.ts';
-import type { CopiesQuestion } from './replica-protocol.ts';
-import type { HeldCopies } from './held-replicas.ts';
+import { logReplicationProtocol } from './replica-protocol.ts';
+import type { LogReplicationRequest } from './replica-protocol.ts';
+import type { HeldLogReplicas } from './held-replicas.ts';
 
-export interface CopiesOptions {
+export interface LogReceiverOptions {
   readonly mesh: Pick<Mesh, 'setFacts'>;
-  readonly held: HeldCopies;
+  readonly held: HeldLogReplicas;
 }
 
-type CopiesMessage = CopiesQuestion | { readonly type: 'done'; readonly answer: () => void };
+type LogReceiverMessage =
+  | LogReplicationRequest
+  | { readonly type: 'done'; readonly answer: () => void };
 
-interface CopiesState extends CopiesOptions {
+interface LogReceiverState extends LogReceiverOptions {
   /** What was last advertised, as text. */
   readonly told: string;
 }
 
-export const copiesActor: Actor<CopiesMessage, CopiesState, CopiesOptions> = {
-  ...doorOf(copiesProtocol),
-  start: (options) => tellWhose({ ...options, told: '' }),
+export const logReceiverActor: Actor<LogReceiverMessage, LogReceiverState, LogReceiverOptions> = {
+  ...receiverChecksOf(logReplicationProtocol),
+  start: (options) => advertiseReplicas({ ...options, told: '' }),
   receive: (state, message, ctx) => {
     const { held } = state;
     switch (message.type) {
@@ -37,13 +39,13 @@ export const copiesActor: Actor<CopiesMessage, CopiesState, CopiesOptions> = {
       }
       case 'done':
         message.answer();
-        return tellWhose(state);
+        return advertiseReplicas(state);
     }
   },
 };
 
 function answer<T>(
-  ctx: Context<CopiesMessage>,
+  ctx: Context<LogReceiverMessage>,
   work: () => Promise<T>,
   tell: (reply: T | { readonly refused: string }) => void,
 ): void {
@@ -52,7 +54,7 @@ function answer<T>(
   ctx.run(work, (outcome) => ({ type: 'done', answer: () => reply(outcome) }));
 }
 
-function tellWhose(state: CopiesState): CopiesState {
+function advertiseReplicas(state: LogReceiverState): LogReceiverState {
   const logCopies = state.held.nodes();
   const told = JSON.stringify(logCopies);
   if (told !== state.told) state.mesh.setFacts({ logCopies });

@@ -22,9 +22,9 @@ const part = z.object({
   /** When it was written last. Given with the last bytes of a file. */
   endedMs: count.optional(),
 });
-export type CopyPart = Readonly<z.infer<typeof part>>;
+export type ReplicationBatchPart = Readonly<z.infer<typeof part>>;
 
-export const copyBatch = z.object({
+export const replicationBatch = z.object({
   parts: z.array(part).max(PARTS_LIMIT),
   /** The records of the logs' pods, unless they were sent before. */
   pods: z.array(podRecord.refine(({ uid }) => POD_UID.test(uid))).max(PARTS_LIMIT),
@@ -33,4 +33,4 @@ export const copyBatch = z.object({
   /** With this batch, the replica has everything written up to `atMs`. */
   isAll: z.boolean(),
 });
-export type CopyBatch = Readonly<z.infer<typeof copyBatch>>;
+export type ReplicationBatch = Readonly<z.infer<typeof replicationBatch>>;

@@ -21,7 +21,7 @@ export const canHold = (member: Member | undefined): boolean =>
  * Prefers a peer in another failure domain, and then one that already has replicas, so that little is sent twice. Ties
  * are broken differently for each peer. `before` is the current choice.
  */
-export function copyHolder(
+export function chooseReplicaHolder(
   self: string,
   members: readonly Member[],
   before?: string,

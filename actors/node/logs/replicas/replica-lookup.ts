@@ -2,7 +2,7 @@
 
 import type { Member } from '../../../../mesh/index.ts';
 
-export interface CopyFound {
+export interface ReplicaLocation {
   /** The peer that wrote the logs. */
   readonly peer: string;
   readonly node: string;
@@ -14,11 +14,11 @@ export interface CopyFound {
  * Includes machines that have left the cluster or rejoined as another peer. `answered` are the peers that returned
  * their own logs. With `only`, just that node's replicas.
  */
-export const copiesFor = (
+export const findLogReplicas = (
   members: readonly Member[],
   answered: readonly string[],
   only: string | undefined,
-): readonly CopyFound[] =>
+): readonly ReplicaLocation[] =>
   members
     .filter(({ status }) => status === 'alive' || status === 'suspect')
     .flatMap(({ facts }) =>

@@ -3,7 +3,7 @@
 //   grows --sent as it comes--> complete --its last bytes sent--> whole --no longer here--> forgotten
 
 import { fileName, readLogName } from '../segment-name.ts';
-import type { CopyPart } from './replica-batch.ts';
+import type { ReplicationBatchPart } from './replica-batch.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 import type { OwnFile } from './own-logs.ts';
 
@@ -16,7 +16,7 @@ interface Entry {
   readonly isGone: boolean;
 }
 
-export interface CopyProgress {
+export interface ReplicationProgress {
   /** Call this with what the containers of this machine have now. */
   readonly seen: (files: readonly OwnFile[]) => void;
   /** Call this with what has come into the archive. */
@@ -24,17 +24,17 @@ export interface CopyProgress {
   /** Logs with little to send come first, so that they do not wait for a noisy one. Archived files come last. */
   readonly next: () => readonly { readonly file: OwnFile; readonly offset: number }[];
   /** Records that the replica now has `bytes` of this part's file. */
-  readonly taken: (part: CopyPart, bytes: number) => void;
+  readonly taken: (part: ReplicationBatchPart, bytes: number) => void;
   /** Call this for a file that must not be replicated, or is gone. */
   readonly skip: (file: OwnFile) => void;
 }
 
 /** `files` are the containers' files, and `archived` the archived files that are newer than what the replica has. */
-export function createCopyProgress(
+export function createReplicationProgress(
   held: HeldFiles,
   files: readonly OwnFile[],
   archived: readonly OwnFile[],
-): CopyProgress {
+): ReplicationProgress {
   const entries = new Map<string, Entry>();
   const put = (name: string, change: Partial<Entry> & Pick<Entry, 'file'>): void => {
     const begun = { sent: 0, isWhole: false, isGone: false };

@@ -32,7 +32,7 @@ export const beginReply = z.union([refusal, heldFiles]);
 /** How many bytes there are now of each file in the batch. */
 export const takeReply = z.union([refusal, z.array(z.number().int().nonnegative())]);
 
-export type CopiesQuestion =
+export type LogReplicationRequest =
   | {
       readonly type: 'begin';
       readonly peer: string;
@@ -51,7 +51,7 @@ export type CopiesQuestion =
 
 const peer = z.string().regex(/^[\w-]{1,128}$/);
 
-export const copiesProtocol: Protocol<CopiesQuestion> = {
+export const logReplicationProtocol: Protocol<LogReplicationRequest> = {
   path: 'log-copies',
   lane: 'bulk',
   messages: {

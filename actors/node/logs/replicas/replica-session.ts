@@ -3,8 +3,8 @@
 import type { Clock } from '../../../../runtime/index.ts';
 import type { PodRecord } from '../pod-record.ts';
 import { BATCH_BYTES, PARTS_LIMIT } from './replica-batch.ts';
-import type { CopyBatch, CopyPart } from './replica-batch.ts';
-import { createCopyProgress } from './replica-progress.ts';
+import type { ReplicationBatch, ReplicationBatchPart } from './replica-batch.ts';
+import { createReplicationProgress } from './replica-progress.ts';
 import type { HeldFiles } from './replica-protocol.ts';
 import type { OwnFile, OwnLogs } from './own-logs.ts';
 
@@ -12,13 +12,13 @@ import type { OwnFile, OwnLogs } from './own-logs.ts';
 const BATCHES = 16;
 
 /** The connection to the replica holder. Both calls reject if it does not answer, or refuses. */
-export interface CopyLink {
+export interface ReplicationLink {
   readonly begin: () => Promise<HeldFiles>;
   /** Resolves with how much there is of each file then. */
-  readonly take: (batch: CopyBatch) => Promise<readonly number[]>;
+  readonly take: (batch: ReplicationBatch) => Promise<readonly number[]>;
 }
 
-export interface CopySession {
+export interface ReplicationSession {
   /** Sends what is new. Returns whether there is more to send soon. */
   readonly round: (files: readonly OwnFile[]) => Promise<boolean>;
   /** Reports a file that has arrived in the archive. */
@@ -26,22 +26,22 @@ export interface CopySession {
 }
 
 /** `files` are those that containers have now. */
-export async function openCopySession(
-  link: CopyLink,
+export async function openReplicationSession(
+  link: ReplicationLink,
   own: OwnLogs,
   clock: Pick<Clock, 'wallMs'>,
   files: readonly OwnFile[],
-): Promise<CopySession> {
+): Promise<ReplicationSession> {
   const held = await link.begin();
   const archived = await own.archivedSince(held.upToMs, held.roomBytes);
-  const progress = createCopyProgress(held, files, archived);
+  const progress = createReplicationProgress(held, files, archived);
   /** Pods whose records the holder already has. */
   const told = new Set<string>();
 
   const collect = async (
     atMs: number,
-  ): Promise<{ readonly batch: CopyBatch; readonly isPast: boolean }> => {
-    const parts: CopyPart[] = [];
+  ): Promise<{ readonly batch: ReplicationBatch; readonly isPast: boolean }> => {
+    const parts: ReplicationBatchPart[] = [];
     const pods = new Map<string, PodRecord>();
     let left = BATCH_BYTES;
     let isAll = true;

@@ -9,28 +9,28 @@ import { formatAddress, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, ActorSystem, Clock, Context, Result } from '../../../../runtime/index.ts';
 import type { LiveLog } from '../archive-paths.ts';
 import type { LogArchive } from '../log-archive.ts';
-import { canHold, copyHolder } from './replica-holder.ts';
-import { openCopySession } from './replica-session.ts';
-import type { CopyLink, CopySession } from './replica-session.ts';
-import { beginReply, copiesProtocol, takeReply } from './replica-protocol.ts';
-import type { CopiesQuestion } from './replica-protocol.ts';
+import { canHold, chooseReplicaHolder } from './replica-holder.ts';
+import { openReplicationSession } from './replica-session.ts';
+import type { ReplicationLink, ReplicationSession } from './replica-session.ts';
+import { beginReply, logReplicationProtocol, takeReply } from './replica-protocol.ts';
+import type { LogReplicationRequest } from './replica-protocol.ts';
 import type { OwnLogs } from './own-logs.ts';
 
 /** Including the time to send, at most five seconds of logs are lost with a machine. */
-const LOOK_MS = 3_000;
+const POLL_INTERVAL_MS = 3_000;
 /** While there are no pods and no logs, the engine and the disk are polled only this often. */
-const REST_MS = 60_000;
+const IDLE_POLL_INTERVAL_MS = 60_000;
 /** The pause between batches of backlog, so that the peer has time for other work. */
 const PAUSE_MS = 100;
 /** After a failure. */
-const AGAIN_MS = 10_000;
+const SEND_RETRY_MS = 10_000;
 /** A peer that restarts is back within this time. */
-const AWAY_LIMIT_MS = 60_000;
-const ANSWER_LIMIT_MS = 15_000;
+const HOLDER_TIMEOUT_MS = 60_000;
+const REQUEST_TIMEOUT_MS = 15_000;
 /** Consecutive failures before one is logged. */
-const FAILURES_TOLD = 6;
+const FAILURES_BEFORE_LOGGING = 6;
 
-export interface CopierOptions {
+export interface LogSenderOptions {
   /** The name of this peer's node. */
   readonly node: string;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
@@ -43,24 +43,24 @@ export interface CopierOptions {
   readonly hasPods: () => boolean;
 }
 
-interface Looked {
+interface PollResult {
   /** Undefined while there is nothing to replicate. */
-  readonly session: CopySession | undefined;
+  readonly session: ReplicationSession | undefined;
   readonly hasMore: boolean;
   /** No container has a log here. */
   readonly isEmpty: boolean;
 }
 
-type CopierMessage =
+type LogSenderMessage =
   | { readonly type: 'look' }
-  | { readonly type: 'looked'; readonly outcome: Result<Looked> }
+  | { readonly type: 'looked'; readonly outcome: Result<PollResult> }
   | { readonly type: 'arrived'; readonly name: string };
 
-interface CopierState extends CopierOptions {
+interface LogSenderState extends LogSenderOptions {
   /** The peer that holds the replicas. */
   readonly holder: string | undefined;
   readonly awaySinceMs: number | undefined;
-  readonly session: CopySession | undefined;
+  readonly session: ReplicationSession | undefined;
   readonly failures: number;
   readonly restsUntilMs: number;
   /** A log has arrived in the archive since the last poll began. */
@@ -68,23 +68,23 @@ interface CopierState extends CopierOptions {
   readonly stop: () => void;
 }
 
-type Doing = Context<CopierMessage>;
+type Doing = Context<LogSenderMessage>;
 
-export const copierActor: Actor<CopierMessage, CopierState, CopierOptions> = {
+export const logSenderActor: Actor<LogSenderMessage, LogSenderState, LogSenderOptions> = {
   start: (options, ctx) => {
     const stop = options.watch((name) => {
       if (name !== undefined) ctx.self.tell({ type: 'arrived', name });
     });
-    ctx.after('look', LOOK_MS, { type: 'look' });
+    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
     const nobody = { holder: undefined, awaySinceMs: undefined, session: undefined };
     return { ...options, ...nobody, failures: 0, restsUntilMs: 0, hasArrived: false, stop };
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'look':
-        return look(state, ctx);
+        return poll(state, ctx);
       case 'looked':
-        return looked(state, message.outcome, ctx);
+        return handlePolled(state, message.outcome, ctx);
       case 'arrived':
         state.session?.arrived(message.name);
         return { ...state, hasArrived: true };
@@ -93,38 +93,38 @@ export const copierActor: Actor<CopierMessage, CopierState, CopierOptions> = {
   stopped: ({ stop }) => stop(),
 };
 
-function look(state: CopierState, ctx: Doing): CopierState {
+function poll(state: LogSenderState, ctx: Doing): LogSenderState {
   const { mesh, holder: before } = state;
   const nowMs = ctx.clock.monotonicMs();
   if (before !== undefined && !canHold(mesh.member(before))) {
     const { awaySinceMs = nowMs } = state;
-    if (nowMs - awaySinceMs < AWAY_LIMIT_MS) {
-      ctx.after('look', LOOK_MS, { type: 'look' });
+    if (nowMs - awaySinceMs < HOLDER_TIMEOUT_MS) {
+      ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
       return { ...state, awaySinceMs, session: undefined, restsUntilMs: 0 };
     }
   }
   if (nowMs < state.restsUntilMs && !state.hasArrived && !state.hasPods()) {
-    ctx.after('look', LOOK_MS, { type: 'look' });
+    ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
     return state;
   }
-  const holder = copyHolder(mesh.self, mesh.members(), before);
+  const holder = chooseReplicaHolder(mesh.self, mesh.members(), before);
   const session = holder === before ? state.session : undefined;
-  if (holder === undefined) ctx.after('look', LOOK_MS, { type: 'look' });
+  if (holder === undefined) ctx.after('look', POLL_INTERVAL_MS, { type: 'look' });
   else {
     ctx.run(
-      () => copyTo(holder, session, state, ctx.clock),
+      () => replicateTo(holder, session, state, ctx.clock),
       (outcome) => ({ type: 'looked', outcome }),
     );
   }
   return { ...state, holder, awaySinceMs: undefined, session, restsUntilMs: 0, hasArrived: false };
 }
 
-async function copyTo(
+async function replicateTo(
   holder: string,
-  current: CopySession | undefined,
-  options: CopierOptions,
+  current: ReplicationSession | undefined,
+  options: LogSenderOptions,
   clock: Clock,
-): Promise<Looked> {
+): Promise<PollResult> {
   const { own, liveLogs } = options;
   const files = own.files(await liveLogs());
   const isEmpty = files.length === 0;
@@ -134,30 +134,37 @@ async function copyTo(
     if (isSilent && (await own.archivedSince(0, 1)).length === 0) {
       return { session, hasMore: false, isEmpty };
     }
-    session = await openCopySession(linkTo(holder, options), own, clock, files);
+    session = await openReplicationSession(linkTo(holder, options), own, clock, files);
   }
   return { session, hasMore: await session.round(files), isEmpty };
 }
 
-function looked(state: CopierState, outcome: Result<Looked>, ctx: Doing): CopierState {
+function handlePolled(
+  state: LogSenderState,
+  outcome: Result<PollResult>,
+  ctx: Doing,
+): LogSenderState {
   if (outcome.ok) {
     const { session, hasMore, isEmpty } = outcome.value;
-    ctx.after('look', hasMore ? PAUSE_MS : LOOK_MS, { type: 'look' });
-    const restsUntilMs = isEmpty && !hasMore ? ctx.clock.monotonicMs() + REST_MS : 0;
+    ctx.after('look', hasMore ? PAUSE_MS : POLL_INTERVAL_MS, { type: 'look' });
+    const restsUntilMs = isEmpty && !hasMore ? ctx.clock.monotonicMs() + IDLE_POLL_INTERVAL_MS : 0;
     return { ...state, session, failures: 0, restsUntilMs };
   }
   const failures = state.failures + 1;
-  if (failures === FAILURES_TOLD) {
+  if (failures === FAILURES_BEFORE_LOGGING) {
     ctx.log.warn('logs have no copy at another peer', { why: outcome.error.message });
   }
-  ctx.after('look', AGAIN_MS, { type: 'look' });
+  ctx.after('look', SEND_RETRY_MS, { type: 'look' });
   // A new session must ask the holder what it has.
   return { ...state, session: undefined, failures };
 }
 
-function linkTo(holder: string, { node, mesh, system, own, keptMs }: CopierOptions): CopyLink {
-  const ref = system.ref<CopiesQuestion>(
-    formatAddress({ peer: holder, path: copiesProtocol.path }),
+function linkTo(
+  holder: string,
+  { node, mesh, system, own, keptMs }: LogSenderOptions,
+): ReplicationLink {
+  const ref = system.ref<LogReplicationRequest>(
+    formatAddress({ peer: holder, path: logReplicationProtocol.path }),
   );
   const refusedBy = (why: string): SkeinError =>
     new SkeinError('unavailable', `${mesh.member(holder)?.facts.name ?? holder}: ${why}`);
@@ -166,7 +173,7 @@ function linkTo(holder: string, { node, mesh, system, own, keptMs }: CopierOptio
       const answer = await system.ask(
         ref,
         (replyTo) => ({ type: 'begin', peer: mesh.self, node, keptMs, replyTo }),
-        ANSWER_LIMIT_MS,
+        REQUEST_TIMEOUT_MS,
       );
       if (!answer.ok) throw answer.error;
       const reply = beginReply.parse(answer.value);
@@ -178,7 +185,7 @@ function linkTo(holder: string, { node, mesh, system, own, keptMs }: CopierOptio
       const answer = await system.ask(
         ref,
         (replyTo) => ({ type: 'take', peer: mesh.self, batch, replyTo }),
-        ANSWER_LIMIT_MS,
+        REQUEST_TIMEOUT_MS,
       );
       if (!answer.ok) throw answer.error;
       const reply = takeReply.parse(answer.value);

@@ -37,7 +37,7 @@ export interface BlockHead {
 }
 
 /** `first` and `last` are the times of the block's first and last lines. */
-export function packBlock(lines: Buffer, first: LineTime, last: LineTime): Buffer {
+export function compressBlock(lines: Buffer, first: LineTime, last: LineTime): Buffer {
   const filter = filterOf(lines);
   const packed = gzipSync(lines, { level: LEVEL });
   const head = Buffer.alloc(FILTER_AT + filter.length);
@@ -90,7 +90,7 @@ function headIn(read: Buffer, offset: number): BlockHead | undefined {
 }
 
 /** The uncompressed size of a block, from its gzip trailer. */
-export function unpackedBytes(file: number, { offset, bytes }: BlockHead): number {
+export function uncompressedBytes(file: number, { offset, bytes }: BlockHead): number {
   const length = Buffer.alloc(4);
   readSync(file, length, 0, length.length, offset + bytes - length.length);
   return length.readUInt32LE();

@@ -16,17 +16,17 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
-import { letGoAll, letGoTo } from '../../../objects/logs/log-inbox.ts';
-import { archivePlaces, EVENTS_CONTAINER } from '../archive-paths.ts';
-import type { ArchivePlaces } from '../archive-paths.ts';
-import type { PackReport, PackTask } from '../archive-tasks.ts';
-import { identityOf, packedName } from '../segment-name.ts';
-import { allCopies } from './replica-metadata.ts';
+import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
+import { archivePaths, EVENTS_CONTAINER } from '../archive-paths.ts';
+import type { ArchivePaths } from '../archive-paths.ts';
+import type { CompressReport, CompressTask } from '../archive-tasks.ts';
+import { identityOf, compressedName } from '../segment-name.ts';
+import { allLogReplicas } from './replica-metadata.ts';
 import { keepWithinBudget } from './retention.ts';
-import { openPiece } from './open-segment.ts';
-import { packBlock } from './compressed-blocks.ts';
-import { arrivedPieces, namesIn, packedPieces } from './segments.ts';
-import type { Piece } from './segments.ts';
+import { openSegment } from './open-segment.ts';
+import { compressBlock } from './compressed-blocks.ts';
+import { inboxSegments, namesIn, compressedSegments } from './segments.ts';
+import type { Segment } from './segments.ts';
 import { timesOf } from './raw-blocks.ts';
 
 /** Events older than this are compressed even if there are few. */
@@ -34,11 +34,11 @@ const EVENTS_MS = 86_400_000;
 /** Crash leftovers in the inbox, and loss markers, are deleted after this time. */
 const LEFT_OVER_MS = 86_400_000;
 
-export function packArchive(task: PackTask): PackReport {
-  const places = archivePlaces(task.directory);
+export function compressArchive(task: CompressTask): CompressReport {
+  const places = archivePaths(task.directory);
   takeIdleEvents(places);
-  const copies = allCopies(task.directory);
-  const rounds = [places, ...copies].map(packWaiting);
+  const copies = allLogReplicas(task.directory);
+  const rounds = [places, ...copies].map(compressInbox);
   return {
     packed: rounds.reduce((sum, { packed }) => sum + packed, 0),
     trouble: rounds.find(({ trouble }) => trouble !== undefined)?.trouble,
@@ -46,14 +46,14 @@ export function packArchive(task: PackTask): PackReport {
   };
 }
 
-function packWaiting(places: ArchivePlaces): Pick<PackReport, 'packed' | 'trouble'> {
+function compressInbox(places: ArchivePaths): Pick<CompressReport, 'packed' | 'trouble'> {
   removeLeftOvers(places);
-  const known = new Set(packedPieces(places).map(identityOf));
-  const packed: Piece[] = [];
+  const known = new Set(compressedSegments(places).map(identityOf));
+  const packed: Segment[] = [];
   let trouble: string | undefined;
-  for (const piece of arrivedPieces(places)) {
+  for (const piece of inboxSegments(places)) {
     try {
-      if (!known.has(identityOf(piece))) packPiece(places, piece);
+      if (!known.has(identityOf(piece))) compressSegment(places, piece);
       packed.push(piece);
     } catch (error) {
       // The file stays in the inbox, where it can still be searched, and the next round tries again.
@@ -69,7 +69,7 @@ function packWaiting(places: ArchivePlaces): Pick<PackReport, 'packed' | 'troubl
 }
 
 /** Removes partial files left by a crash. In the inbox, another process may still be writing them. */
-function removeLeftOvers({ packed, inbox }: ArchivePlaces): void {
+function removeLeftOvers({ packed, inbox }: ArchivePaths): void {
   for (const name of namesIn(packed)) {
     if (name.startsWith('.')) rmSync(join(packed, name), { force: true });
   }
@@ -82,21 +82,21 @@ function removeLeftOvers({ packed, inbox }: ArchivePlaces): void {
 }
 
 /** Moves idle Event logs to the inbox, so that the budget and the age limit also apply to namespaces that are gone. */
-function takeIdleEvents({ events, inbox }: ArchivePlaces): void {
+function takeIdleEvents({ events, inbox }: ArchivePaths): void {
   const idleSinceMs = Date.now() - EVENTS_MS;
   for (const name of readdirSync(events)) {
     const path = join(events, name);
     const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
     if (!name.endsWith('.log') || writtenMs > idleSinceMs) continue;
     const log = `${basename(name, '.log')}_${EVENTS_CONTAINER}_0`;
-    letGoAll(path, letGoTo({ path: inbox, limitBytes: Infinity }, log));
+    handOverAll(path, handOverTo({ path: inbox, limitBytes: Infinity }, log));
   }
 }
 
-function packPiece({ packed }: ArchivePlaces, piece: Piece): void {
+function compressSegment({ packed }: ArchivePaths, piece: Segment): void {
   const name = basename(piece.path);
   const part = join(packed, `.${name}.${process.pid}.part`);
-  const source = openPiece(piece);
+  const source = openSegment(piece);
   if (source === undefined) return;
   const target = openSync(part, 'w', 0o600);
   let begunMs: number | undefined;
@@ -107,7 +107,7 @@ function packPiece({ packed }: ArchivePlaces, piece: Piece): void {
       const ended = { time: '', atMs: piece.endedMs };
       const [first, last] = timesOf(lines) ?? [ended, ended];
       begunMs ??= first.atMs;
-      writeAll(target, packBlock(lines, first, last));
+      writeAll(target, compressBlock(lines, first, last));
     }
     fsyncSync(target);
   } catch (error) {
@@ -117,7 +117,7 @@ function packPiece({ packed }: ArchivePlaces, piece: Piece): void {
     closeSync(target);
     source.close();
   }
-  renameSync(part, join(packed, packedName(name, begunMs ?? piece.endedMs)));
+  renameSync(part, join(packed, compressedName(name, begunMs ?? piece.endedMs)));
 }
 
 function syncDirectory(path: string): void {

@@ -1,18 +1,18 @@
 // Finds the context lines before and after a match, across block boundaries but not beyond the file.
 
-import type { LinePlace } from '../line-matcher.ts';
+import type { LinePosition } from '../line-matcher.ts';
 import { lineTest } from '../line-matcher.ts';
-import type { OpenPiece } from './open-segment.ts';
+import type { OpenSegment } from './open-segment.ts';
 
 const everyLine = lineTest({ contains: [], not: [], regexp: [] });
 
 export function linesAround<T>(
-  open: Pick<OpenPiece, 'blocks' | 'read'>,
+  open: Pick<OpenSegment, 'blocks' | 'read'>,
   index: number,
   lines: Buffer,
-  { start, end }: LinePlace,
+  { start, end }: LinePosition,
   count: number,
-  held: (block: Buffer, place: LinePlace, index: number) => T,
+  held: (block: Buffer, place: LinePosition, index: number) => T,
 ): readonly T[] {
   const take = (block: Buffer, at: number, from: number, wanted: number): readonly T[] => {
     const places = [...everyLine.find(block.subarray(0, from < 0 ? undefined : from))];
@@ -31,7 +31,7 @@ export function linesAround<T>(
   return [...before, ...after];
 }
 
-function* following(block: Buffer, from: number, count: number): Generator<LinePlace> {
+function* following(block: Buffer, from: number, count: number): Generator<LinePosition> {
   let left = count;
   if (from >= block.length) return;
   for (const { start, text, end } of everyLine.find(block.subarray(from))) {
@@ -41,7 +41,7 @@ function* following(block: Buffer, from: number, count: number): Generator<LineP
 }
 
 /** A damaged block is reported when it is searched itself. */
-function readable(open: Pick<OpenPiece, 'read'>, index: number): Buffer {
+function readable(open: Pick<OpenSegment, 'read'>, index: number): Buffer {
   try {
     return open.read(index);
   } catch {

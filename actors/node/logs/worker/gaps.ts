@@ -1,25 +1,25 @@
 // Finds gaps in a log, whose files have consecutive numbers. Pure.
 
-import type { LogQuestion } from '../peer-query.ts';
-import type { Piece } from './segments.ts';
+import type { PeerLogQuery } from '../peer-query.ts';
+import type { Segment } from './segments.ts';
 
 export interface Gap {
   readonly text: string;
   readonly atMs: number;
   /** The last file before the gap; without one, the first after it. */
-  readonly after: Piece;
+  readonly after: Segment;
 }
 
 /**
  * The gaps within the queried time range. Missing oldest lines are reported only to queries for a whole log, because
  * every long log loses them.
  */
-export function missingPieces(
-  pieces: readonly Piece[],
-  { sinceMs = -Infinity, untilMs = Infinity, contains, regexp }: LogQuestion,
+export function missingSegments(
+  pieces: readonly Segment[],
+  { sinceMs = -Infinity, untilMs = Infinity, contains, regexp }: PeerLogQuery,
 ): readonly Gap[] {
   const isWhole = contains.length + regexp.length === 0;
-  const logs = new Map<string, Piece[]>();
+  const logs = new Map<string, Segment[]>();
   for (const piece of pieces) {
     const others = logs.get(piece.log);
     if (others === undefined) logs.set(piece.log, [piece]);

@@ -6,7 +6,7 @@ import { writeSync } from 'node:fs';
 import { jsonLines } from '../../../objects/logs/json-lines.ts';
 import type { ArchiveTask, TaskEnd } from '../archive-tasks.ts';
 import { shrinkArchive } from './retention.ts';
-import { packArchive } from './compression.ts';
+import { compressArchive } from './compression.ts';
 import { searchLogs } from './search.ts';
 
 /** Output is buffered up to this length. */
@@ -14,14 +14,14 @@ const WRITE_LENGTH = 64 * 1024;
 const STANDARD_OUTPUT = 1;
 
 /** Blocks until the peer has read the text, so that a response does not fill the memory. */
-function tell(text: string): void {
+function writeOutput(text: string): void {
   const bytes = Buffer.from(text);
   for (let done = 0; done < bytes.length;) done += writeSync(STANDARD_OUTPUT, bytes, done);
 }
 
 function answersTo(task: ArchiveTask): Iterable<unknown> {
   if (task.type === 'search') return searchLogs(task);
-  return [task.type === 'pack' ? packArchive(task) : shrinkArchive(task)];
+  return [task.type === 'pack' ? compressArchive(task) : shrinkArchive(task)];
 }
 
 function answer(task: ArchiveTask): void {
@@ -29,10 +29,10 @@ function answer(task: ArchiveTask): void {
   for (const one of answersTo(task)) {
     text += `${JSON.stringify(one)}\n`;
     if (text.length < WRITE_LENGTH) continue;
-    tell(text);
+    writeOutput(text);
     text = '';
   }
-  tell(text);
+  writeOutput(text);
 }
 
 process.umask(0o077);
@@ -46,5 +46,5 @@ for await (const task of jsonLines(process.stdin)) {
   } catch (error) {
     end = { failed: (error as Error).message };
   }
-  tell(`${JSON.stringify(end)}\n`);
+  writeOutput(`${JSON.stringify(end)}\n`);
 }

@@ -4,9 +4,9 @@ import { closeSync, fstatSync, openSync } from 'node:fs';
 import { readBlock, readHeads } from './compressed-blocks.ts';
 import type { BlockHead } from './compressed-blocks.ts';
 import { blockCount, readRawBlock } from './raw-blocks.ts';
-import type { Piece } from './segments.ts';
+import type { Segment } from './segments.ts';
 
-export interface OpenPiece {
+export interface OpenSegment {
   readonly blocks: number;
   /** False if blocks at the end cannot be read. */
   readonly isWhole: boolean;
@@ -18,7 +18,7 @@ export interface OpenPiece {
 }
 
 /** Undefined if the file is no longer at this path: it was moved, compressed or deleted meanwhile. */
-export function openPiece({ path, inode, isPacked }: Piece): OpenPiece | undefined {
+export function openSegment({ path, inode, isPacked }: Segment): OpenSegment | undefined {
   let file: number;
   try {
     file = openSync(path, 'r');

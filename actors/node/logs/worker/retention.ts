@@ -3,15 +3,21 @@
 
 import { rmSync, statSync, utimesSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { archivePlaces } from '../archive-paths.ts';
-import type { ArchivePlaces, CopyPlaces } from '../archive-paths.ts';
-import type { PackReport, PackTask, ShrinkReport, ShrinkTask } from '../archive-tasks.ts';
-import { beyondBudget, copiesShare, largestNamespaces } from '../budget.ts';
-import type { HeldPiece } from '../budget.ts';
+import { archivePaths } from '../archive-paths.ts';
+import type { ArchivePaths, LogReplicaPaths } from '../archive-paths.ts';
+import type { CompressReport, CompressTask, ShrinkReport, ShrinkTask } from '../archive-tasks.ts';
+import { beyondBudget, replicaBudget, largestNamespaces } from '../budget.ts';
+import type { StoredSegment } from '../budget.ts';
 import { readGrowingName } from '../segment-name.ts';
 import { holderOf } from '../pod-record.ts';
-import { allCopies, isSilent, readAbout } from './replica-metadata.ts';
-import { arrivedPieces, namesIn, packedPieces, readPodRecord, unknownPod } from './segments.ts';
+import { allLogReplicas, isInactive, readReplicaMetadata } from './replica-metadata.ts';
+import {
+  inboxSegments,
+  namesIn,
+  compressedSegments,
+  readPodRecord,
+  unknownPod,
+} from './segments.ts';
 
 /** What a small file takes of the disk. */
 const DISK_BLOCK_BYTES = 4096;
@@ -19,19 +25,19 @@ const DISK_BLOCK_BYTES = 4096;
  * How long an unused pod record is retained. The pod may have started during compression, or its peer was down and its
  * last log is only arriving now.
  */
-const REMEMBERED_MS = 86_400_000;
+const RECORD_RETENTION_MS = 86_400_000;
 /** Freeing less than this does not relieve disk pressure. */
 const HELPFUL_BYTES = 64 * 1024 * 1024;
 
-type Kept = Pick<PackReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'largest'>;
+type Kept = Pick<CompressReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'largest'>;
 
 export function keepWithinBudget(
-  { budgetBytes, keptSinceMs = -Infinity, living }: PackTask,
-  places: ArchivePlaces,
-  copies: readonly CopyPlaces[],
+  { budgetBytes, keptSinceMs = -Infinity, living }: CompressTask,
+  places: ArchivePaths,
+  copies: readonly LogReplicaPaths[],
 ): Kept {
-  const copiesBytes = keepCopies(copies, budgetBytes, keptSinceMs);
-  const held = heldPieces(places);
+  const copiesBytes = trimReplicas(copies, budgetBytes, keptSinceMs);
+  const held = storedSegments(places);
   const tooOld = held.filter(({ endedMs }) => endedMs < keptSinceMs);
   const left = held.filter(({ endedMs }) => endedMs >= keptSinceMs);
   const tooMuch = beyondBudget(left, budgetBytes - copiesBytes);
@@ -48,24 +54,24 @@ export function keepWithinBudget(
 }
 
 /** Returns the size of the replicas afterwards. */
-function keepCopies(
-  copies: readonly CopyPlaces[],
+function trimReplicas(
+  copies: readonly LogReplicaPaths[],
   budgetBytes: number,
   keptSinceMs: number,
 ): number {
   let growingBytes = 0;
   const held = copies.flatMap((places) => {
-    const { keptMs = Infinity } = readAbout(places) ?? {};
+    const { keptMs = Infinity } = readReplicaMetadata(places) ?? {};
     // The source peer's age limit applies to its replicas too.
     const sinceMs = Math.max(keptSinceMs, Date.now() - keptMs);
-    const growing = growingPieces(places);
-    const isGone = isSilent(places);
+    const growing = growingSegments(places);
+    const isGone = isInactive(places);
     if (!isGone) growingBytes += sumOf(growing);
-    const pieces = [...heldPieces(places), ...(isGone ? growing : [])];
+    const pieces = [...storedSegments(places), ...(isGone ? growing : [])];
     return pieces.map((piece) => ({ ...piece, isOld: piece.endedMs < sinceMs }));
   });
   const left = held.filter(({ isOld }) => !isOld);
-  const share = copiesShare(budgetBytes);
+  const share = replicaBudget(budgetBytes);
   const gone = [
     ...held.filter(({ isOld }) => isOld),
     ...beyondBudget(left, Math.max(0, share.bytes - growingBytes), share.files),
@@ -80,7 +86,7 @@ function keepCopies(
 
 /** Does not compress first, because that takes time, and space that is not available. */
 export function shrinkArchive({ directory }: ShrinkTask): ShrinkReport {
-  const held = [archivePlaces(directory), ...allCopies(directory)].flatMap(heldPieces);
+  const held = [archivePaths(directory), ...allLogReplicas(directory)].flatMap(storedSegments);
   const bytes = sumOf(held);
   if (bytes < HELPFUL_BYTES) return { deletedBytes: 0 };
   const gone = beyondBudget(held, bytes / 2);
@@ -88,24 +94,24 @@ export function shrinkArchive({ directory }: ShrinkTask): ShrinkReport {
   return { deletedBytes: sumOf(gone), deletedToMs: newestOf(gone) };
 }
 
-const sumOf = (pieces: readonly HeldPiece[]): number =>
+const sumOf = (pieces: readonly StoredSegment[]): number =>
   pieces.reduce((sum, { bytes }) => sum + bytes, 0);
 
-const newestOf = (pieces: readonly HeldPiece[]): number | undefined =>
+const newestOf = (pieces: readonly StoredSegment[]): number | undefined =>
   pieces.length === 0
     ? undefined
     : pieces.reduce((newest, { endedMs }) => Math.max(newest, endedMs), 0);
 
-function deleteAll(pieces: readonly HeldPiece[]): void {
+function deleteAll(pieces: readonly StoredSegment[]): void {
   for (const { path } of pieces) rmSync(path, { force: true });
 }
 
 /** Includes the segments that could not be compressed. */
-const heldPieces = (places: ArchivePlaces): readonly HeldPiece[] =>
-  onDisk(places, [...packedPieces(places), ...arrivedPieces(places)]);
+const storedSegments = (places: ArchivePaths): readonly StoredSegment[] =>
+  onDisk(places, [...compressedSegments(places), ...inboxSegments(places)]);
 
 /** These are not evicted while their peer is still appending to them. */
-const growingPieces = (places: CopyPlaces): readonly HeldPiece[] =>
+const growingSegments = (places: LogReplicaPaths): readonly StoredSegment[] =>
   onDisk(
     places,
     namesIn(places.growing).map((name) => ({
@@ -115,11 +121,11 @@ const growingPieces = (places: CopyPlaces): readonly HeldPiece[] =>
   );
 
 function onDisk(
-  places: ArchivePlaces,
+  places: ArchivePaths,
   files: readonly { readonly path: string; readonly podUid: string; readonly endedMs?: number }[],
-): readonly HeldPiece[] {
-  const holders = new Map<string, Pick<HeldPiece, 'namespace' | 'holder'>>();
-  const holder = (uid: string): Pick<HeldPiece, 'namespace' | 'holder'> => {
+): readonly StoredSegment[] {
+  const holders = new Map<string, Pick<StoredSegment, 'namespace' | 'holder'>>();
+  const holder = (uid: string): Pick<StoredSegment, 'namespace' | 'holder'> => {
     if (!holders.has(uid)) {
       const record = readPodRecord(places, uid) ?? unknownPod(uid);
       holders.set(uid, { namespace: record.namespace, holder: holderOf(record) });
@@ -136,10 +142,10 @@ function onDisk(
 
 /** Deletes the records of pods that are gone and have no logs left. */
 function forgetPods(
-  places: ArchivePlaces & Partial<CopyPlaces>,
+  places: ArchivePaths & Partial<LogReplicaPaths>,
   living: ReadonlySet<string>,
 ): void {
-  const pieces = [...packedPieces(places), ...arrivedPieces(places)];
+  const pieces = [...compressedSegments(places), ...inboxSegments(places)];
   const growing = namesIn(places.growing ?? '').map((name) => readGrowingName(name)?.podUid);
   const events = namesIn(places.events).map((name) => basename(name, '.log'));
   const needed = new Set([...pieces.map(({ podUid }) => podUid), ...growing, ...events]);
@@ -151,13 +157,13 @@ function forgetPods(
     if (living.has(uid)) utimesSync(path, now, now);
     if (needed.has(uid) || living.has(uid)) continue;
     const seenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    if (seenMs < now.getTime() - REMEMBERED_MS) rmSync(path, { force: true });
+    if (seenMs < now.getTime() - RECORD_RETENTION_MS) rmSync(path, { force: true });
   }
 }
 
 /** Eventually nothing remains of a machine that is gone permanently. */
-function removeIfEmpty(places: CopyPlaces): void {
+function removeIfEmpty(places: LogReplicaPaths): void {
   const { about, growing, inbox, packed } = places;
   if ([growing, inbox, packed].some((place) => namesIn(place).length > 0)) return;
-  if (isSilent(places)) rmSync(dirname(about), { recursive: true, force: true });
+  if (isInactive(places)) rmSync(dirname(about), { recursive: true, force: true });
 }

@@ -1,22 +1,22 @@
 // Searches the logs of this machine, the newest first, until there are enough lines.
 
 import { performance } from 'node:perf_hooks';
-import { archivePlaces } from '../archive-paths.ts';
+import { archivePaths } from '../archive-paths.ts';
 import type { SearchTask } from '../archive-tasks.ts';
-import type { AnswerEnd, FoundLine, LineTime } from '../found-line.ts';
-import { mayHave } from '../ngram-bloom-filter.ts';
+import type { ResultEnd, FoundLine, LineTime } from '../found-line.ts';
+import { mayContain } from '../ngram-bloom-filter.ts';
 import { lineTest } from '../line-matcher.ts';
-import type { LinePlace, LineTest } from '../line-matcher.ts';
-import { isAskedFor } from '../peer-query.ts';
+import type { LinePosition, LineTest } from '../line-matcher.ts';
+import { matchesQuery } from '../peer-query.ts';
 import { createNewestLines, newerFirst } from '../newest-lines.ts';
-import type { NewestLines, Placed } from '../newest-lines.ts';
+import type { NewestLines, PositionedLine } from '../newest-lines.ts';
 import type { PodRecord } from '../pod-record.ts';
-import { missingPieces } from './gaps.ts';
+import { missingSegments } from './gaps.ts';
 import { shownLine } from './long-lines.ts';
-import { openPiece } from './open-segment.ts';
-import type { OpenPiece } from './open-segment.ts';
-import { allPieces, readPodRecord, unknownPod } from './segments.ts';
-import type { Piece } from './segments.ts';
+import { openSegment } from './open-segment.ts';
+import type { OpenSegment } from './open-segment.ts';
+import { allSegments, readPodRecord, unknownPod } from './segments.ts';
+import type { Segment } from './segments.ts';
 import { timeAt } from './raw-blocks.ts';
 import { linesAround } from './context-lines.ts';
 
@@ -27,7 +27,7 @@ const ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
 const CONTEXT_OVERLAP = 4;
 
 /** A line with its position. */
-interface HeldLine extends Placed {
+interface HeldLine extends PositionedLine {
   readonly line: FoundLine;
   /** Its context lines. */
   readonly around: readonly HeldLine[];
@@ -41,7 +41,7 @@ interface Searching {
 }
 
 /** Yields the lines newest first, then the end marker. */
-export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> {
+export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> {
   const { question, directory, live } = task;
   const untilMs = performance.now() + task.withinMs;
   const searching: Searching = {
@@ -51,22 +51,22 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> 
     isLate: () => performance.now() > untilMs,
   };
   const records = new Map<string, PodRecord | undefined>();
-  const places = archivePlaces(directory);
+  const places = archivePaths(directory);
   const recordOf = (uid: string): PodRecord | undefined => {
     if (!records.has(uid)) {
       const record = readPodRecord(places, uid) ?? unknownPod(uid);
-      records.set(uid, isAskedFor(question, record) ? record : undefined);
+      records.set(uid, matchesQuery(question, record) ? record : undefined);
     }
     return records.get(uid);
   };
   const { sinceMs = -Infinity, container } = question;
-  const listed = (): readonly Piece[] =>
-    allPieces(directory, live)
+  const listed = (): readonly Segment[] =>
+    allSegments(directory, live)
       .filter((piece) => container === undefined || piece.container === container)
       .filter(({ podUid }) => recordOf(podUid) !== undefined)
       .sort((a, b) => b.endedMs - a.endedMs);
   const pieces = listed();
-  for (const gap of missingPieces(pieces, question)) {
+  for (const gap of missingSegments(pieces, question)) {
     searching.newest.add(heldGap(gap, recordOf(gap.after.podUid)!));
   }
   let searchedToMs: number | undefined;
@@ -74,10 +74,10 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> 
     // The remaining segments ended earlier. File times are in whole milliseconds, while line times have fractions.
     if (piece.endedMs + 1 < Math.max(sinceMs, searching.newest.floorMs())) break;
     if ((piece.begunMs ?? -Infinity) > (question.untilMs ?? Infinity)) continue;
-    const open = openPiece(piece) ?? openMoved(piece, pieces, listed);
+    const open = openSegment(piece) ?? openMoved(piece, pieces, listed);
     if (open === undefined) continue;
     try {
-      if (!searchPiece(searching, piece, recordOf(piece.podUid)!, open)) {
+      if (!searchSegment(searching, piece, recordOf(piece.podUid)!, open)) {
         searchedToMs = piece.endedMs;
         break;
       }
@@ -85,33 +85,33 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | AnswerEnd> 
       open.close();
     }
   }
-  yield* withSurroundings(searching.newest.lines());
+  yield* withContext(searching.newest.lines());
   yield { end: true, isCut: searching.newest.isCut(), searchedToMs };
 }
 
 /** A file that was moved since it was listed has the same number elsewhere. */
 function openMoved(
-  piece: Piece,
-  before: readonly Piece[],
-  listed: () => readonly Piece[],
-): OpenPiece | undefined {
+  piece: Segment,
+  before: readonly Segment[],
+  listed: () => readonly Segment[],
+): OpenSegment | undefined {
   const seen = new Set(before.map(({ path, inode }) => `${path} ${inode}`));
   const moved = listed().find(
     ({ log, number, path, inode }) =>
       log === piece.log && number === piece.number && !seen.has(`${path} ${inode}`),
   );
-  return moved && openPiece(moved);
+  return moved && openSegment(moved);
 }
 
 /** Returns false if the search timed out. */
-function searchPiece(
+function searchSegment(
   { task, test, newest, isLate }: Searching,
-  piece: Piece,
+  piece: Segment,
   record: PodRecord,
-  open: OpenPiece,
+  open: OpenSegment,
 ): boolean {
   const { sinceMs = -Infinity, untilMs = Infinity, context } = task.question;
-  const beside = (lines: Buffer, place: LinePlace, index: number): HeldLine => {
+  const beside = (lines: Buffer, place: LinePosition, index: number): HeldLine => {
     const held = heldLine(lines, place, timeIn(lines, place, piece), piece, record, index);
     return { ...held, line: { ...held.line, isContext: true } };
   };
@@ -126,7 +126,7 @@ function searchPiece(
     if (head !== undefined) {
       if (head.endedMs < fromMs) return true;
       if (head.begunMs >= untilMs) continue;
-      if (!test.literals.every((text) => mayHave(head.filter, text))) continue;
+      if (!test.literals.every((text) => mayContain(head.filter, text))) continue;
     }
     const lines = linesOf(open, index, piece, record, newest);
     for (const place of test.find(lines)) {
@@ -145,9 +145,9 @@ function searchPiece(
 
 /** A damaged block loses only its own lines, and is reported as a gap. */
 function linesOf(
-  open: OpenPiece,
+  open: OpenSegment,
   index: number,
-  piece: Piece,
+  piece: Segment,
   record: PodRecord,
   newest: NewestLines<HeldLine>,
 ): Buffer {
@@ -163,9 +163,9 @@ function linesOf(
 
 function heldLine(
   lines: Buffer,
-  { start, text: from, end }: LinePlace,
+  { start, text: from, end }: LinePosition,
   time: LineTime,
-  piece: Piece,
+  piece: Segment,
   record: PodRecord,
   block: number,
 ): HeldLine {
@@ -188,7 +188,7 @@ function heldLine(
 }
 
 /** A damaged line gets the end time of its file. */
-const timeIn = (lines: Buffer, { start }: LinePlace, { endedMs }: Piece): LineTime =>
+const timeIn = (lines: Buffer, { start }: LinePosition, { endedMs }: Segment): LineTime =>
   timeAt(lines, start) ?? noteTime(endedMs);
 
 const noteTime = (atMs: number): LineTime => {
@@ -199,7 +199,7 @@ const noteTime = (atMs: number): LineTime => {
 function heldNote(
   text: string,
   atMs: number,
-  piece: Piece,
+  piece: Segment,
   record: PodRecord,
   block: number,
 ): HeldLine {
@@ -210,12 +210,12 @@ function heldNote(
 }
 
 const heldGap = (
-  { text, atMs, after }: ReturnType<typeof missingPieces>[number],
+  { text, atMs, after }: ReturnType<typeof missingSegments>[number],
   record: PodRecord,
 ): HeldLine => heldNote(text, atMs, after, record, Infinity);
 
 /** A context line shared by several matches is returned once, and a matching line is never marked as context. */
-function withSurroundings(found: readonly HeldLine[]): readonly FoundLine[] {
+function withContext(found: readonly HeldLine[]): readonly FoundLine[] {
   if (found.every(({ around }) => around.length === 0)) return found.map(({ line }) => line);
   const all = new Map<string, HeldLine>();
   const keyOf = ({ log, place }: HeldLine): string => [log, ...place].join();

@@ -3,14 +3,14 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { filesOfLog } from '../../../objects/logs/rotated-files.ts';
-import { archivePlaces, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
-import type { ArchivePlaces, LiveLog } from '../archive-paths.ts';
-import { identityOf, readGrowingName, readPieceName } from '../segment-name.ts';
-import type { PieceName } from '../segment-name.ts';
+import { archivePaths, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
+import type { ArchivePaths, LiveLog } from '../archive-paths.ts';
+import { identityOf, readGrowingName, readSegmentName } from '../segment-name.ts';
+import type { SegmentName } from '../segment-name.ts';
 import { podRecord } from '../pod-record.ts';
 import type { PodRecord } from '../pod-record.ts';
 
-export interface Piece extends PieceName {
+export interface Segment extends SegmentName {
   readonly path: string;
   readonly isPacked: boolean;
   /** Of a file that may still be moved. */
@@ -28,16 +28,16 @@ export const namesIn = (directory: string): readonly string[] => {
 };
 
 /** A file that is moved between two listings appears in one of them, because files move only towards the archive. */
-export function allPieces(directory: string, live: readonly LiveLog[]): readonly Piece[] {
-  const places = archivePlaces(directory);
-  const found = new Map<string, Piece>();
+export function allSegments(directory: string, live: readonly LiveLog[]): readonly Segment[] {
+  const places = archivePaths(directory);
+  const found = new Map<string, Segment>();
   const inodes = new Set<number>();
-  for (const piece of [...live, ...eventLogs(places)].flatMap(livePieces)) {
+  for (const piece of [...live, ...eventLogs(places)].flatMap(liveSegments)) {
     found.set(identityOf(piece), piece);
   }
   // Several segments may belong to one file and have the same time.
-  for (const piece of growingPieces(directory)) found.set(piece.path, piece);
-  for (const piece of arrivedPieces(places)) {
+  for (const piece of growingSegments(directory)) found.set(piece.path, piece);
+  for (const piece of inboxSegments(places)) {
     found.set(identityOf(piece), piece);
     inodes.add(piece.inode!);
   }
@@ -45,11 +45,11 @@ export function allPieces(directory: string, live: readonly LiveLog[]): readonly
   for (const [key, { path, inode }] of found) {
     if (inodes.has(inode!) && !path.startsWith(places.inbox)) found.delete(key);
   }
-  for (const piece of packedPieces(places)) found.set(identityOf(piece), piece);
+  for (const piece of compressedSegments(places)) found.set(identityOf(piece), piece);
   return [...found.values()];
 }
 
-function livePieces({ podUid, container, attempt, path }: LiveLog): readonly Piece[] {
+function liveSegments({ podUid, container, attempt, path }: LiveLog): readonly Segment[] {
   const log = `${podUid}_${container}_${attempt}`;
   return filesOfLog(path).flatMap((file) => {
     const stat = statSync(file.path, { throwIfNoEntry: false });
@@ -60,7 +60,7 @@ function livePieces({ podUid, container, attempt, path }: LiveLog): readonly Pie
   });
 }
 
-const eventLogs = ({ events }: ArchivePlaces): readonly LiveLog[] =>
+const eventLogs = ({ events }: ArchivePaths): readonly LiveLog[] =>
   namesIn(events)
     .filter((name) => name.endsWith('.log'))
     .map((name) => ({
@@ -71,7 +71,7 @@ const eventLogs = ({ events }: ArchivePlaces): readonly LiveLog[] =>
     }));
 
 /** In a replica: the files that the other peer is still writing. */
-const growingPieces = (directory: string): readonly Piece[] =>
+const growingSegments = (directory: string): readonly Segment[] =>
   namesIn(growingIn(directory)).flatMap((name) => {
     const path = join(growingIn(directory), name);
     const found = readGrowingName(name);
@@ -82,24 +82,24 @@ const growingPieces = (directory: string): readonly Piece[] =>
     return [{ ...piece, endedMs: Math.trunc(stat.mtimeMs), path, inode: stat.ino }];
   });
 
-export const arrivedPieces = ({ inbox }: ArchivePlaces): readonly Piece[] =>
+export const inboxSegments = ({ inbox }: ArchivePaths): readonly Segment[] =>
   namesIn(inbox).flatMap((name) => {
     const path = join(inbox, name);
-    const found = readPieceName(name);
+    const found = readSegmentName(name);
     const stat = found && statSync(path, { throwIfNoEntry: false });
     return stat === undefined ? [] : [{ ...found!, path, isPacked: false, inode: stat.ino }];
   });
 
-export const packedPieces = ({ packed }: ArchivePlaces): readonly Piece[] =>
+export const compressedSegments = ({ packed }: ArchivePaths): readonly Segment[] =>
   namesIn(packed).flatMap((name) => {
-    const found = readPieceName(name);
+    const found = readSegmentName(name);
     return found === undefined
       ? []
       : [{ ...found, path: join(packed, name), isPacked: true, inode: undefined }];
   });
 
 /** Undefined if the pod has no record, or its file is damaged. */
-export function readPodRecord({ pods }: ArchivePlaces, uid: string): PodRecord | undefined {
+export function readPodRecord({ pods }: ArchivePaths, uid: string): PodRecord | undefined {
   try {
     return podRecord.parse(JSON.parse(readFileSync(join(pods, `${uid}.json`), 'utf8')));
   } catch {

@@ -9,7 +9,7 @@ import type { QueryBudget } from '../../../promql/query-budget.ts';
 const PLAIN: readonly string[] = ['newest', 'newest_time', 'samples'];
 
 /** Returns the same result as `answerLeaf`. */
-export async function answerInTurns(
+export async function evaluateIncrementally(
   leaf: Leaf,
   steps: Steps,
   stored: readonly StoredSeries[],

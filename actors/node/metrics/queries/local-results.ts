@@ -3,15 +3,15 @@
 import type { Clock } from '../../../../runtime/index.ts';
 import { foldInto } from '../../../promql/groups.ts';
 import { LOOKBACK_MS, SERIES_LIMIT, stepCount, VALUES_LIMIT } from '../../../promql/leaf.ts';
-import type { LeafQuestion, LeafSeries, MetricDescription } from '../../../promql/leaf.ts';
+import type { LeafQuery, LeafSeries, MetricDescription } from '../../../promql/leaf.ts';
 import { chosenLabels, labelsKey, labelValue, METRIC_NAME } from '../../../promql/labels.ts';
 import type { Labels } from '../../../promql/labels.ts';
 import type { Matcher } from '../../../promql/matchers.ts';
 import { labelBytes, QueryBudget, READ_WORK_LIMIT } from '../../../promql/query-budget.ts';
-import { QuestionError } from '../../../promql/query-error.ts';
+import { QueryError } from '../../../promql/query-error.ts';
 import type { Descriptions } from '../descriptions.ts';
 import type { SeriesStore } from '../store/series-store.ts';
-import { answerInTurns } from './incremental-evaluation.ts';
+import { evaluateIncrementally } from './incremental-evaluation.ts';
 import { newestLines } from './newest-lines.ts';
 import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
 
@@ -19,10 +19,10 @@ import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
 const FOLDED_LIMIT = 30_000_000;
 
 /** All work for one query is charged to one budget. Default: a budget of its own. */
-export interface PeerAnswers {
-  /** Yields a few series at a time. Throws a `QuestionError` if there are too many. */
+export interface LocalQueryEngine {
+  /** Yields a few series at a time. Throws a `QueryError` if there are too many. */
   readonly answer: (
-    question: LeafQuestion,
+    question: LeafQuery,
     budget?: QueryBudget,
   ) => AsyncGenerator<readonly LeafSeries[]>;
   readonly find: (
@@ -42,23 +42,23 @@ export interface PeerAnswers {
   ) => AsyncGenerator<string>;
 }
 
-export interface AnswerParts {
+export interface LocalQueryDependencies {
   readonly store: () => Promise<Pick<SeriesStore, 'newest' | 'parts'>>;
   readonly description: Descriptions['of'];
   readonly clock: Clock;
 }
 
-export const tooManySeries = (): QuestionError =>
-  new QuestionError(
+export const tooManySeries = (): QueryError =>
+  new QueryError(
     `more than ${SERIES_LIMIT} series answer this: name more labels, such as a namespace`,
   );
 
-export const tooManyValues = (limit = VALUES_LIMIT): QuestionError =>
-  new QuestionError(
+export const tooManyValues = (limit = VALUES_LIMIT): QueryError =>
+  new QueryError(
     `more than ${limit} values answer this: ask for a shorter time, longer steps or fewer series`,
   );
 
-function requireRoom(series: number, values: number): void {
+function requireWithinLimits(series: number, values: number): void {
   if (series > SERIES_LIMIT) throw tooManySeries();
   if (values > VALUES_LIMIT) throw tooManyValues();
 }
@@ -72,7 +72,11 @@ function wantedOf(labels: Labels, only: string | undefined): Labels {
 
 const ownBudget = (): QueryBudget => new QueryBudget({ workLimit: READ_WORK_LIMIT });
 
-export function createPeerAnswers({ store, description, clock }: AnswerParts): PeerAnswers {
+export function createLocalQueryEngine({
+  store,
+  description,
+  clock,
+}: LocalQueryDependencies): LocalQueryEngine {
   const parts = async () => (await store()).parts();
   return {
     find: async (selectors, fromMs, untilMs, only, budget = ownBudget()) => {
@@ -82,7 +86,7 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
           const wanted = wantedOf(labels, only);
           const key = labelsKey(wanted);
           if (known.has(key)) return 0;
-          requireRoom(known.size + 1, 0);
+          requireWithinLimits(known.size + 1, 0);
           known.set(key, wanted);
           return labelBytes(wanted) / 3;
         });
@@ -112,16 +116,16 @@ export function createPeerAnswers({ store, description, clock }: AnswerParts): P
       const wanted = { matchers, fromMs, untilMs: steps.endMs, apply };
       const heldBefore = budget.heldBytes;
       const found = await findSeries(await parts(), wanted, budget, (series) => {
-        if (fold === undefined) requireRoom(series, series * count);
+        if (fold === undefined) requireWithinLimits(series, series * count);
         else if (series * count > FOLDED_LIMIT) throw tooManyValues(FOLDED_LIMIT);
       });
       const heldByFound = budget.heldBytes;
       const groups = new Map<string, LeafSeries>();
       for await (const stored of storedSeries(found, count, budget)) {
-        const series = await answerInTurns(leaf, steps, stored, budget);
+        const series = await evaluateIncrementally(leaf, steps, stored, budget);
         if (fold === undefined) yield series;
         else foldInto(groups, fold, series);
-        requireRoom(groups.size, groups.size * count);
+        requireWithinLimits(groups.size, groups.size * count);
         budget.holdOnly(heldByFound + 8 * groups.size * count);
       }
       if (groups.size > 0) yield [...groups.values()];

@@ -20,7 +20,7 @@ const PLAIN: readonly unknown[] = ['newest', 'newest_time', 'samples'];
 const isKnown = (name: unknown): boolean =>
   PLAIN.includes(name) || (typeof name === 'string' && Object.hasOwn(rangeFunctions, name));
 
-const leafQuestion = z.object({
+const leafQuery = z.object({
   leaf: z.object({
     matchers: z.array(matcher),
     apply: z.custom<LeafFunction>(isKnown, 'this function is not known here'),
@@ -33,8 +33,8 @@ const leafQuestion = z.object({
   steps: z.object({ startMs: time, endMs: time, stepMs: time.nonnegative() }),
 });
 
-export const seriesQuestion = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('answer'), questions: z.array(leafQuestion) }),
+export const seriesQuery = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('answer'), questions: z.array(leafQuery) }),
   z.object({
     type: z.literal('find'),
     selectors,
@@ -45,7 +45,7 @@ export const seriesQuestion = z.discriminatedUnion('type', [
   z.object({ type: z.literal('describe'), selectors }),
   z.object({ type: z.literal('newest'), selectors }),
 ]);
-export type SeriesQuestion = z.infer<typeof seriesQuestion>;
+export type SeriesQuery = z.infer<typeof seriesQuery>;
 
 /** The header of the stream. Peers of release 0.2 send an empty one. */
 export const seriesHeader = z.object({ user: z.string().optional() });
@@ -53,7 +53,7 @@ export const seriesHeader = z.object({ user: z.string().optional() });
 const labels = z.array(z.string());
 const bytes = z.instanceof(Uint8Array);
 
-export const seriesAnswer = z.union([
+export const seriesResponse = z.union([
   z.object({
     /** The query that this message answers. */
     question: z.number().int().nonnegative(),
@@ -74,8 +74,8 @@ export const seriesAnswer = z.union([
   z.object({ refused: z.string(), isOverload: z.boolean().optional() }),
   z.object({ end: z.literal(true) }),
 ]);
-export type SeriesAnswer = z.infer<typeof seriesAnswer>;
-export type SentSeries = Extract<SeriesAnswer, { series: unknown }>['series'][number];
+export type SeriesResponse = z.infer<typeof seriesResponse>;
+export type SentSeries = Extract<SeriesResponse, { series: unknown }>['series'][number];
 
 const sent = ({ buffer, byteOffset, byteLength }: Float64Array): SentSeries['values'] =>
   new Uint8Array(buffer as ArrayBuffer, byteOffset, byteLength);

@@ -1,13 +1,13 @@
 // Answers a query about the series of this peer, in messages of a bounded size.
 
 import type { Duplex } from 'node:stream';
-import { talkOver } from '../../../../mesh/index.ts';
+import { openMessageStream } from '../../../../mesh/index.ts';
 import { labelBytes } from '../../../promql/query-budget.ts';
 import type { QueryBudget } from '../../../promql/query-budget.ts';
-import { OverloadError, QuestionError } from '../../../promql/query-error.ts';
-import type { PeerAnswers } from './local-results.ts';
-import { sentSeries, seriesQuestion } from './query-messages.ts';
-import type { SeriesAnswer, SeriesQuestion } from './query-messages.ts';
+import { OverloadError, QueryError } from '../../../promql/query-error.ts';
+import type { LocalQueryEngine } from './local-results.ts';
+import { sentSeries, seriesQuery } from './query-messages.ts';
+import type { SeriesResponse, SeriesQuery } from './query-messages.ts';
 
 /** The approximate size of a message. */
 const MESSAGE_BYTES = 256 * 1024;
@@ -26,11 +26,11 @@ function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generat
 }
 
 /** The messages of this peer's response to a query. */
-export async function* answersTo(
-  answers: PeerAnswers,
-  question: SeriesQuestion,
+export async function* responsesTo(
+  answers: LocalQueryEngine,
+  question: SeriesQuery,
   budget: QueryBudget,
-): AsyncGenerator<SeriesAnswer> {
+): AsyncGenerator<SeriesResponse> {
   switch (question.type) {
     case 'answer':
       for (const [at, one] of question.questions.entries()) {
@@ -73,21 +73,21 @@ export async function* answersTo(
 }
 
 export async function serve(
-  answers: PeerAnswers,
+  answers: LocalQueryEngine,
   stream: Duplex,
   budget: QueryBudget,
 ): Promise<void> {
-  const talk = talkOver(stream);
+  const talk = openMessageStream(stream);
   try {
-    for await (const question of talk.hear(seriesQuestion)) {
-      for await (const answer of answersTo(answers, question, budget)) await talk.say(answer);
+    for await (const question of talk.hear(seriesQuery)) {
+      for await (const answer of responsesTo(answers, question, budget)) await talk.say(answer);
       break;
     }
-    await talk.say({ end: true } satisfies SeriesAnswer);
+    await talk.say({ end: true } satisfies SeriesResponse);
   } catch (error) {
-    if (!(error instanceof QuestionError)) throw error;
+    if (!(error instanceof QueryError)) throw error;
     const isOverload = error instanceof OverloadError;
-    await talk.say({ refused: error.message, isOverload } satisfies SeriesAnswer);
+    await talk.say({ refused: error.message, isOverload } satisfies SeriesResponse);
   }
   talk.end();
 }

@@ -1,7 +1,7 @@
 // Fans a metrics query out to all peers, and serves their queries to this peer.
 
 import type { Duplex } from 'node:stream';
-import { talkOver } from '../../../../mesh/index.ts';
+import { openMessageStream } from '../../../../mesh/index.ts';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { asSkeinError, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
@@ -12,28 +12,28 @@ import type { LeafSeries, LeafSource } from '../../../promql/leaf.ts';
 import { labelBytes, READ_WORK_LIMIT, textBytes } from '../../../promql/query-budget.ts';
 import type { QueryBudget } from '../../../promql/query-budget.ts';
 import { createQueryPool } from '../../../promql/query-pool.ts';
-import { OverloadError, QuestionError } from '../../../promql/query-error.ts';
+import { OverloadError, QueryError } from '../../../promql/query-error.ts';
 import { tooManySeries, tooManyValues } from './local-results.ts';
-import type { PeerAnswers } from './local-results.ts';
-import { receivedSeries, seriesAnswer, seriesHeader } from './query-messages.ts';
-import type { SeriesAnswer, SeriesQuestion } from './query-messages.ts';
-import { answersTo, serve } from './series-server.ts';
+import type { LocalQueryEngine } from './local-results.ts';
+import { receivedSeries, seriesResponse, seriesHeader } from './query-messages.ts';
+import type { SeriesResponse, SeriesQuery } from './query-messages.ts';
+import { responsesTo, serve } from './series-server.ts';
 
 const PROTOCOL = '/skein/series/1';
-const ANSWER_LIMIT_MS = 10_000;
+const QUERY_TIMEOUT_MS = 10_000;
 /** How many peers are asked at once; in a large cluster most links must first be opened. */
-const ASKED_LIMIT = 64;
+const CONCURRENT_PEERS_LIMIT = 64;
 /** How many peers are asked at once for all their series, which stay in memory until they are passed on. */
 const WHOLE_LIMIT = 4;
 
-export interface SeriesSourceParts {
+export interface SeriesSourceDependencies {
   /** The name of this peer's node. */
   readonly node: string;
   readonly view: Pick<ObjectView, 'list'>;
   readonly mesh: Pick<Mesh, 'memberNamed' | 'openStream' | 'handleStream' | 'setFacts'>;
   readonly clock: Clock;
   /** Undefined if this peer stores no series. */
-  readonly answers: PeerAnswers | undefined;
+  readonly answers: LocalQueryEngine | undefined;
 }
 
 export interface SeriesSource extends LeafSource {
@@ -41,7 +41,7 @@ export interface SeriesSource extends LeafSource {
 }
 
 /** An estimate of the memory for a message. */
-function bytesOf(answer: SeriesAnswer): number {
+function bytesOf(answer: SeriesResponse): number {
   const sum = <T>(all: readonly T[], size: (one: T) => number): number =>
     all.reduce((total, one) => total + size(one), 0);
   if ('labels' in answer) return sum(answer.labels, labelBytes);
@@ -59,7 +59,7 @@ function bytesOf(answer: SeriesAnswer): number {
 }
 
 /** Takes one message from a peer. Returns it without what other peers have already sent. */
-type Receive = (answer: SeriesAnswer) => SeriesAnswer;
+type Receive = (answer: SeriesResponse) => SeriesResponse;
 
 /** Enforces the budget as messages arrive: many peers together could send more than this one has memory for. */
 function createReceiver(budget: QueryBudget): Receive {
@@ -92,7 +92,7 @@ function troubleWith(member: Member | undefined): string | undefined {
   return member.facts.keepsSeries === true ? undefined : 'it keeps no metrics';
 }
 
-export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
+export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSource {
   const { node, view, mesh, clock, answers } = parts;
   const openBudget = createQueryPool(clock);
   const stop =
@@ -108,18 +108,18 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
 
   const askOther = async (
     asked: string,
-    question: SeriesQuestion,
+    question: SeriesQuery,
     user: string | undefined,
     receive: Receive,
-  ): Promise<SeriesAnswer[]> => {
+  ): Promise<SeriesResponse[]> => {
     const member = mesh.memberNamed(asked);
     const why = troubleWith(member);
     if (why !== undefined) throw new SkeinError('unavailable', why);
     let stream: Duplex | undefined;
     let isLate = false;
     const late = (): SkeinError =>
-      new SkeinError('timeout', `no answer within ${ANSWER_LIMIT_MS / 1_000} s`);
-    const timer = clock.setTimer(ANSWER_LIMIT_MS, () => {
+      new SkeinError('timeout', `no answer within ${QUERY_TIMEOUT_MS / 1_000} s`);
+    const timer = clock.setTimer(QUERY_TIMEOUT_MS, () => {
       isLate = true;
       stream?.destroy(late());
     });
@@ -132,13 +132,13 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       if (!opened.ok) throw opened.error;
       stream = opened.value;
       if (isLate) throw late();
-      const talk = talkOver(stream);
+      const talk = openMessageStream(stream);
       await talk.say(question);
       talk.end();
-      const heard: SeriesAnswer[] = [];
-      for await (const answer of talk.hear(seriesAnswer)) {
+      const heard: SeriesResponse[] = [];
+      for await (const answer of talk.hear(seriesResponse)) {
         if ('refused' in answer) {
-          throw new (answer.isOverload === true ? OverloadError : QuestionError)(answer.refused);
+          throw new (answer.isOverload === true ? OverloadError : QueryError)(answer.refused);
         }
         if ('end' in answer) return heard;
         heard.push(receive(answer));
@@ -153,15 +153,15 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
   };
 
   const askHere = async (
-    known: PeerAnswers,
-    question: SeriesQuestion,
+    known: LocalQueryEngine,
+    question: SeriesQuery,
     user: string | undefined,
     receive: Receive,
-  ): Promise<SeriesAnswer[]> => {
-    const said: SeriesAnswer[] = [];
+  ): Promise<SeriesResponse[]> => {
+    const said: SeriesResponse[] = [];
     const budget = openBudget(READ_WORK_LIMIT, user);
     try {
-      for await (const answer of answersTo(known, question, budget)) said.push(receive(answer));
+      for await (const answer of responsesTo(known, question, budget)) said.push(receive(answer));
       return said;
     } finally {
       budget.close();
@@ -173,14 +173,14 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
     return answers === undefined || nodes.includes(node) ? nodes : [...nodes, node];
   };
 
-  /** The results of the peers that answer. Stops at the first `QuestionError`. */
+  /** The results of the peers that answer. Stops at the first `QueryError`. */
   const askAll = async (
-    question: SeriesQuestion,
+    question: SeriesQuery,
     user: string | undefined,
     budget: QueryBudget,
     nodes = allNodes(),
   ) => {
-    const said: SeriesAnswer[] = [];
+    const said: SeriesResponse[] = [];
     const missing: string[] = [];
     const asked = nodes.values();
     const receive = createReceiver(budget);
@@ -195,18 +195,18 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
             : askOther(one, question, user, receive));
           said.push(...heard);
         } catch (error) {
-          if (error instanceof QuestionError) throw error;
+          if (error instanceof QueryError) throw error;
           missing.push(`${one} did not answer: ${asSkeinError(error).message}`);
         }
       }
     };
-    await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
+    await Promise.all(Array.from({ length: CONCURRENT_PEERS_LIMIT }, askInTurn));
     budget.charge(0);
     return { said, missing: missing.sort() };
   };
 
   /** The caller accounts for the messages from here on. */
-  const collect = async (question: SeriesQuestion, user: string | undefined) => {
+  const collect = async (question: SeriesQuery, user: string | undefined) => {
     const budget = openBudget(READ_WORK_LIMIT, user);
     try {
       const { said, missing } = await askAll(question, user, budget);
@@ -250,7 +250,7 @@ export function createSeriesSource(parts: SeriesSourceParts): SeriesSource {
       };
     },
     newest: async function* (selectors, user) {
-      const question: SeriesQuestion = {
+      const question: SeriesQuery = {
         type: 'newest',
         selectors: selectors.map((matchers) => [...matchers]),
       };

@@ -9,8 +9,8 @@ import { labelsTest, nameTest } from '../../../promql/matchers.ts';
 import type { Matcher } from '../../../promql/matchers.ts';
 import { labelWork, MIB, textBytes } from '../../../promql/query-budget.ts';
 import type { QueryBudget } from '../../../promql/query-budget.ts';
-import { QuestionError } from '../../../promql/query-error.ts';
-import { OUTLINE_STEP_MS } from '../store/downsampling.ts';
+import { QueryError } from '../../../promql/query-error.ts';
+import { DOWNSAMPLE_STEP_MS } from '../store/downsampling.ts';
 import { COLUMN } from '../store/sealed-file.ts';
 import type { ColumnKind } from '../store/sealed-file.ts';
 import type { PartSeries, SeriesPart } from '../store/series-part.ts';
@@ -24,17 +24,17 @@ const SAMPLES_LIMIT = 20_000_000;
 const BATCH_SAMPLES = 50_000;
 /** The work to decode one sample, to visit one series in one part, to read a list of series, and to open a part. */
 const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
-/** The memory of a `Piece` without its text. */
-const PIECE_BYTES = 200;
+/** The memory of a `SeriesChunk` without its text. */
+const CHUNK_BYTES = 200;
 /** A budget may be spent on typed arrays, which lie outside the heap. Found series lie on it, so they count more. */
 const HEAP_FACTOR = 1.6;
 /** Labels are cached from one part to the next, up to this size. */
 const CACHE_LIMIT_BYTES = 12 * MIB;
 /** Two downsampling steps. */
-const OUTLINE_LOOKBACK_MS = 2 * OUTLINE_STEP_MS;
+const DOWNSAMPLED_LOOKBACK_MS = 2 * DOWNSAMPLE_STEP_MS;
 
 /** One series within one part. */
-interface Piece {
+interface SeriesChunk {
   readonly part: SeriesPart;
   readonly times: Float64Array;
   readonly series: PartSeries;
@@ -42,7 +42,7 @@ interface Piece {
 
 export interface FoundSeries {
   readonly labels: Labels;
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly SeriesChunk[];
 }
 
 export interface Wanted {
@@ -57,7 +57,7 @@ const COUNTER = /_(total|count|sum|bucket)$/;
 const OF_GROWTH: readonly LeafFunction[] = ['rate', 'increase', 'irate', 'idelta', 'resets'];
 
 /** Counters only grow, so the maximum of a step is their newest value. */
-function kindInOutline(name: string, apply: LeafFunction): ColumnKind {
+function downsampledColumnFor(name: string, apply: LeafFunction): ColumnKind {
   if (apply === 'min_over_time') return COLUMN.least;
   const isMost = apply === 'max_over_time' || OF_GROWTH.includes(apply) || COUNTER.test(name);
   return isMost ? COLUMN.most : COLUMN.mean;
@@ -116,7 +116,7 @@ export async function visitSeries(
   parts: readonly SeriesPart[],
   { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
   budget: QueryBudget,
-  visit: (labels: Labels, piece: Piece) => number,
+  visit: (labels: Labels, piece: SeriesChunk) => number,
 ): Promise<void> {
   const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
   // Most queries read the head and at most one file, and gain little from a cache.
@@ -129,7 +129,7 @@ export async function visitSeries(
     times: Float64Array,
     series: readonly PartSeries[],
   ): Promise<void> => {
-    let listBytes = series.reduce((sum, { text }) => sum + PIECE_BYTES / 2 + textBytes(text), 0);
+    let listBytes = series.reduce((sum, { text }) => sum + CHUNK_BYTES / 2 + textBytes(text), 0);
     budget.charge(LIST_WORK);
     budget.hold(HEAP_FACTOR * listBytes);
     for (const one of series) {
@@ -137,7 +137,10 @@ export async function visitSeries(
       if (rest !== undefined) await rest;
       const labels = labelsOf(one);
       if (labels === undefined) continue;
-      if (part.isOutline && one.kind !== kindInOutline(labelValue(labels, METRIC_NAME), apply)) {
+      if (
+        part.isOutline &&
+        one.kind !== downsampledColumnFor(labelValue(labels, METRIC_NAME), apply)
+      ) {
         continue;
       }
       budget.charge(labelWork(labels) / 2);
@@ -174,19 +177,19 @@ export async function findSeries(
   budget: QueryBudget,
   check: (count: number) => void,
 ): Promise<readonly FoundSeries[]> {
-  const found = new Map<string, { readonly labels: Labels; readonly pieces: Piece[] }>();
+  const found = new Map<string, { readonly labels: Labels; readonly pieces: SeriesChunk[] }>();
   await visitSeries(parts, wanted, budget, (labels, piece) => {
     // A digest, because the key itself would be a second copy of all labels.
     const key = createHash('sha256').update(labelsKey(labels)).digest('base64');
     const known = found.get(key);
     if (known !== undefined) {
       known.pieces.push(piece);
-      return PIECE_BYTES;
+      return CHUNK_BYTES;
     }
     check(found.size + 1);
     found.set(key, { labels, pieces: [piece] });
     // The labels are slices of the text.
-    return PIECE_BYTES + 100 + 24 * labels.length;
+    return CHUNK_BYTES + 100 + 24 * labels.length;
   });
   return [...found.values()];
 }
@@ -202,7 +205,7 @@ export async function* storedSeries(
 ): AsyncGenerator<readonly StoredSeries[]> {
   const total = found.reduce((sum, series) => sum + samplesIn(series), 0);
   if (total > SAMPLES_LIMIT) {
-    throw new QuestionError(
+    throw new QueryError(
       `this reads ${total} samples of one peer, and ${SAMPLES_LIMIT} is the most: ask for a shorter time, or name more labels`,
     );
   }
@@ -244,7 +247,7 @@ async function readBatch(found: readonly FoundSeries[]): Promise<readonly Stored
           return { times: times.subarray(begin, until), values: values.subarray(begin - firstRow) };
         }),
       ),
-    ...(pieces.some(({ part }) => part.isOutline) && { lookbackMs: OUTLINE_LOOKBACK_MS }),
+    ...(pieces.some(({ part }) => part.isOutline) && { lookbackMs: DOWNSAMPLED_LOOKBACK_MS }),
   }));
 }
 

@@ -4,26 +4,26 @@ import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
-import { ANSWER_LIMIT_BYTES, ANSWER_LIMIT_MS } from './scrape-target.ts';
+import { RESPONSE_LIMIT_BYTES, SCRAPE_TIMEOUT_MS } from './scrape-target.ts';
 import type { Scrape, ScrapeAddress } from './scrape-target.ts';
 
 const HEADERS = {
   accept: 'text/plain;version=0.0.4, application/openmetrics-text;version=1.0.0;q=0.8, */*;q=0.1',
   'accept-encoding': 'identity',
   'user-agent': 'skein-metrics',
-  'x-prometheus-scrape-timeout-seconds': String(ANSWER_LIMIT_MS / 1_000),
+  'x-prometheus-scrape-timeout-seconds': String(SCRAPE_TIMEOUT_MS / 1_000),
 };
 
 /** How far from the end `# EOF` is looked for. */
 const TAIL_BYTES = 4_096;
 
 export const scrapeByHttp: Scrape = async (address, signal) => {
-  const deadline = abortWithin(signal, ANSWER_LIMIT_MS);
+  const deadline = abortWithin(signal, SCRAPE_TIMEOUT_MS);
   try {
     return ok(await bodyOf(await ask(address, deadline)));
   } catch (error) {
     if (!deadline.aborted || signal.aborted) return failed(asSkeinError(error));
-    const why = `it has not answered within ${ANSWER_LIMIT_MS / 1_000} s`;
+    const why = `it has not answered within ${SCRAPE_TIMEOUT_MS / 1_000} s`;
     return failed(new SkeinError('timeout', why));
   }
 };
@@ -61,11 +61,12 @@ async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
   for await (const chunk of answer as AsyncIterable<Buffer>) {
     const at = bytes;
     bytes += chunk.length;
-    if (bytes > ANSWER_LIMIT_BYTES) {
-      const most = ANSWER_LIMIT_BYTES / 1024 ** 2;
+    if (bytes > RESPONSE_LIMIT_BYTES) {
+      const most = RESPONSE_LIMIT_BYTES / 1024 ** 2;
       throw new SkeinError('too-large', `its answer is longer than ${most} MiB`);
     }
-    if (bytes > body.length) body = Buffer.concat([body], Math.min(2 * bytes, ANSWER_LIMIT_BYTES));
+    if (bytes > body.length)
+      body = Buffer.concat([body], Math.min(2 * bytes, RESPONSE_LIMIT_BYTES));
     chunk.copy(body, at);
   }
   const isOpenMetrics = headers['content-type']?.includes('openmetrics') === true;

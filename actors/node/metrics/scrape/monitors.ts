@@ -10,7 +10,11 @@ import {
   selectorOf,
   selectorOfLabels,
 } from '../../../kinds/values/label-selectors.ts';
-import { POD_MONITOR, reachOf, SERVICE_MONITOR } from '../../../objects/metrics/monitor-scope.ts';
+import {
+  POD_MONITOR,
+  monitoredNamespaces,
+  SERVICE_MONITOR,
+} from '../../../objects/metrics/monitor-scope.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { PATH_LIMIT } from './scrape-target.ts';
 import type { ScrapeProblem } from './scrape-target.ts';
@@ -105,7 +109,7 @@ function readMonitor(
     if (endpoints.length > ENDPOINTS_LIMIT) {
       return `it has too many endpoints, the limit is ${ENDPOINTS_LIMIT}`;
     }
-    const reach = reachOf(object);
+    const reach = monitoredNamespaces(object);
     return {
       name: `${metadata?.namespace}/${metadata?.name}`,
       reach: reach === 'all' ? reach : new Set(reach),

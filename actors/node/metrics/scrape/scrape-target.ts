@@ -33,8 +33,8 @@ export interface ScrapePlan {
 
 /** For the path of a target, with its query. */
 export const PATH_LIMIT = 4_096;
-export const ANSWER_LIMIT_MS = 10_000;
-export const ANSWER_LIMIT_BYTES = 10 * 1024 * 1024;
+export const SCRAPE_TIMEOUT_MS = 10_000;
+export const RESPONSE_LIMIT_BYTES = 10 * 1024 * 1024;
 
 /** A Buffer keeps the body off the heap until it is parsed. Errors: timeout, too-large, unavailable. */
 export type Scrape = (

@@ -16,7 +16,7 @@ const POD_TARGETS_LIMIT = 50;
 const POD_STEPS_LIMIT = 2_000;
 
 /** Where the ports of a pod are reachable on this machine. */
-export interface PodPlace {
+export interface PodScrapeAddress {
   readonly address: string;
   /** The port at that address. Undefined where the pod shares it with others, and has not declared the port. */
   readonly portFor: (containerPort: number) => number | undefined;
@@ -87,7 +87,7 @@ function wantedPorts(
 export function scrapeTargets(
   node: string,
   view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'podsOnNode'>,
-  placeOf: (podUid: string) => PodPlace | undefined,
+  placeOf: (podUid: string) => PodScrapeAddress | undefined,
 ): ScrapePlan {
   const monitors = monitorsIn(view);
   const targets: ScrapeTarget[] = [];

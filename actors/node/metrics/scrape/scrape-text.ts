@@ -59,7 +59,7 @@ function valueAt(text: string, from: number, end: number): number | undefined {
 }
 
 /** Copies a substring, which would otherwise keep the whole response in memory. */
-const apart = (text: string): string => Buffer.from(text, 'utf8').toString('utf8');
+const copyString = (text: string): string => Buffer.from(text, 'utf8').toString('utf8');
 
 export interface Exported extends Reading {
   readonly samples: number;
@@ -69,6 +69,7 @@ export interface Exported extends Reading {
 const SLICE_LENGTH = 128 * 1024;
 
 /** Yields where the caller may pause. Errors: invalid, with the line; too-large, with more than `samplesLimit` samples. */
+// oxlint-disable-next-line max-statements -- the inner loop of every scrape is faster without calls
 export function* readExported(
   text: string,
   table: SeriesTable,
@@ -142,7 +143,7 @@ export function* readExported(
     // series.
     if (problem !== undefined && table.isOwn) continue;
     if (problem !== undefined) return wrong(from, end, problem);
-    added.set(apart(said), value);
+    added.set(copyString(said), value);
   }
   const values = new Float64Array(known.length + added.size);
   values.set(known);
@@ -165,8 +166,13 @@ export function readDescriptions(text: string): readonly MetricDescription[] {
   )) {
     if (++comments > COMMENTS_LIMIT) break;
     if (name.length > HELP_LIMIT) continue;
-    const before = known.get(name) ?? { name: apart(name), type: 'unknown', help: '', unit: '' };
-    const said = apart(rest.trim().slice(0, HELP_LIMIT));
+    const before = known.get(name) ?? {
+      name: copyString(name),
+      type: 'unknown',
+      help: '',
+      unit: '',
+    };
+    const said = copyString(rest.trim().slice(0, HELP_LIMIT));
     const type = (TYPES.includes(said) ? said : 'unknown') as MetricDescription['type'];
     known.set(name, {
       ...before,

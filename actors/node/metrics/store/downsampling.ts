@@ -8,12 +8,12 @@ import type { PartSeries, SeriesPart } from './series-part.ts';
 import { metricNameOf } from './series-text.ts';
 import { createValueColumns, readValues } from './value-columns.ts';
 
-export const OUTLINE_STEP_MS = 600_000;
+export const DOWNSAMPLE_STEP_MS = 600_000;
 /** How many series are read at once. */
 const BATCH = 200;
 const KINDS = [COLUMN.mean, COLUMN.least, COLUMN.most] as const;
 
-interface Outlined {
+interface DownsampledSeries {
   readonly table: number;
   readonly text: string;
   readonly firstRow: number;
@@ -26,7 +26,7 @@ export function endsOfSteps(times: Float64Array): readonly number[] {
   const ends: number[] = [];
   let beginMs = times[0] ?? 0;
   times.forEach((atMs, row) => {
-    if (atMs - beginMs < OUTLINE_STEP_MS) return;
+    if (atMs - beginMs < DOWNSAMPLE_STEP_MS) return;
     ends.push(row);
     beginMs = atMs;
   });
@@ -49,16 +49,16 @@ export function summaryOf(values: Float64Array): Summary {
 }
 
 /** `parts` must be in the order of time. Undefined if there is nothing in them. */
-export async function outlineOf(
+export async function downsample(
   parts: readonly SeriesPart[],
 ): Promise<{ readonly times: Float64Array; readonly parts: Iterable<Uint8Array> } | undefined> {
   const columns = createValueColumns();
   const tables: SealedTable[] = [];
   const tableAt = new Map<string, number>();
-  const known = new Map<string, Outlined>();
+  const known = new Map<string, DownsampledSeries>();
   const rows: number[] = [];
 
-  const outlined = ({ table, text }: PartSeries): Outlined => {
+  const outlined = ({ table, text }: PartSeries): DownsampledSeries => {
     const tableKey = labelsKey(table.labels);
     const key = `${tableKey}\n${text}`;
     const found = known.get(key);
@@ -70,7 +70,7 @@ export async function outlineOf(
     known.set(key, one);
     return one;
   };
-  const append = ({ column }: Outlined, summary: Summary): void =>
+  const append = ({ column }: DownsampledSeries, summary: Summary): void =>
     summary.forEach((value, at) => columns.append(column + at, value));
 
   for (const part of parts) {
@@ -81,7 +81,7 @@ export async function outlineOf(
       for (const one of list.series) if (one.table.isOwn) own.push(one);
     }
     const ends = endsOfSteps(times);
-    const seen = new Set<Outlined>();
+    const seen = new Set<DownsampledSeries>();
     for (let first = 0; first < own.length; first += BATCH) {
       const batch = own.slice(first, first + BATCH);
       const packed = await part.load(batch);

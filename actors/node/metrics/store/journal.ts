@@ -19,14 +19,14 @@ const VALUES_LIMIT = 4 * 1024 * 1024;
 const [SLICE_SERIES, SLICE_BYTES] = [5_000, 1024 * 1024];
 
 /** How much of a head is in its journal. */
-export interface Told {
+export interface JournalCursor {
   readonly tables: number;
   readonly series: number;
 }
 
-export const NOTHING_TOLD: Told = { tables: 0, series: 0 };
+export const JOURNAL_START: JournalCursor = { tables: 0, series: 0 };
 
-export const toldAll = ({ tables, texts }: SeriesHead): Told => ({
+export const cursorAtEnd = ({ tables, texts }: SeriesHead): JournalCursor => ({
   tables: tables.length,
   series: texts.length,
 });
@@ -48,7 +48,7 @@ const bytesOf = (array: Uint32Array | Float64Array): Uint8Array =>
  */
 export function journalRecord(
   head: SeriesHead,
-  told: Told,
+  told: JournalCursor,
   atMs: number,
   row: Float64Array,
 ): Generator<void, Uint8Array> {

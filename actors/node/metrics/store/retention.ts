@@ -5,7 +5,7 @@
 /** Raw series, or downsampled ones (`outline`): the mean, minimum and maximum of each ten minutes. */
 export type FileKind = 'series' | 'outline';
 
-export interface KeptFile {
+export interface SeriesFile {
   readonly name: string;
   readonly kind: FileKind;
   /** Increasing. A downsampled file has the number of the last file that it was made from. */
@@ -17,18 +17,21 @@ export interface KeptFile {
 
 const DAY_MS = 24 * 3_600_000;
 /** Retention: how much time the files may cover before the oldest is deleted. */
-const KEPT_MS: Readonly<Record<FileKind, number>> = { series: 15 * DAY_MS, outline: 396 * DAY_MS };
+const RETENTION_MS: Readonly<Record<FileKind, number>> = {
+  series: 15 * DAY_MS,
+  outline: 396 * DAY_MS,
+};
 /** No file covers more, whatever the clock said while it was written. */
 const COVERED_LIMIT_MS: Readonly<Record<FileKind, number>> = {
   series: 3 * 3_600_000,
   outline: 2 * DAY_MS,
 };
 
-export const nameOfFile = ({ number, fromMs, untilMs, kind }: Omit<KeptFile, 'name' | 'bytes'>) =>
+export const nameOfFile = ({ number, fromMs, untilMs, kind }: Omit<SeriesFile, 'name' | 'bytes'>) =>
   `${String(number).padStart(8, '0')}_${fromMs}_${untilMs}.${kind}`;
 
 /** Undefined for other files. */
-export function readFileName(name: string): Omit<KeptFile, 'bytes'> | undefined {
+export function readFileName(name: string): Omit<SeriesFile, 'bytes'> | undefined {
   const [, number, fromMs, untilMs, kind] =
     /^(\d+)_(\d+)_(\d+)\.(series|outline)$/.exec(name) ?? [];
   if (kind === undefined) return undefined;
@@ -41,34 +44,34 @@ export function readFileName(name: string): Omit<KeptFile, 'bytes'> | undefined 
   };
 }
 
-const covered = ({ kind, fromMs, untilMs }: KeptFile): number =>
+const covered = ({ kind, fromMs, untilMs }: SeriesFile): number =>
   Math.min(COVERED_LIMIT_MS[kind], Math.max(0, untilMs - fromMs));
 
-const bytesOf = (files: readonly KeptFile[]): number =>
+const bytesOf = (files: readonly SeriesFile[]): number =>
   files.reduce((sum, { bytes }) => sum + bytes, 0);
 
-const newestFirst = (files: readonly KeptFile[], kind: FileKind): readonly KeptFile[] =>
+const newestFirst = (files: readonly SeriesFile[], kind: FileKind): readonly SeriesFile[] =>
   files.filter((file) => file.kind === kind).sort((a, b) => b.number - a.number);
 
 /**
  * The share of the budget for downsampled files. If they could use all of it, old ones would leave no space for new
  * data.
  */
-const OUTLINE_SHARE = 0.5;
+const DOWNSAMPLED_SHARE = 0.5;
 
 /** The files that are too old or over the budget. Downsampled files, which are small, are deleted last. */
 export function filesToDelete(
-  files: readonly KeptFile[],
+  files: readonly SeriesFile[],
   budgetBytes: number,
-): readonly KeptFile[] {
-  const gone: KeptFile[] = [];
+): readonly SeriesFile[] {
+  const gone: SeriesFile[] = [];
   let bytes = 0;
   for (const kind of ['outline', 'series'] as const) {
-    const mostBytes = kind === 'outline' ? OUTLINE_SHARE * budgetBytes : budgetBytes;
+    const mostBytes = kind === 'outline' ? DOWNSAMPLED_SHARE * budgetBytes : budgetBytes;
     let time = 0;
     let isOver = false;
     for (const file of newestFirst(files, kind)) {
-      isOver ||= time > KEPT_MS[kind] || bytes + file.bytes > mostBytes;
+      isOver ||= time > RETENTION_MS[kind] || bytes + file.bytes > mostBytes;
       if (isOver) gone.push(file);
       else bytes += file.bytes;
       time += covered(file);
@@ -78,8 +81,8 @@ export function filesToDelete(
 }
 
 /** The oldest files that add up to `bytes`, to free space on a full disk. */
-export function oldestFiles(files: readonly KeptFile[], bytes: number): readonly KeptFile[] {
-  const oldest: KeptFile[] = [];
+export function oldestFiles(files: readonly SeriesFile[], bytes: number): readonly SeriesFile[] {
+  const oldest: SeriesFile[] = [];
   let freed = 0;
   for (const file of newestFirst(files, 'series').toReversed()) {
     if (freed >= bytes) break;
@@ -93,15 +96,15 @@ export function oldestFiles(files: readonly KeptFile[], bytes: number): readonly
 const FULL = 0.8;
 
 /** About a day of files that are not downsampled yet. Empty until there are enough, or some are about to be deleted. */
-export function filesToOutline(
-  files: readonly KeptFile[],
+export function filesToDownsample(
+  files: readonly SeriesFile[],
   budgetBytes: number,
-): readonly KeptFile[] {
+): readonly SeriesFile[] {
   const outlines = newestFirst(files, 'outline');
   const last = outlines[0]?.number ?? -1;
   const waiting = newestFirst(files, 'series').filter(({ number }) => number > last);
   const isFull = bytesOf(waiting) >= FULL * (budgetBytes - bytesOf(outlines));
-  const day: KeptFile[] = [];
+  const day: SeriesFile[] = [];
   let time = 0;
   for (const file of waiting.toReversed()) {
     day.push(file);

@@ -9,7 +9,7 @@ import type { Disk, DiskFile } from '../../../../consensus/index.ts';
 
 import type { Logger } from '../../../../runtime/index.ts';
 import { filesToDelete, nameOfFile, oldestFiles, readFileName } from './retention.ts';
-import type { FileKind, KeptFile } from './retention.ts';
+import type { FileKind, SeriesFile } from './retention.ts';
 
 const PIECE_BYTES = 256 * 1024;
 const PART = '.part';
@@ -22,7 +22,7 @@ export interface SeriesFilesOptions {
 }
 
 export interface SeriesFiles {
-  readonly kept: () => readonly KeptFile[];
+  readonly kept: () => readonly SeriesFile[];
   /** Writes a file atomically, then enforces retention. */
   readonly write: (
     file: { readonly kind: FileKind; readonly number: number; readonly times: Float64Array },
@@ -45,7 +45,7 @@ export async function openSeriesFiles(
   const pathOf = (name: string): string => `${directory}/${name}`;
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
-  let kept: readonly KeptFile[] = await Promise.all(
+  let kept: readonly SeriesFile[] = await Promise.all(
     names
       .flatMap((name) => readFileName(name) ?? [])
       .map(async (file) => ({
@@ -62,7 +62,7 @@ export async function openSeriesFiles(
     else if (!Number.isNaN(number)) journals.push(number);
   }
 
-  const remove = async (gone: readonly KeptFile[]): Promise<void> => {
+  const remove = async (gone: readonly SeriesFile[]): Promise<void> => {
     for (const file of gone) {
       kept = kept.filter((one) => one !== file);
       await disk.remove(pathOf(file.name));

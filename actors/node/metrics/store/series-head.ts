@@ -49,7 +49,7 @@ export interface Reading {
 }
 
 /** A longer series counts as more than one. */
-const USUAL_LETTERS = 512;
+const CHARACTERS_PER_WEIGHT = 512;
 
 export const createSeriesHead = (): SeriesHead => ({
   times: [],
@@ -70,7 +70,7 @@ export function openTable(
 ): SeriesTable {
   const at = head.tableAt.get(key);
   if (at !== undefined) return head.tables[at]!;
-  const weight = Math.floor(key.length / USUAL_LETTERS);
+  const weight = Math.floor(key.length / CHARACTERS_PER_WEIGHT);
   const table: SeriesTable = { key, labels, isOwn, series: [], places: new Map(), weight };
   head.tableAt.set(key, head.tables.length);
   head.tables.push(table);
@@ -84,7 +84,8 @@ const NAME_LAST_FACTOR = 16;
 export const weightOf = (text: string): number =>
   Math.max(
     1,
-    (textBytes(text) * (leadingName(text) === undefined ? NAME_LAST_FACTOR : 1)) / USUAL_LETTERS,
+    (textBytes(text) * (leadingName(text) === undefined ? NAME_LAST_FACTOR : 1)) /
+      CHARACTERS_PER_WEIGHT,
   );
 
 export function addSeries(head: SeriesHead, table: SeriesTable, text: string): void {
@@ -112,7 +113,8 @@ export function layOut(head: SeriesHead, readings: readonly Reading[], ownLimit:
   let refused = 0;
   for (const { table, added } of readings) {
     for (const text of added) {
-      const isFull = head.texts.length >= ownLimit || head.letters >= ownLimit * USUAL_LETTERS;
+      const isFull =
+        head.texts.length >= ownLimit || head.letters >= ownLimit * CHARACTERS_PER_WEIGHT;
       if (table.isOwn && isFull) refused++;
       else addSeries(head, table, text);
     }

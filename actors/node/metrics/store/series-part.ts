@@ -1,7 +1,7 @@
 // A part of the metrics store: the open head, or one file. A query reads each part that overlaps its time range.
 
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
-import type { KeptFile } from './retention.ts';
+import type { SeriesFile } from './retention.ts';
 import { COLUMN, END_BYTES, readEnd, readIndex, readSeries } from './sealed-file.ts';
 import type { SealedIndex, SealedSeries, SealedTable } from './sealed-file.ts';
 import type { SeriesHead } from './series-head.ts';
@@ -60,8 +60,8 @@ export function headPart(head: SeriesHead): SeriesPart {
 export function filePart(
   disk: Disk,
   directory: string,
-  file: KeptFile,
-  damaged: (file: KeptFile, why: Error) => void,
+  file: SeriesFile,
+  damaged: (file: SeriesFile, why: Error) => void,
 ): SeriesPart {
   const open = (): Promise<DiskFile> => disk.open(`${directory}/${file.name}`, 'read');
   return {

@@ -10,11 +10,11 @@
 import { isDiskFull } from '../../../../consensus/index.ts';
 import type { Disk, DiskFile } from '../../../../consensus/index.ts';
 import type { Logger } from '../../../../runtime/index.ts';
-import { journalRecord, NOTHING_TOLD, replayJournal, toldAll } from './journal.ts';
-import type { Told } from './journal.ts';
-import { filesToOutline } from './retention.ts';
-import type { KeptFile } from './retention.ts';
-import { outlineOf } from './downsampling.ts';
+import { journalRecord, JOURNAL_START, replayJournal, cursorAtEnd } from './journal.ts';
+import type { JournalCursor } from './journal.ts';
+import { filesToDownsample } from './retention.ts';
+import type { SeriesFile } from './retention.ts';
+import { downsample } from './downsampling.ts';
 import { sealedHead } from './sealed-head.ts';
 import { appendRow, createSeriesHead, layOut, successorOf } from './series-head.ts';
 import type { Reading, SeriesHead } from './series-head.ts';
@@ -67,7 +67,7 @@ interface Journal {
   readonly number: number;
   readonly file: DiskFile | undefined;
   readonly bytes: number;
-  readonly told: Told;
+  readonly told: JournalCursor;
   /** A row is missing from the journal, so later rows would be misread. Journalling resumes with the next head. */
   readonly isBroken: boolean;
 }
@@ -76,7 +76,7 @@ const newJournal = (number: number): Journal => ({
   number,
   file: undefined,
   bytes: 0,
-  told: NOTHING_TOLD,
+  told: JOURNAL_START,
   isBroken: false,
 });
 
@@ -98,7 +98,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   let trouble: string | undefined;
 
   const told = new Set<string>();
-  const damaged = (file: KeptFile, why: Error): void => {
+  const damaged = (file: SeriesFile, why: Error): void => {
     // The file may just have been deleted by retention.
     if (told.has(file.name) || !files.kept().includes(file)) return;
     told.add(file.name);
@@ -107,7 +107,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       why: why.message,
     });
   };
-  const partOf = (file: KeptFile): SeriesPart => filePart(disk, directory, file, damaged);
+  const partOf = (file: SeriesFile): SeriesPart => filePart(disk, directory, file, damaged);
 
   const troubled = (error: unknown): void => {
     const why = (error as Error).message;
@@ -134,10 +134,10 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   };
 
   const drawOutline = async (): Promise<void> => {
-    const day = filesToOutline(files.kept(), options.budgetBytes);
+    const day = filesToDownsample(files.kept(), options.budgetBytes);
     const last = day.at(-1);
     if (last === undefined) return;
-    const outline = await outlineOf(day.map(partOf));
+    const outline = await downsample(day.map(partOf));
     if (outline === undefined) return;
     const { times, parts } = outline;
     await files.write({ kind: 'outline', number: last.number, times }, parts);
@@ -169,7 +169,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       journal = { ...journal, file };
       await file.write(journal.bytes, record);
       if (head.times.length % SYNC_ROWS === 0) await file.sync();
-      journal = { ...journal, bytes: journal.bytes + record.length, told: toldAll(head) };
+      journal = { ...journal, bytes: journal.bytes + record.length, told: cursorAtEnd(head) };
     } catch (error) {
       journal = { ...journal, isBroken: true };
       troubled(error);
@@ -186,7 +186,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       }
       if (number === journals.at(-1)) {
         head = left;
-        journal = { ...newJournal(number), bytes, told: toldAll(head) };
+        journal = { ...newJournal(number), bytes, told: cursorAtEnd(head) };
         continue;
       }
     } catch (error) {

@@ -19,7 +19,7 @@ const SLAB_BITS = 10;
 const SLAB_BLOCKS = 1 << SLAB_BITS;
 const LEADING_LIMIT = 31;
 /** The approximate cost of switching to another encoding. */
-const WAY_BITS = 11;
+const ENCODING_SWITCH_BITS = 11;
 
 /** The encoding of a column's last difference. */
 const [NO_WAY, BY_BITS, BY_DIGITS] = [0, 1, 2];
@@ -135,7 +135,7 @@ export function createValueColumns(): ValueColumns {
     const difference = differenceIn(befores[column]!, last, value);
     const width = 32 - Math.clz32(difference);
     const known = afters[column]!;
-    if (difference === 0 || width > known || known > width + WAY_BITS) return false;
+    if (difference === 0 || width > known || known > width + ENCODING_SWITCH_BITS) return false;
     put(column, 2, 2);
     put(column, difference, known);
     return true;
@@ -168,7 +168,7 @@ export function createValueColumns(): ValueColumns {
       ways[column] === BY_BITS &&
       leading >= befores[column]! &&
       trailing >= afters[column]! &&
-      64 - befores[column]! - afters[column]! <= width + WAY_BITS;
+      64 - befores[column]! - afters[column]! <= width + ENCODING_SWITCH_BITS;
     if (isAgain) {
       put(column, 2, 2);
       return putBits(column, highest, lowest);

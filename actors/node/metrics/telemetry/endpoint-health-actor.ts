@@ -12,7 +12,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 const PAUSED_LIMIT = 1_024;
 
 /** A pod that never reports, for example because it was deleted meanwhile, must not block traffic to all others. */
-const START_LIMIT_MS = 10_000;
+const START_TIMEOUT_MS = 10_000;
 
 export interface EndpointHealthOptions {
   /** The name of this peer's Node. */
@@ -72,19 +72,19 @@ export const endpointHealthActor: Actor<
       return state;
     }
     if (message.type === 'listed') {
-      if (state.heard !== undefined) ctx.after('limit', START_LIMIT_MS, { type: 'started' });
+      if (state.heard !== undefined) ctx.after('limit', START_TIMEOUT_MS, { type: 'started' });
       return state;
     }
     if (message.type === 'current') {
       state.isViewCurrent = true;
-      tellStarted(state, ctx);
+      announceStarted(state, ctx);
       return state;
     }
     if (message.type === 'serves') {
       const { uid, isServing } = message;
       if (state.heard?.has(uid) === false) {
         state.heard.add(uid);
-        tellStarted(state, ctx);
+        announceStarted(state, ctx);
       }
       if (isServing === !paused.has(uid)) return state;
       paused.delete(uid);
@@ -110,7 +110,7 @@ const podsOf = (slice: ObjectChange['object']): readonly string[] =>
   );
 
 /** Announces the start once all local pods behind a Service have reported. The last pod's state is published first. */
-function tellStarted(
+function announceStarted(
   { heard, isViewCurrent, view, node }: EndpointHealthState,
   ctx: Context<EndpointHealthMessage>,
 ): void {

@@ -3,7 +3,7 @@
 import type { Actor } from '../../../../runtime/index.ts';
 import type { Histogram } from './peer/histogram.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const SAMPLE_INTERVAL_MS = 1_000;
 
 export interface EventLoopOptions {
   /** A histogram of the delays in seconds. */
@@ -17,13 +17,13 @@ interface EventLoopState extends EventLoopOptions {
 
 export const eventLoopActor: Actor<EventLoopMessage, EventLoopState, EventLoopOptions> = {
   start: (options, ctx) => {
-    ctx.after('look', LOOK_EVERY_MS, { type: 'look' });
-    return { ...options, dueMs: ctx.clock.monotonicMs() + LOOK_EVERY_MS };
+    ctx.after('look', SAMPLE_INTERVAL_MS, { type: 'look' });
+    return { ...options, dueMs: ctx.clock.monotonicMs() + SAMPLE_INTERVAL_MS };
   },
   receive: (state, _message, ctx) => {
     const nowMs = ctx.clock.monotonicMs();
     state.lags.observe(Math.max(0, nowMs - state.dueMs) / 1_000);
-    ctx.after('look', LOOK_EVERY_MS, { type: 'look' });
-    return { ...state, dueMs: nowMs + LOOK_EVERY_MS };
+    ctx.after('look', SAMPLE_INTERVAL_MS, { type: 'look' });
+    return { ...state, dueMs: nowMs + SAMPLE_INTERVAL_MS };
   },
 };

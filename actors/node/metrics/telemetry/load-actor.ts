@@ -2,9 +2,9 @@
 
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor } from '../../../../runtime/index.ts';
-import { tellIntervalMs } from './publish-interval.ts';
+import { publishIntervalMs } from './publish-interval.ts';
 
-const MEASURE_EVERY_MS = 5_000;
+const MEASURE_INTERVAL_MS = 5_000;
 /** The load is rounded to this step, and published again only when it changed by more than one step. */
 const step = 0.05;
 
@@ -28,7 +28,7 @@ export interface LoadOptions {
   readonly mesh: Pick<Mesh, 'setFacts' | 'members'>;
 }
 
-interface Told {
+interface PublishedLoad {
   readonly load: Load;
   readonly held: Held | undefined;
   readonly atMs: number;
@@ -36,7 +36,7 @@ interface Told {
 
 type LoadMessage = { readonly type: 'measure' };
 interface LoadState extends LoadOptions {
-  readonly told: Told | undefined;
+  readonly told: PublishedLoad | undefined;
 }
 
 const rounded = (fraction: number): number =>
@@ -56,14 +56,14 @@ export const loadActor: Actor<LoadMessage, LoadState, LoadOptions> = {
     return { ...options, told: undefined };
   },
   receive: (state, _message, ctx) => {
-    ctx.after('measure', MEASURE_EVERY_MS, { type: 'measure' });
+    ctx.after('measure', MEASURE_INTERVAL_MS, { type: 'measure' });
     const { told, mesh } = state;
     const atMs = ctx.clock.monotonicMs();
     const load = state.measure();
     const held = state.allocated();
     const isNew = told === undefined || hasMoved(told.load, load) || !isSameHeld(told.held, held);
     const restMs =
-      told === undefined ? 0 : told.atMs + tellIntervalMs(mesh.members().length) - atMs;
+      told === undefined ? 0 : told.atMs + publishIntervalMs(mesh.members().length) - atMs;
     if (!isNew || restMs > 0) return state;
     mesh.setFacts({
       load: { cpu: rounded(load.cpu), memory: rounded(load.memory) },

@@ -5,7 +5,7 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Objects } from '../../../objects/objects.ts';
 
-const READ_EVERY_MS = 60_000;
+const READ_INTERVAL_MS = 60_000;
 
 export interface PriceOptions {
   readonly name: string;
@@ -40,7 +40,7 @@ export const priceActor: Actor<PriceMessage, PriceOptions, PriceOptions> = {
       ctx.log.warn('the price of this machine is not renewed', { why });
     switch (message.type) {
       case 'look':
-        ctx.after('look', READ_EVERY_MS, { type: 'look' });
+        ctx.after('look', READ_INTERVAL_MS, { type: 'look' });
         ctx.run(options.read, (outcome) => ({ type: 'read', outcome }));
         return options;
       case 'read':

@@ -8,7 +8,7 @@ const steps: readonly (readonly [peers: number, intervalMs: number])[] = [
 ];
 
 /** Beyond the last step the time grows in proportion, so that a peer gets about 33 reports a second in total. */
-export function tellIntervalMs(peers: number): number {
+export function publishIntervalMs(peers: number): number {
   let [fromPeers, fromMs] = steps[0]!;
   for (const [toPeers, toMs] of steps) {
     if (peers <= toPeers) {

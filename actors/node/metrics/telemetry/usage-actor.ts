@@ -4,35 +4,35 @@
 //   every 30 s --> sample          a request --> fresh? --- yes --> answered
 //                                                   \-- no --> sample --> answered
 
-import { doorOf, ok, question } from '../../../../runtime/index.ts';
+import { receiverChecksOf, ok, question } from '../../../../runtime/index.ts';
 import type { Actor, ActorRef, Context, Result, Protocol } from '../../../../runtime/index.ts';
 import type { MachineState } from '../../../objects/containers/machine-state.ts';
 import { usageBetween } from './usage-report.ts';
 import type { UsageReport, UsageSample } from './usage-report.ts';
 
-const SAMPLE_MS = 30_000;
+const SAMPLE_INTERVAL_MS = 30_000;
 /** The oldest sample that a response may use. A shorter window would mostly show random peaks. */
 export const FRESH_MS = 5_000;
 /** The metrics collector supplies samples about this often. While it does, this actor takes none. */
-const TOLD_MS = SAMPLE_MS + 10_000;
+const SUPPLIED_SAMPLE_TIMEOUT_MS = SAMPLE_INTERVAL_MS + 10_000;
 /** The time until the second sample, since a single one shows no use. */
 const SECOND_MS = 1_000;
 /** The most waiting requests; further ones get no response. */
 const WAITING_LIMIT = 1_000;
 
-interface UsageQuestion {
+interface UsageRequest {
   readonly type: 'usage';
   readonly replyTo: ActorRef<UsageReport>;
 }
 
-export const usageProtocol: Protocol<UsageQuestion> = {
+export const usageProtocol: Protocol<UsageRequest> = {
   path: 'usage',
   lane: 'control',
   messages: { usage: { faultOf: question() } },
 };
 
 export type UsageMessage =
-  | UsageQuestion
+  | UsageRequest
   /** Another part of this peer has taken a sample, so this actor need not. */
   | { readonly type: 'told'; readonly sample: UsageSample }
   | { readonly type: 'sample' }
@@ -53,7 +53,7 @@ interface UsageState extends UsageOptions {
 type Doing = Context<UsageMessage>;
 
 export const usageActor: Actor<UsageMessage, UsageState, UsageOptions> = {
-  ...doorOf(usageProtocol),
+  ...receiverChecksOf(usageProtocol),
   start: (options, ctx) => {
     ctx.self.tell({ type: 'sample' });
     return { ...options, newest: undefined, usage: undefined, isSampling: false, waiting: [] };
@@ -63,11 +63,11 @@ export const usageActor: Actor<UsageMessage, UsageState, UsageOptions> = {
       case 'sample':
         return sample(state, ctx);
       case 'sampled':
-        return sampled(state, message.outcome, ctx);
+        return handleSampled(state, message.outcome, ctx);
       case 'told':
         return told(state, message.sample, ctx);
       case 'usage':
-        return asked(state, message.replyTo, ctx);
+        return handleRequest(state, message.replyTo, ctx);
     }
   },
 };
@@ -89,10 +89,10 @@ function sample(state: UsageState, ctx: Doing): UsageState {
   return { ...state, isSampling: true };
 }
 
-function sampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doing): UsageState {
+function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doing): UsageState {
   const { newest, waiting } = state;
   const isFirst = newest === undefined;
-  ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_MS, { type: 'sample' });
+  ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_INTERVAL_MS, { type: 'sample' });
   if (!outcome.ok) {
     ctx.log.warn('what pods use cannot be read', { why: outcome.error.message });
     return { ...state, isSampling: false, waiting: [] };
@@ -107,12 +107,12 @@ function sampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doing): U
 function told(state: UsageState, sample: UsageSample, ctx: Doing): UsageState {
   const { newest, isSampling } = state;
   if (isSampling || (newest !== undefined && sample.atMs - newest.atMs < SECOND_MS)) return state;
-  const next = sampled(state, ok(sample), ctx);
-  if (newest !== undefined) ctx.after('sample', TOLD_MS, { type: 'sample' });
+  const next = handleSampled(state, ok(sample), ctx);
+  if (newest !== undefined) ctx.after('sample', SUPPLIED_SAMPLE_TIMEOUT_MS, { type: 'sample' });
   return next;
 }
 
-function asked(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: Doing): UsageState {
+function handleRequest(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: Doing): UsageState {
   const { newest, usage, waiting } = state;
   const isFresh = newest !== undefined && ctx.clock.monotonicMs() - newest.atMs < FRESH_MS;
   if (isFresh && usage !== undefined) {

@@ -9,13 +9,13 @@ import { readUsageReport } from './usage-report.ts';
 import type { UsageReport } from './usage-report.ts';
 
 /** The time limit for an answer, with a link that must be opened and a new sample. */
-const ANSWER_LIMIT_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 /** The most peers asked at once; in a large cluster most links must first be opened. */
-const ASKED_LIMIT = 64;
+const CONCURRENT_PEERS_LIMIT = 64;
 
 type ContainerUsage = UsageReport['containers'][number];
 
-export interface CollectionParts {
+export interface UsageCollectionDependencies {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly mesh: Pick<Mesh, 'memberNamed'>;
   readonly clock: Clock;
@@ -26,7 +26,11 @@ interface Question {
   readonly type: 'usage';
 }
 
-export function createUsageCollection({ system, mesh, clock }: CollectionParts): UsageCollection {
+export function createUsageCollection({
+  system,
+  mesh,
+  clock,
+}: UsageCollectionDependencies): UsageCollection {
   const known = new Map<string, { readonly untilMs: number; readonly usage: NodeUsage }>();
   const asking = createSingleFlight<NodeUsage | undefined>();
 
@@ -39,7 +43,7 @@ export function createUsageCollection({ system, mesh, clock }: CollectionParts):
     const answer = await system.ask<Question, UsageReport>(
       ref,
       (replyTo) => ({ type: 'usage', replyTo }),
-      ANSWER_LIMIT_MS,
+      REQUEST_TIMEOUT_MS,
     );
     const report = answer.ok ? readUsageReport(answer.value) : undefined;
     if (report === undefined) return undefined;
@@ -65,7 +69,7 @@ export function createUsageCollection({ system, mesh, clock }: CollectionParts):
           if (usage !== undefined) found.set(node, usage);
         }
       };
-      await Promise.all(Array.from({ length: ASKED_LIMIT }, askInTurn));
+      await Promise.all(Array.from({ length: CONCURRENT_PEERS_LIMIT }, askInTurn));
       return found;
     },
   };

@@ -6,8 +6,8 @@ import { dnsAddressOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { DnsSockets } from './dns-sockets.ts';
-import { createNameForwarder } from './dns-forwarder.ts';
-import { createNameServer } from './dns-server.ts';
+import { createDnsForwarder } from './dns-forwarder.ts';
+import { createDnsServer } from './dns-server.ts';
 import { upstreamServers } from './upstream-servers.ts';
 import type { MachineResolvers } from './upstream-servers.ts';
 
@@ -48,7 +48,7 @@ export const dnsActor: Actor<DnsMessage, DnsState, DnsOptions> = {
   },
   receive: (state, message, ctx) => {
     if (message.type === 'open') listen(state, ctx);
-    else opened(state, message.outcome, ctx);
+    else handleOpened(state, message.outcome, ctx);
     return state;
   },
   stopped: ({ open }) => open?.close(),
@@ -65,9 +65,9 @@ function listen(state: DnsState, ctx: Context<DnsMessage>): void {
   }
   const servers = (): readonly string[] => upstreamServers(resolvers(), own);
   const { clock, random } = ctx;
-  const forward = createNameForwarder({ exchange, servers, clock, random });
+  const forward = createDnsForwarder({ exchange, servers, clock, random });
   const ranges = [...network.services, ...network.pods];
-  const answer = createNameServer({ view, forward, ranges });
+  const answer = createDnsServer({ view, forward, ranges });
   ctx.run<Open>(
     async (signal) => {
       const opening = await sockets.listen(address, answer);
@@ -79,7 +79,7 @@ function listen(state: DnsState, ctx: Context<DnsMessage>): void {
   );
 }
 
-function opened(state: DnsState, outcome: Result<Open>, ctx: Context<DnsMessage>): void {
+function handleOpened(state: DnsState, outcome: Result<Open>, ctx: Context<DnsMessage>): void {
   if (outcome.ok) {
     state.open = outcome.value;
     state.isRefused = false;

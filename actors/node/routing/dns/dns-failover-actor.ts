@@ -1,29 +1,29 @@
 // The actor for DNS failover: tells the kernel which machines answer queries while this peer is down.
 
 import type { Actor } from '../../../../runtime/index.ts';
-import type { PacketRules } from '../nftables/ruleset.ts';
+import type { Ruleset } from '../nftables/ruleset.ts';
 import { tunnelAddress } from '../pod-network/route-plan.ts';
-import type { PodWays } from '../pod-network/pod-paths.ts';
-import { nameChanges } from './dns-rules.ts';
+import type { PodPaths } from '../pod-network/pod-paths.ts';
+import { dnsRuleChanges } from './dns-rules.ts';
 
-export interface NameReliefOptions {
+export interface DnsFailoverOptions {
   /** The name of this peer's Node. */
   readonly node: string;
   /** The address of the cluster's DNS server. */
   readonly address: string;
-  readonly ways: PodWays;
-  readonly rules: PacketRules;
+  readonly ways: PodPaths;
+  readonly rules: Ruleset;
 }
 
-export interface NameReliefMessage {
+export interface DnsFailoverMessage {
   readonly type: 'changed';
 }
 
-interface NameReliefState extends NameReliefOptions {
+interface DnsFailoverState extends DnsFailoverOptions {
   readonly stop: () => void;
 }
 
-export const nameReliefActor: Actor<NameReliefMessage, NameReliefState, NameReliefOptions> = {
+export const dnsFailoverActor: Actor<DnsFailoverMessage, DnsFailoverState, DnsFailoverOptions> = {
   start: (options, ctx) => {
     const changed = (): void => ctx.self.tell({ type: 'changed' });
     changed();
@@ -38,7 +38,7 @@ export const nameReliefActor: Actor<NameReliefMessage, NameReliefState, NameReli
       ranges.map(tunnelAddress),
     );
     for (const family of ['ip', 'ip6'] as const) {
-      rules.change(family, nameChanges(family, address, others));
+      rules.change(family, dnsRuleChanges(family, address, others));
     }
     return state;
   },

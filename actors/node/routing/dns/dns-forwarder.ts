@@ -7,27 +7,27 @@
 
 import type { Clock, Random } from '../../../../runtime/index.ts';
 import { hasAnswers, isReplyTo, RCODE, rcodeOf } from './dns-message.ts';
-import type { AnswerQuestion, DnsSockets } from './dns-sockets.ts';
-import { createFairPlaces } from './fair-slots.ts';
+import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
+import { createFairSlots } from './fair-slots.ts';
 import { createServerHealth } from './server-health.ts';
 
 /** The limit on concurrent queries, shared among clients; further queries get an error immediately. */
-const UNDER_WAY_LIMIT = 500;
+const IN_FLIGHT_LIMIT = 500;
 /** The same number as other resolvers use. */
 const SERVERS_LIMIT = 3;
 /** A single server is asked more than once, since datagrams get lost. */
-const TRIES_LEAST = 3;
+const MIN_ATTEMPTS = 3;
 
 /** After this time without an answer the next server is asked, too. */
-const NEXT_MS = 400;
+const NEXT_SERVER_DELAY_MS = 400;
 /** After this time a server counts as unresponsive. */
-const PATIENCE_MS = 1_500;
+const SERVER_TIMEOUT_MS = 1_500;
 /** Clients retry after 5 s, and should have been told by then that no server answers. */
-const DEADLINE_MS = 4_000;
+const QUERY_TIMEOUT_MS = 4_000;
 
 /** After these response codes, the next server is queried. */
-const SHRUGS: ReadonlySet<number> = new Set([RCODE.failed, RCODE.unknown, RCODE.refused]);
-const isShrug = (reply: Buffer): boolean => SHRUGS.has(rcodeOf(reply));
+const RETRYABLE_RCODES: ReadonlySet<number> = new Set([RCODE.failed, RCODE.unknown, RCODE.refused]);
+const isRetryableReply = (reply: Buffer): boolean => RETRYABLE_RCODES.has(rcodeOf(reply));
 
 export interface ForwarderOptions {
   readonly exchange: DnsSockets['exchange'];
@@ -37,7 +37,7 @@ export interface ForwarderOptions {
   readonly random: Random;
 }
 
-interface Try {
+interface Attempt {
   readonly server: string;
   /** `silent`: it may still answer, but is not waited for. */
   state: 'planned' | 'asked' | 'silent' | 'over';
@@ -45,10 +45,10 @@ interface Try {
 }
 
 /** The reply to send now, given the state of all attempts; undefined while an attempt must still be waited for. */
-function verdictOf(tries: readonly Try[]): Buffer | undefined {
-  const isWaitedFor = ({ state }: Try): boolean => state === 'planned' || state === 'asked';
+function chooseReply(tries: readonly Attempt[]): Buffer | undefined {
+  const isWaitedFor = ({ state }: Attempt): boolean => state === 'planned' || state === 'asked';
   const said = tries.find(({ server, reply }, index) => {
-    if (reply === undefined || isShrug(reply)) return false;
+    if (reply === undefined || isRetryableReply(reply)) return false;
     const before = tries.slice(0, index).filter((one) => one.server !== server);
     return hasAnswers(reply) || !before.some(isWaitedFor);
   });
@@ -57,16 +57,16 @@ function verdictOf(tries: readonly Try[]): Buffer | undefined {
 }
 
 /** Undefined when no server answered. */
-export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
+export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
   const { exchange, servers, clock, random } = options;
   const health = createServerHealth();
-  const places = createFairPlaces(UNDER_WAY_LIMIT);
+  const places = createFairSlots(IN_FLIGHT_LIMIT);
 
   /** Calls `heard` when the server has answered, failed or timed out. */
-  const send = (one: Try, question: Buffer, isDatagram: boolean, heard: () => void): void => {
+  const send = (one: Attempt, question: Buffer, isDatagram: boolean, heard: () => void): void => {
     const { server } = one;
     one.state = 'asked';
-    const patience = clock.setTimer(PATIENCE_MS, () => {
+    const patience = clock.setTimer(SERVER_TIMEOUT_MS, () => {
       one.state = 'silent';
       health.note(server, true, clock.monotonicMs());
       heard();
@@ -94,8 +94,8 @@ export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
       const order = health.sorted(servers().slice(0, SERVERS_LIMIT));
       if (order.length === 0) return resolve(undefined);
       const tries = Array.from(
-        { length: Math.max(order.length, TRIES_LEAST) },
-        (_, index): Try => ({
+        { length: Math.max(order.length, MIN_ATTEMPTS) },
+        (_, index): Attempt => ({
           server: order[index % order.length]!,
           state: 'planned',
           reply: undefined,
@@ -108,13 +108,13 @@ export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
         resolve(reply);
       };
       const isHopeless = order.every(health.isSilent);
-      const deadline = clock.setTimer(isHopeless ? PATIENCE_MS : DEADLINE_MS, () =>
+      const deadline = clock.setTimer(isHopeless ? SERVER_TIMEOUT_MS : QUERY_TIMEOUT_MS, () =>
         finish(undefined),
       );
-      const start = (one: Try | undefined): void => {
+      const start = (one: Attempt | undefined): void => {
         if (one === undefined || isDone) return;
         const next = (): void => start(tries.find(({ state }) => state === 'planned'));
-        const later = clock.setTimer(NEXT_MS, next);
+        const later = clock.setTimer(NEXT_SERVER_DELAY_MS, next);
         send(one, question, isDatagram, () => {
           if (isDone) return;
           if (one.state === 'over') {
@@ -124,7 +124,7 @@ export function createNameForwarder(options: ForwarderOptions): AnswerQuestion {
             );
             for (const each of same) each.state = 'over';
           }
-          const reply = verdictOf(tries);
+          const reply = chooseReply(tries);
           if (reply !== undefined || tries.every(({ state }) => state === 'over')) finish(reply);
           else if (one.state === 'over') {
             later.cancel();

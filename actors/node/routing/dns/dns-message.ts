@@ -33,7 +33,7 @@ const RECURSION_DESIRED = 0x0100;
 const RECURSION_AVAILABLE = 0x0080;
 
 /** A valid query. */
-export interface Asked {
+export interface DnsQuery {
   readonly id: number;
   readonly isRecursive: boolean;
   /** In lower case, without a trailing dot; '' for the root. */
@@ -46,18 +46,18 @@ export interface Asked {
   readonly hasExtension: boolean;
 }
 
-export interface Outcome {
+export interface DnsOutcome {
   readonly rcode: number;
   readonly answers: readonly Answer[];
   readonly authorities: readonly Answer[];
 }
 
 /** The immediate reply to an invalid query; undefined when there must be none. */
-export type Reading =
-  | { readonly type: 'asked'; readonly asked: Asked }
+export type ParsedQuery =
+  | { readonly type: 'asked'; readonly asked: DnsQuery }
   | { readonly type: 'refused'; readonly reply: Buffer | undefined };
 
-export function readQuestion(message: Buffer, isDatagram: boolean): Reading {
+export function readQuestion(message: Buffer, isDatagram: boolean): ParsedQuery {
   if (message.length < HEADER_BYTES) return { type: 'refused', reply: undefined };
   const flags = message.readUInt16BE(2);
   // An answer must never be answered, or two servers would do so for ever.
@@ -102,7 +102,7 @@ function readSection(message: Buffer): { question: Question; end: number } | und
   }
 }
 
-function refusal(message: Buffer, rcode: number): Reading {
+function refusal(message: Buffer, rcode: number): ParsedQuery {
   const reply = Buffer.alloc(HEADER_BYTES);
   reply.writeUInt16BE(message.readUInt16BE(0), 0);
   reply.writeUInt16BE(IS_REPLY | (message.readUInt16BE(2) & OPCODE) | rcode, 2);
@@ -110,7 +110,7 @@ function refusal(message: Buffer, rcode: number): Reading {
 }
 
 /** As many answers as fit; if some are missing, the client asks again over TCP. */
-export function printReply(asked: Asked, { rcode, answers, authorities }: Outcome): Buffer {
+export function printReply(asked: DnsQuery, { rcode, answers, authorities }: DnsOutcome): Buffer {
   const extension = asked.hasExtension ? [printExtension()] : [];
   let room = asked.mostBytes - HEADER_BYTES - asked.section.length - extension.length * OPT_BYTES;
   const fitting = (records: readonly Answer[]): readonly Buffer[] => {
@@ -137,7 +137,7 @@ export function printReply(asked: Asked, { rcode, answers, authorities }: Outcom
 }
 
 /** Most records have the name of the question, which a two-byte compression pointer can refer to. */
-function printRecord({ name }: Asked, record: Answer): Buffer {
+function printRecord({ name }: DnsQuery, record: Answer): Buffer {
   if (record.name !== name) return encode({ answers: [record] }).subarray(HEADER_BYTES);
   const nameless = encode({ answers: [{ ...record, name: '.' }] }).subarray(HEADER_BYTES + 1);
   return Buffer.concat([Buffer.from([0xc0, HEADER_BYTES]), nameless]);

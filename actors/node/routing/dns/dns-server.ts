@@ -17,43 +17,47 @@ import {
   readReply,
   startOfAuthority,
 } from './dns-message.ts';
-import type { Asked, Outcome } from './dns-message.ts';
-import type { AnswerQuestion } from './dns-sockets.ts';
-import { addressAsked, isWithin, namesOf } from './reverse-names.ts';
+import type { DnsQuery, DnsOutcome } from './dns-message.ts';
+import type { DnsQueryHandler } from './dns-sockets.ts';
+import { parseReverseName, isWithin, namesOf } from './reverse-names.ts';
 
 /** The longest CNAME chain. */
 const ALIASES_LIMIT = 8;
 
-export interface NameServerParts {
+export interface DnsServerDependencies {
   readonly view: NameView;
   /** The ranges of Services and pods: no other server knows names for these addresses. */
   readonly ranges: readonly string[];
-  readonly forward: AnswerQuestion;
+  readonly forward: DnsQueryHandler;
 }
 
 /** What the cluster knows about a name; undefined for names outside of its domain. */
-interface Found {
+interface ClusterLookup {
   readonly zone: string;
   /** Undefined when the name does not exist. */
   readonly records: readonly ClusterRecord[] | undefined;
 }
 
-function find({ view, ranges }: NameServerParts, name: string): Found | undefined {
+function find({ view, ranges }: DnsServerDependencies, name: string): ClusterLookup | undefined {
   if (name === CLUSTER_DOMAIN || name.endsWith(`.${CLUSTER_DOMAIN}`)) {
     const labels = name.split('.').slice(0, -CLUSTER_DOMAIN.split('.').length);
     return { zone: CLUSTER_DOMAIN, records: recordsAt(labels, view) };
   }
-  const asked = addressAsked(name);
+  const asked = parseReverseName(name);
   if (asked === undefined) return undefined;
   const names = namesOf(asked.address, view);
   if (names === undefined && !isWithin(asked.address, ranges)) return undefined;
   return { zone: asked.zone, records: names?.map((data) => ({ type: 'PTR', data })) };
 }
 
-export function createNameServer(parts: NameServerParts): AnswerQuestion {
+export function createDnsServer(parts: DnsServerDependencies): DnsQueryHandler {
   const { forward } = parts;
   /** Asks another server for the target of an alias. */
-  const askAbout = async (name: string, type: Asked['type'], client: string): Promise<Outcome> => {
+  const askAbout = async (
+    name: string,
+    type: DnsQuery['type'],
+    client: string,
+  ): Promise<DnsOutcome> => {
     const question = printQuestion(name, type);
     let reply = await forward(question, true, client);
     if (reply !== undefined && isTruncated(reply)) reply = await forward(question, false, client);
@@ -64,9 +68,9 @@ export function createNameServer(parts: NameServerParts): AnswerQuestion {
 
   /** Undefined when the name is outside of the cluster's domain. */
   const resolve = async (
-    { name, type, id }: Asked,
+    { name, type, id }: DnsQuery,
     client: string,
-  ): Promise<Outcome | undefined> => {
+  ): Promise<DnsOutcome | undefined> => {
     const aliases: Answer[] = [];
     let current = name;
     while (aliases.length <= ALIASES_LIMIT) {
@@ -87,7 +91,7 @@ export function createNameServer(parts: NameServerParts): AnswerQuestion {
       const isAboutZone = type === 'SOA' && current === zone;
       const answers = isAboutZone
         ? [startOfAuthority(zone)]
-        : turned(wanted, id).map((record) => answerOf(current, record));
+        : rotate(wanted, id).map((record) => answerOf(current, record));
       return {
         rcode: records === undefined ? RCODE.noSuchName : RCODE.ok,
         answers: [...aliases, ...answers],
@@ -103,13 +107,13 @@ export function createNameServer(parts: NameServerParts): AnswerQuestion {
     const { asked } = reading;
     const outcome = await resolve(asked, client);
     if (outcome !== undefined) return printReply(asked, outcome);
-    const failure: Outcome = { rcode: RCODE.failed, answers: [], authorities: [] };
+    const failure: DnsOutcome = { rcode: RCODE.failed, answers: [], authorities: [] };
     return (await forward(question, isDatagram, client)) ?? printReply(asked, failure);
   };
 }
 
 /** Rotates the addresses, because many clients use only the first one. */
-function turned<T>(records: readonly T[], by: number): readonly T[] {
+function rotate<T>(records: readonly T[], by: number): readonly T[] {
   const first = records.length === 0 ? 0 : by % records.length;
   return [...records.slice(first), ...records.slice(0, first)];
 }

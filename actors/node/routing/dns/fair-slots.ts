@@ -3,12 +3,12 @@
 // A client may hold as many slots as are free: one alone gets half of them, two get a third each. So there is always
 // a slot for the next client.
 
-export interface FairPlaces {
+export interface FairSlots {
   /** Returns a function that releases the slot; undefined if this client may not have another slot now. */
   readonly take: (client: string) => (() => void) | undefined;
 }
 
-export function createFairPlaces(limit: number): FairPlaces {
+export function createFairSlots(limit: number): FairSlots {
   const taken = new Map<string, number>();
   let all = 0;
   const change = (client: string, by: number): void => {

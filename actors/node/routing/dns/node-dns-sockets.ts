@@ -7,19 +7,19 @@ import type { Socket } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { socketErrorCode } from '../tcp-proxy-listener.ts';
-import type { AnswerQuestion, DnsSockets } from './dns-sockets.ts';
-import { createFairPlaces } from './fair-slots.ts';
+import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
+import { createFairSlots } from './fair-slots.ts';
 
 const PORT = 53;
 /** Limits for TCP: query size, concurrent queries, connections shared among all clients, and idle time. */
 const QUESTION_LIMIT = 4_096;
 const PENDING_LIMIT = 16;
 const STREAMS_LIMIT = 256;
-const IDLE_MS = 10_000;
+const IDLE_TIMEOUT_MS = 10_000;
 /** How long one server has to answer. */
-const EXCHANGE_MS = 4_000;
+const EXCHANGE_TIMEOUT_MS = 4_000;
 
-export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_MS): DnsSockets {
+export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_TIMEOUT_MS): DnsSockets {
   return {
     listen: async (address, answer) => {
       const datagrams = await openDatagrams(address, port, answer);
@@ -48,7 +48,7 @@ const refused = (at: string, error: NodeJS.ErrnoException): Result<never> =>
 function openDatagrams(
   address: string,
   port: number,
-  answer: AnswerQuestion,
+  answer: DnsQueryHandler,
 ): Promise<Result<DatagramSocket>> {
   return new Promise((resolve) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
@@ -85,10 +85,10 @@ function trySend(socket: DatagramSocket, reply: Buffer, port: number, address: s
 function openStreams(
   address: string,
   port: number,
-  answer: AnswerQuestion,
+  answer: DnsQueryHandler,
 ): Promise<Result<{ readonly close: () => void }>> {
   return new Promise((resolve) => {
-    const places = createFairPlaces(STREAMS_LIMIT);
+    const places = createFairSlots(STREAMS_LIMIT);
     const server = createServer((socket) => {
       const leave = places.take(socket.remoteAddress ?? '');
       socket.on('error', () => socket.destroy());
@@ -97,7 +97,7 @@ function openStreams(
         return;
       }
       socket.on('close', leave);
-      socket.setTimeout(IDLE_MS, () => socket.destroy());
+      socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
       serve(socket, answer).then(
         () => socket.end(),
         () => socket.destroy(),
@@ -112,7 +112,7 @@ function openStreams(
  * Answers queries out of order, so that none waits for the previous one. Ends when the connection does, or when a query
  * is too long.
  */
-async function serve(socket: Socket, answer: AnswerQuestion): Promise<void> {
+async function serve(socket: Socket, answer: DnsQueryHandler): Promise<void> {
   const pending = new Set<Promise<void>>();
   const client = socket.remoteAddress ?? '';
   const answerOne = async (question: Buffer): Promise<void> => {

@@ -24,7 +24,7 @@ export function namesOf(
 }
 
 /** The domain and the address of a reverse name, such as `4.3.2.1.in-addr.arpa`; undefined for anything else. */
-export function addressAsked(
+export function parseReverseName(
   name: string,
 ): { readonly zone: string; readonly address: string } | undefined {
   const [, reversed = '', zone = ''] = /^([\da-f.]+)\.(in-addr\.arpa|ip6\.arpa)$/.exec(name) ?? [];

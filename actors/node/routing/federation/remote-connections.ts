@@ -8,23 +8,23 @@ import { failed, shuffled, SkeinError } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { PodStreams } from '../../../objects/containers/pod-streams.ts';
 import { sharingOf } from '../../../objects/federation/charter.ts';
-import type { Entrances } from '../../../objects/federation/cross-zone-connection.ts';
+import type { CrossZoneHandlers } from '../../../objects/federation/cross-zone-connection.ts';
 import { byAffinity } from '../balancer.ts';
 import { connectToFirst } from '../forwarder.ts';
-import { standingOf } from '../endpoint-health.ts';
-import type { PolicyJudge } from '../policies/policy-evaluator.ts';
+import { nodeHealthOf } from '../endpoint-health.ts';
+import type { PolicyEvaluator } from '../policies/policy-evaluator.ts';
 import { routesOf } from '../route-table.ts';
-import type { Outlook, PodEndpoint } from '../route-table.ts';
-import { ledService } from '../services/proxied-services.ts';
+import type { EndpointHealth, PodEndpoint } from '../route-table.ts';
+import { proxiedService } from '../services/proxied-services.ts';
 
-export interface GuestOptions {
+export interface RemoteConnectionOptions {
   /** The name of this peer. */
   readonly node: string;
   readonly records: Pick<StoreView, 'get'>;
   readonly view: ObjectView;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
   readonly streams: Pick<PodStreams, 'connect'>;
-  readonly judge?: PolicyJudge;
+  readonly judge?: PolicyEvaluator;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -33,12 +33,14 @@ export interface GuestOptions {
 const NO_NODE = '';
 
 /** Undefined if the Service is not shared with the requesting zone, or no pod can be reached. */
-export function leadGuests(options: GuestOptions): Entrances['service'] {
+export function routeRemoteConnections(
+  options: RemoteConnectionOptions,
+): CrossZoneHandlers['service'] {
   const { records, view, streams, judge, clock, random } = options;
-  const outlook: Outlook = {
+  const outlook: EndpointHealth = {
     node: options.node,
-    isReachable: (node) => standingOf(options, node).isReachable,
-    isDoubted: (node, pod) => standingOf(options, node).unready.includes(pod),
+    isReachable: (node) => nodeHealthOf(options, node).isReachable,
+    isDoubted: (node, pod) => nodeHealthOf(options, node).unready.includes(pod),
   };
   const connectTo = async (pod: PodEndpoint, client: string): ReturnType<PodStreams['connect']> => {
     const isLet = judge?.mayReach(client, { ...pod, protocol: 'TCP' }, NO_NODE) ?? true;
@@ -49,7 +51,7 @@ export function leadGuests(options: GuestOptions): Entrances['service'] {
   return async (from, { namespace, service: name, port, client }): Promise<Duplex | undefined> => {
     const sharing = sharingOf(records, namespace);
     if (sharing === undefined || ![...sharing.among, sharing.home].includes(from)) return undefined;
-    const led = ledService(view, namespace, name);
+    const led = proxiedService(view, namespace, name);
     if (led === undefined) return undefined;
     const route = routesOf(led.service, led.slices, outlook).find(
       (one) => one.protocol === 'TCP' && (one.port === port || one.portName === port),

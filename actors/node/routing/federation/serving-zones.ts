@@ -2,20 +2,20 @@
 
 import type { Duplex } from 'node:stream';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { charterKey, sharingOf } from '../../../objects/federation/charter.ts';
-import { passTo } from '../../../objects/federation/cross-zone-connection.ts';
+import { connectToZone } from '../../../objects/federation/cross-zone-connection.ts';
 import { countsOf } from '../../../objects/federation/zone-records.ts';
 import type { Route } from '../route-table.ts';
 
 /** How long a remote zone has to connect to a pod. */
-const PASSAGE_DEADLINE_MS = 1_500;
+const CROSS_ZONE_CONNECT_TIMEOUT_MS = 1_500;
 /** For how many Service ports with session affinity the chosen zone is remembered. */
-const STAYS_LIMIT = 10_000;
+const AFFINITY_ENTRIES_LIMIT = 10_000;
 
-type Sought = Pick<Route, 'key' | 'namespace' | 'service' | 'port' | 'isSticky'>;
+type SoughtServicePort = Pick<Route, 'key' | 'namespace' | 'service' | 'port' | 'isSticky'>;
 
 /** A reachable zone, and how many ready pods of the Service it has reported. */
 export interface ServingZone {
@@ -24,21 +24,25 @@ export interface ServingZone {
 }
 
 /** Costs nothing until a Service has no pod here. */
-export interface Elsewhere {
+export interface RemoteZoneRouter {
   /** In the order in which to try them. */
-  readonly zones: (route: Sought) => readonly ServingZone[];
+  readonly zones: (route: SoughtServicePort) => readonly ServingZone[];
   /** Whether other zones take part in the namespace, and so may have pods for its Services. */
   readonly isShared: (namespace: string) => boolean;
   /** Calls back when the set of shared namespaces may have changed. Returns a function that unsubscribes. */
   readonly onShared: (changed: () => void) => () => void;
-  readonly connect: (zone: string, route: Sought, client: string) => Promise<Result<Duplex>>;
+  readonly connect: (
+    zone: string,
+    route: SoughtServicePort,
+    client: string,
+  ) => Promise<Result<Duplex>>;
 }
 
 /** Pure. */
 export function servingZones(
   records: Pick<StoreView, 'get'>,
-  zones: ReturnType<Ties['zones']>,
-  { namespace, service }: Pick<Sought, 'namespace' | 'service'>,
+  zones: ReturnType<FederationLinks['zones']>,
+  { namespace, service }: Pick<SoughtServicePort, 'namespace' | 'service'>,
 ): readonly ServingZone[] {
   const heard = zones.filter(({ isHeard }) => isHeard);
   const sharing = heard.length === 0 ? undefined : sharingOf(records, namespace);
@@ -52,11 +56,11 @@ export function servingZones(
     .map(({ name: zone, pods }) => ({ name: zone, pods }));
 }
 
-export function createElsewhere(
+export function createRemoteZoneRouter(
   store: Pick<Store, 'view' | 'watch'>,
-  ties: Pick<Ties, 'zones' | 'open'>,
+  ties: Pick<FederationLinks, 'zones' | 'open'>,
   clock: Clock,
-): Elsewhere {
+): RemoteZoneRouter {
   const { view: records } = store;
   /** Round trips vary. A Service with session affinity keeps to the zone that answered last while that has pods. */
   const stays = new Map<string, string>();
@@ -71,11 +75,15 @@ export function createElsewhere(
       watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
     connect: async (zone, { key, namespace, service, port, isSticky }, client) => {
       const passage = { to: 'service', namespace, service, port, client } as const;
-      const reached = await passTo(ties, clock, { zone, passage, withinMs: PASSAGE_DEADLINE_MS });
+      const reached = await connectToZone(ties, clock, {
+        zone,
+        passage,
+        withinMs: CROSS_ZONE_CONNECT_TIMEOUT_MS,
+      });
       if (reached.ok && isSticky) {
         stays.delete(key);
         stays.set(key, zone);
-        if (stays.size > STAYS_LIMIT) stays.delete(stays.keys().next().value!);
+        if (stays.size > AFFINITY_ENTRIES_LIMIT) stays.delete(stays.keys().next().value!);
       }
       return reached;
     },

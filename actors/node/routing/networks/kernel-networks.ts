@@ -10,13 +10,13 @@ import {
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 
 /** The interface of routes that have none, such as Skein's own for pods that do not exist. */
-const NOWHERE = '*';
+const NO_INTERFACE = '*';
 
 /** Networks and gateways in `route`, without the default route. */
 export const networksIn = (routes: string): readonly UsedNetwork[] =>
   linesOf(routes).flatMap(([at = '', destination, gateway, , , , , mask]) => {
     if (destination === undefined || gateway === undefined || mask === undefined) return [];
-    if (at === NOWHERE) return [];
+    if (at === NO_INTERFACE) return [];
     const network = `${addressOf(destination)}/${bitsOf(mask)}`;
     const isDefault = Number.parseInt(mask, 16) === 0;
     const isDirect = Number.parseInt(gateway, 16) === 0;
@@ -64,7 +64,7 @@ export function localRangesIn(trie: string): readonly string[] {
 }
 
 /** The networks outside the local ranges. */
-export const beyond = (
+export const outsideLocalRanges = (
   local: readonly string[],
   used: readonly UsedNetwork[],
 ): readonly UsedNetwork[] => {

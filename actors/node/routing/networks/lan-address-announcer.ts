@@ -9,8 +9,8 @@ import type { Random, Result } from '../../../../runtime/index.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
 import { linkFor, neighbourIn } from './lan-links.ts';
 
-const PROGRAM_MS = 5_000;
-const SAID_LIMIT = 200;
+const PROGRAM_TIMEOUT_MS = 5_000;
+const OUTPUT_LIMIT = 200;
 /** The discard protocol: a listener on this port drops what arrives. */
 const DISCARD_PORT = 9;
 
@@ -19,7 +19,7 @@ const DISCARD_PORT = 9;
  * duplicate address detection, which takes seconds and would find the previous holder, so the detection itself is
  * skipped this once.
  */
-const ADD_AND_TELL = `
+const ADD_AND_ADVERTISE = `
 cd "/proc/sys/net/ipv6/conf/$1" && echo 1 > ndisc_notify && was=$(cat accept_dad) && echo 0 > accept_dad || exit 1
 ip address del "$2" dev "$1" 2>/dev/null
 ip address add "$2" dev "$1" valid_lft "$3" preferred_lft 0; outcome=$?
@@ -44,18 +44,18 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
   let last: Promise<unknown> = Promise.resolve();
 
   const run = (program: string, words: readonly string[]): Promise<Result<void>> =>
-    promisify(execFile)(program, words, { timeout: PROGRAM_MS }).then(
+    promisify(execFile)(program, words, { timeout: PROGRAM_TIMEOUT_MS }).then(
       () => ok(undefined),
       (error: Error & { readonly code?: unknown; readonly stderr?: string }) => {
         const { code, stderr = '', message } = error;
         if (code === 'ENOENT') return refuse('there is no program ip: install iproute2');
-        return refuse((stderr === '' ? message : stderr).trim().slice(0, SAID_LIMIT));
+        return refuse((stderr === '' ? message : stderr).trim().slice(0, OUTPUT_LIMIT));
       },
     );
 
   const addAndTell = (address: string, link: string): Promise<Result<void>> => {
     const words = [link, `${address}/128`, String(lifetimes.get(address))];
-    const added = last.then(() => run('sh', ['-c', ADD_AND_TELL, 'sh', ...words]));
+    const added = last.then(() => run('sh', ['-c', ADD_AND_ADVERTISE, 'sh', ...words]));
     last = added;
     return added;
   };

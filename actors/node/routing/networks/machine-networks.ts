@@ -6,9 +6,15 @@ import { networkInterfaces } from 'node:os';
 import { promisify } from 'node:util';
 import { isPodLink } from '../../../objects/routing/range-choice.ts';
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
-import { beyond, connectedIn, localRangesIn, networks6In, networksIn } from './kernel-networks.ts';
+import {
+  outsideLocalRanges,
+  connectedIn,
+  localRangesIn,
+  networks6In,
+  networksIn,
+} from './kernel-networks.ts';
 
-const PROGRAM_MS = 5_000;
+const PROGRAM_TIMEOUT_MS = 5_000;
 
 /** On systems other than Linux, only the machine's own addresses are known. */
 export async function networksInUse(): Promise<readonly UsedNetwork[]> {
@@ -16,7 +22,7 @@ export async function networksInUse(): Promise<readonly UsedNetwork[]> {
   // An address routed over a pod link is a pod, not a third-party server.
   const pods = routes.filter(({ at }) => isPodLink(at)).map(({ network }) => network);
   const inside = [...localRangesIn(table('fib_trie')), ...pods];
-  const connected = beyond(inside, connectedIn(table('tcp')));
+  const connected = outsideLocalRanges(inside, connectedIn(table('tcp')));
   return [
     ...ownAddresses(),
     ...routes,
@@ -46,7 +52,7 @@ const ownAddresses = (): readonly UsedNetwork[] =>
 async function proxiedAddresses(): Promise<readonly UsedNetwork[]> {
   if (process.getuid?.() !== 0) return [];
   const words = ['-w', '-t', 'nat', '-S', 'KUBE-SERVICES'];
-  const rules = await promisify(execFile)('iptables', words, { timeout: PROGRAM_MS }).then(
+  const rules = await promisify(execFile)('iptables', words, { timeout: PROGRAM_TIMEOUT_MS }).then(
     ({ stdout }) => stdout,
     // Without the program, or without that chain, there are none.
     () => '',

@@ -47,7 +47,7 @@ function addRule(program: string, chain: string, rule: string): string {
 }
 
 /** Removes all of these rules, including those for earlier ranges. */
-export const LEAVE_FIREWALL = Object.values(PROGRAMS)
+export const REMOVE_FIREWALL_RULES = Object.values(PROGRAMS)
   .map((program) => {
     const call = `${program} ${WAIT}`;
     return `command -v ${program} >/dev/null && ${call} -S | sed -n '/ ${OURS}$/s/^-A/${call} -D/p' | sh`;

@@ -7,7 +7,7 @@ import type { Clock, Logger } from '../../../../runtime/index.ts';
 /** Allows for parts that depend on each other, and for changes that follow immediately. */
 const SETTLE_MS = 300;
 /** A part that never syncs must not block changes to the kernel forever. */
-const WAIT_LIMIT_MS = 10_000;
+const SYNC_TIMEOUT_MS = 10_000;
 
 export interface FirstWrite {
   /** Registers a part that has to sync first. The part calls the returned function when it has synced. */
@@ -21,9 +21,9 @@ export function createFirstWrite(clock: Clock, log: Logger): FirstWrite {
   let complete = (): void => undefined;
   const untilComplete = (): Promise<void> =>
     new Promise((resolve) => {
-      const limit = clock.setTimer(WAIT_LIMIT_MS, () => {
+      const limit = clock.setTimer(SYNC_TIMEOUT_MS, () => {
         log.warn('rules for packets are written before all is known', {
-          why: `nothing was heard of ${[...expected].join(' and ')} for ${WAIT_LIMIT_MS} ms`,
+          why: `nothing was heard of ${[...expected].join(' and ')} for ${SYNC_TIMEOUT_MS} ms`,
         });
         resolve();
       });

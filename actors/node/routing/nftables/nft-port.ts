@@ -2,7 +2,7 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 
-export interface PacketProgram {
+export interface NftProgram {
   /** Applies nft commands as one transaction. Errors carry the program's output. */
   readonly write: (commands: string) => Promise<Result<void>>;
   /** Ends the program. The rules stay. */

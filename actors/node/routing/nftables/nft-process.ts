@@ -7,13 +7,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import type { PacketProgram } from './nft-port.ts';
+import type { NftProgram } from './nft-port.ts';
 
 /** Longer commands are given in a file, which the program reads faster than its input. */
 const LINE_LIMIT = 4_000;
 /** How long the program may take: a table of 50,000 Services on a busy machine takes some seconds. */
-const ANSWER_LIMIT_MS = 60_000;
-const SAID_LIMIT = 300;
+const COMMAND_TIMEOUT_MS = 60_000;
+const OUTPUT_LIMIT = 300;
 const FILES = 'skein-packets-';
 /** `nft -i` keeps every command in its interactive history, so it is replaced after this many commands. */
 const COMMANDS_LIMIT = 1_000;
@@ -27,11 +27,11 @@ interface Running {
 }
 
 /** `words` is the command line, such as `['nft', '-i']`. */
-export function createNftPacketProgram(words: readonly [string, ...string[]]): PacketProgram {
+export function createNftProcess(words: readonly [string, ...string[]]): NftProgram {
   let running: Running | undefined;
   let directory: string | undefined;
   let count = 0;
-  removeStrays();
+  removeStaleDirectories();
 
   const start = (): Running => {
     const [program, ...args] = words;
@@ -94,8 +94,8 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
       const timer = setTimeout(() => {
         asked.child.kill('SIGKILL');
         if (running === asked) running = undefined;
-        settle(`${words.join(' ')} has not answered for ${ANSWER_LIMIT_MS} ms`);
-      }, ANSWER_LIMIT_MS);
+        settle(`${words.join(' ')} has not answered for ${COMMAND_TIMEOUT_MS} ms`);
+      }, COMMAND_TIMEOUT_MS);
       asked.heard = () => {
         const at = asked.said.search(answer);
         if (at >= 0) settle(asked.said.slice(0, at));
@@ -125,7 +125,7 @@ export function createNftPacketProgram(words: readonly [string, ...string[]]): P
 }
 
 /** Removes the directories of peers that were killed during a write. Each directory's name identifies its owner. */
-function removeStrays(): void {
+function removeStaleDirectories(): void {
   try {
     for (const name of readdirSync(tmpdir())) {
       const [, pid] = new RegExp(`^${FILES}(\\d+)-`).exec(name) ?? [];
@@ -151,4 +151,4 @@ const shorten = (why: string): string =>
     .map((line) => line.trim())
     .filter((line) => line !== '' && !/^\^+$/.test(line))
     .join(': ')
-    .slice(0, SAID_LIMIT);
+    .slice(0, OUTPUT_LIMIT);

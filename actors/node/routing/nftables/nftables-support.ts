@@ -6,24 +6,24 @@ import { readFileSync } from 'node:fs';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createShellNetworkLinks } from '../pod-network/shell-network-links.ts';
-import { createKeptShell } from '../services/persistent-shell.ts';
-import { createNftPacketProgram } from './nft-process.ts';
-import type { OpenMachinePackets } from './open-nftables.ts';
-import type { Choosing } from './ruleset.ts';
+import { createPersistentShell } from '../services/persistent-shell.ts';
+import { createNftProcess } from './nft-process.ts';
+import type { OpenHostNftables } from './open-nftables.ts';
+import type { EndpointSelectionMode } from './ruleset.ts';
 
 /** This UDP port is a lock: the peer that binds it owns the machine's rules, whatever its zone. */
-const HOLDER = { address: '127.0.0.1', port: 7479 } as const;
-const CHECK_LIMIT_MS = 20_000;
-const SAID_LIMIT = 300;
+const LOCK_ADDRESS = { address: '127.0.0.1', port: 7479 } as const;
+const CHECK_TIMEOUT_MS = 20_000;
+const OUTPUT_LIMIT = 300;
 
-export const openMachinePackets: OpenMachinePackets = async (choices, log) => {
-  const checked = await firstTaken(choices);
+export const openMachinePackets: OpenHostNftables = async (choices, log) => {
+  const checked = await firstSupportedMode(choices);
   if (!checked.ok) return checked;
   const held = await hold();
   if (!held.ok) return held;
   return ok({
-    program: createNftPacketProgram(['nft', '-i']),
-    shell: createKeptShell(createShellNetworkLinks(['sh']), log),
+    program: createNftProcess(['nft', '-i']),
+    shell: createPersistentShell(createShellNetworkLinks(['sh']), log),
     choosing: checked.value,
     hasShortWays: !seesBridges(),
     release: held.value,
@@ -31,7 +31,9 @@ export const openMachinePackets: OpenMachinePackets = async (choices, log) => {
 };
 
 /** If no mode works, reports the error of the preferred one. */
-async function firstTaken(choices: ReadonlyMap<Choosing, string>): Promise<Result<Choosing>> {
+async function firstSupportedMode(
+  choices: ReadonlyMap<EndpointSelectionMode, string>,
+): Promise<Result<EndpointSelectionMode>> {
   let first: Result<never> | undefined;
   for (const [choosing, tables] of choices) {
     const checked = await check(tables);
@@ -48,12 +50,12 @@ const check = (tables: string): Promise<Result<void>> =>
     const child = execFile(
       'nft',
       ['-c', '-f', '-'],
-      { timeout: CHECK_LIMIT_MS },
+      { timeout: CHECK_TIMEOUT_MS },
       (error, _, said) => {
         if (error === null) resolve(ok(undefined));
         else if (error.code === 'ENOENT') refuse('there is no program nft: install nftables');
         else {
-          const why = (said === '' ? error.message : said).slice(0, SAID_LIMIT);
+          const why = (said === '' ? error.message : said).slice(0, OUTPUT_LIMIT);
           refuse(`nft or the kernel does not know the rules, update them: ${why}`);
         }
       },
@@ -69,7 +71,7 @@ const hold = (): Promise<Result<() => void>> =>
       const why = `another peer of this machine has the kernel's rules, of this zone or another: ${message}`;
       resolve(failed(new SkeinError('conflict', why)));
     });
-    socket.bind({ ...HOLDER, exclusive: true }, () => {
+    socket.bind({ ...LOCK_ADDRESS, exclusive: true }, () => {
       socket.unref();
       resolve(ok(() => void socket.close()));
     });

@@ -5,20 +5,20 @@ import { createSingleFlight } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
 import type { MachineShell } from '../services/machine-shell.ts';
 import { familyOf } from '../services/frontends.ts';
-import { LEAVE_FIREWALL, openFirewall } from './firewall-openings.ts';
-import type { PacketProgram } from './nft-port.ts';
-import type { Choosing } from './ruleset.ts';
-import { packetParts } from './rule-sections.ts';
-import { createPacketTable } from './table-state.ts';
-import { createPacketWriter } from './ruleset-writer.ts';
-import type { PacketWriter } from './ruleset-writer.ts';
+import { REMOVE_FIREWALL_RULES, openFirewall } from './firewall-openings.ts';
+import type { NftProgram } from './nft-port.ts';
+import type { EndpointSelectionMode } from './ruleset.ts';
+import { ruleSections } from './rule-sections.ts';
+import { createTableState } from './table-state.ts';
+import { createRulesetWriter } from './ruleset-writer.ts';
+import type { RulesetWriter } from './ruleset-writer.ts';
 
 /** The machine's nftables adapter. */
-export interface MachinePackets {
-  readonly program: PacketProgram;
+export interface HostNftables {
+  readonly program: NftProgram;
   readonly shell: MachineShell;
   /** The first endpoint selection mode that the machine supports. */
-  readonly choosing: Choosing;
+  readonly choosing: EndpointSelectionMode;
   /** Whether traffic between the ports of a bridge bypasses netfilter. */
   readonly hasShortWays: boolean;
   /** Releases the lock, so that another peer on this machine can own the rules. */
@@ -26,13 +26,13 @@ export interface MachinePackets {
 }
 
 /** Dry-runs the tables of each selection mode, best first, without loading them. Errors say what to do. */
-export type OpenMachinePackets = (
-  choices: ReadonlyMap<Choosing, string>,
+export type OpenHostNftables = (
+  choices: ReadonlyMap<EndpointSelectionMode, string>,
   log: Logger,
-) => Promise<Result<MachinePackets>>;
+) => Promise<Result<HostNftables>>;
 
-export interface OpenedPackets extends Pick<MachinePackets, 'shell' | 'hasShortWays' | 'choosing'> {
-  readonly rules: PacketWriter;
+export interface OpenedNftables extends Pick<HostNftables, 'shell' | 'hasShortWays' | 'choosing'> {
+  readonly rules: RulesetWriter;
   /** Leaves nothing of this peer in the kernel. */
   readonly remove: () => Promise<void>;
   readonly close: () => void;
@@ -42,16 +42,16 @@ export interface OpenedPackets extends Pick<MachinePackets, 'shell' | 'hasShortW
  * Undefined if Services go through the userspace proxy instead, which is logged with the reason. `settings` are read
  * again each time, since users may change them.
  */
-export async function openPackets(
-  open: OpenMachinePackets,
+export async function openNftables(
+  open: OpenHostNftables,
   settings: () => ZoneNetwork,
   clock: Clock,
   log: Logger,
-): Promise<OpenedPackets | undefined> {
+): Promise<OpenedNftables | undefined> {
   const network = settings();
   const families = [...new Set([...network.services, ...network.pods].map(familyOf))];
   const choices = (['numbers', 'clients'] as const).map((choosing) => {
-    const tables = families.map((family) => createPacketTable(family, packetParts, choosing));
+    const tables = families.map((family) => createTableState(family, ruleSections, choosing));
     return [choosing, tables.map((table) => table.whole()).join('')] as const;
   });
   const opened = await open(new Map(choices), log);
@@ -77,9 +77,9 @@ export async function openPackets(
   // Docker makes the firewall deny by default when it starts, which may be at any time.
   const once = createSingleFlight<void>();
   const onLook = (): void => void once('firewall', keepOpen);
-  const rules = createPacketWriter({
+  const rules = createRulesetWriter({
     program,
-    parts: packetParts,
+    parts: ruleSections,
     families,
     clock,
     log,
@@ -95,7 +95,7 @@ export async function openPackets(
   };
   const remove = async (): Promise<void> => {
     await rules.remove();
-    await shell.ask(LEAVE_FIREWALL);
+    await shell.ask(REMOVE_FIREWALL_RULES);
   };
   return { shell, hasShortWays, choosing, rules, remove, close };
 }

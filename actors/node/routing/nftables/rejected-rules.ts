@@ -1,10 +1,10 @@
 // Finds the rules that the kernel rejects, by bisection in a trial table that no packet traverses.
 
-import type { PacketProgram } from './nft-port.ts';
+import type { NftProgram } from './nft-port.ts';
 import { elementCommands, ownerOf, printElement, printTable } from './table-content.ts';
 import type { NamedSet } from './table-content.ts';
 
-export interface Refused {
+export interface RejectedRule {
   /** A chain, or the owner of elements: `chain only-tcp-1`, `default/web:80`. */
   readonly name: string;
   readonly why: string;
@@ -63,11 +63,11 @@ export function trialTable(
 }
 
 /** Empty if no trial can run now, so that valid rules are not blamed when nft is out of memory. */
-export async function findRefused(
-  program: Pick<PacketProgram, 'write'>,
+export async function findRejectedRules(
+  program: Pick<NftProgram, 'write'>,
   { begin, names: all, fill, end }: TrialTable,
-): Promise<readonly Refused[]> {
-  const refusedAmong = async (names: readonly string[]): Promise<readonly Refused[]> => {
+): Promise<readonly RejectedRule[]> {
+  const refusedAmong = async (names: readonly string[]): Promise<readonly RejectedRule[]> => {
     const commands = fill(names);
     const written = commands === '' || (await program.write(commands));
     if (written === true || written.ok) return [];

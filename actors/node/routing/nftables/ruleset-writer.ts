@@ -3,43 +3,43 @@
 import { ok } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../../runtime/index.ts';
 import { createFirstWrite } from './first-write.ts';
-import type { PacketProgram } from './nft-port.ts';
-import type { Choosing, Family, PacketPart, PacketRules } from './ruleset.ts';
-import { createPacketTable } from './table-state.ts';
-import { findRefused } from './rejected-rules.ts';
+import type { NftProgram } from './nft-port.ts';
+import type { EndpointSelectionMode, Family, RuleSection, Ruleset } from './ruleset.ts';
+import { createTableState } from './table-state.ts';
+import { findRejectedRules } from './rejected-rules.ts';
 
 /** How often to check that the table exists, since other programs may flush the machine's whole ruleset. */
-const LOOK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 /** The content of the tables is compared at most this often, and listing them takes at most this share of the time. */
 const COMPARE_INTERVAL_MS = 30_000;
 const COMPARE_TIME_SHARE = 0.005;
 /** How many rejected rules are logged at a time. */
-const TOLD_LIMIT = 10;
+const LOGGED_LIMIT = 10;
 
-export interface PacketWriter extends PacketRules {
+export interface RulesetWriter extends Ruleset {
   /** Ends the program; the rules stay. */
   readonly close: () => void;
   /** Removes the tables, for a peer that leaves its zone. */
   readonly remove: () => Promise<unknown>;
 }
 
-export interface PacketWriterOptions {
-  readonly program: PacketProgram;
-  readonly parts: readonly PacketPart[];
+export interface RulesetWriterOptions {
+  readonly program: NftProgram;
+  readonly parts: readonly RuleSection[];
   readonly families: readonly Family[];
   readonly clock: Clock;
   readonly log: Logger;
-  readonly choosing?: Choosing;
+  readonly choosing?: EndpointSelectionMode;
   /** Returns the output of a shell command. Without it, session affinity is lost when a table is rewritten. */
   readonly ask?: (command: string) => Promise<string>;
   /** Called at each check of the table, for callers that must check other rules too. */
   readonly onLook?: () => void;
 }
 
-export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
+export function createRulesetWriter(options: RulesetWriterOptions): RulesetWriter {
   const { program, parts, families, clock, log, choosing, ask, onLook } = options;
   const tables = new Map(
-    families.map((family) => [family, createPacketTable(family, parts, choosing)]),
+    families.map((family) => [family, createTableState(family, parts, choosing)]),
   );
   const all = [...tables.values()];
   const firstWrite = createFirstWrite(clock, log);
@@ -70,15 +70,16 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
   const leaveOutRefused = async (): Promise<boolean> => {
     const found = [];
     for (const table of all) {
-      const refused = await findRefused(program, table.trial());
+      const refused = await findRejectedRules(program, table.trial());
       table.leaveOut(refused.map(({ name }) => name));
       found.push(...refused);
     }
-    for (const { name, why } of found.slice(0, TOLD_LIMIT)) {
+    for (const { name, why } of found.slice(0, LOGGED_LIMIT)) {
       const remedy = 'it is left out until it changes';
       log.warn('the kernel refuses a rule for packets', { of: name, why, remedy });
     }
-    if (found.length > TOLD_LIMIT) log.warn('the kernel refuses more rules', { all: found.length });
+    if (found.length > LOGGED_LIMIT)
+      log.warn('the kernel refuses more rules', { all: found.length });
     return found.length > 0;
   };
 
@@ -132,7 +133,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
     const told = waiting;
     waiting = [];
     for (const tell of told) tell(outcome);
-    if (!isClosed) later(LOOK_MS);
+    if (!isClosed) later(CHECK_INTERVAL_MS);
   };
 
   /** Lists the tables, without holding up writes, and replaces them if another program has changed them. */
@@ -152,7 +153,7 @@ export function createPacketWriter(options: PacketWriterOptions): PacketWriter {
     listed = { transactions, checksum };
     if (drifted.length === 0 && !isChanged) return;
     log.warn('another program has changed the nftables rules; restoring them', {
-      changed: drifted.slice(0, TOLD_LIMIT).join(', '),
+      changed: drifted.slice(0, LOGGED_LIMIT).join(', '),
     });
     isLoaded = false;
     await write();

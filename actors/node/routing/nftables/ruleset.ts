@@ -5,7 +5,7 @@ import type { Result } from '../../../../runtime/index.ts';
 export type Family = 'ip' | 'ip6';
 
 /** How the kernel selects an endpoint: `clients` is the fallback if nft does not support numbers in map keys. */
-export type Choosing = 'numbers' | 'clients';
+export type EndpointSelectionMode = 'numbers' | 'clients';
 
 /**
  * untracked: prerouting, before conntrack; arrive, start, leave: NAT at prerouting, output, postrouting; pass, machine,
@@ -17,9 +17,12 @@ export type Hook = 'untracked' | 'arrive' | 'start' | 'leave' | 'pass' | 'machin
  * The static section that one part of routing has in the table: loaded with the table and never changed. Sections
  * follow the order in `rule-sections.ts`. All sections share one namespace.
  */
-export interface PacketPart {
+export interface RuleSection {
   /** Sets and maps, keyed by kind and name: `'set members': 'type ipv4_addr;'`. */
-  readonly sets: (family: Family, choosing: Choosing) => Readonly<Record<string, string>>;
+  readonly sets: (
+    family: Family,
+    choosing: EndpointSelectionMode,
+  ) => Readonly<Record<string, string>>;
   /** The rules of regular chains, which other rules jump to. */
   readonly chains: (family: Family) => Readonly<Record<string, readonly string[]>>;
   /** Rules at a hook. Use `jump` to enter other chains, since the rules of later sections follow. */
@@ -27,7 +30,7 @@ export interface PacketPart {
 }
 
 /** A change while the peer runs. Texts are in nft syntax: `'10.96.0.1 . tcp . 80'`, `'goto pick-3'`. */
-export type PacketChange =
+export type RulesetChange =
   | {
       readonly type: 'element';
       /** The name of a set or map. */
@@ -49,12 +52,12 @@ export type PacketChange =
   | { readonly type: 'no-set'; readonly name: string };
 
 /** This peer's nftables rules. Absent without root, Linux or a usable `nft`. */
-export interface PacketRules {
+export interface Ruleset {
   /**
    * The changes of one call are applied soon, atomically. No-op changes cost nothing. Anything that a rule or value
    * refers to must be created by this call or an earlier one.
    */
-  readonly change: (family: Family, changes: readonly PacketChange[]) => void;
+  readonly change: (family: Family, changes: readonly RulesetChange[]) => void;
   /**
    * Registers a part that has to sync first; it calls the returned function when it has. Until all parts have synced,
    * the rules of this peer's previous run stay in place.

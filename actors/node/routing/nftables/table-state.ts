@@ -2,7 +2,7 @@
 
 import { assert } from '../../../../runtime/index.ts';
 import { elementsIn, isFilledByKernel, listSets } from './affinity-entries.ts';
-import type { Choosing, Family, Hook, PacketChange, PacketPart } from './ruleset.ts';
+import type { EndpointSelectionMode, Family, Hook, RulesetChange, RuleSection } from './ruleset.ts';
 import { chainNamed, trialTable } from './rejected-rules.ts';
 import type { TrialTable } from './rejected-rules.ts';
 import { tableCheck } from './table-drift.ts';
@@ -14,7 +14,7 @@ import type { Element, NamedSet } from './table-content.ts';
 export const TABLE_NAME = 'skein';
 const TRIAL_NAME = 'skein-trial';
 /** A marker set, so that the table's existence can be checked without listing it, which is slow for a large table. */
-const HERE = { name: 'here', holds: 'type inet_proto;', key: 'tcp' };
+const MARKER_SET = { name: 'here', holds: 'type inet_proto;', key: 'tcp' };
 
 /** Replaces the rules of a chain that the kernel rejects. */
 const CLOSED = ['drop'];
@@ -23,7 +23,7 @@ const CLOSED = ['drop'];
  * Skein's NAT runs before that of other programs, because the first match wins: another program's published port must
  * not capture a Service's packets.
  */
-const hookPlaces: Readonly<Record<Hook, string>> = {
+const hookDeclarations: Readonly<Record<Hook, string>> = {
   untracked: 'type filter hook prerouting priority -300;',
   arrive: 'type nat hook prerouting priority -110;',
   start: 'type nat hook output priority -110;',
@@ -33,11 +33,11 @@ const hookPlaces: Readonly<Record<Hook, string>> = {
   answer: 'type filter hook output priority 10;',
 };
 
-export interface PacketTable {
+export interface TableState {
   /** A command that changes nothing, and fails when the table is not there. */
   readonly look: string;
   readonly removal: string;
-  readonly change: (changes: readonly PacketChange[]) => void;
+  readonly change: (changes: readonly RulesetChange[]) => void;
   /**
    * The commands that turn the applied state into the desired state; none if nothing has changed. They count as
    * applied, so a failure must be followed by `whole`.
@@ -67,17 +67,17 @@ export interface PacketTable {
 /** The applied values of entries that have changed since the last write; null if the kernel does not have the entry. */
 type Before<V> = Map<string, V | null>;
 
-interface KeptSet extends NamedSet {
+interface TrackedSet extends NamedSet {
   readonly elements: Map<string, Element>;
   readonly before: Before<string>;
 }
 
-export function createPacketTable(
+export function createTableState(
   family: Family,
-  parts: readonly PacketPart[],
-  choosing: Choosing = 'numbers',
-): PacketTable {
-  const sets = new Map<string, KeptSet>();
+  parts: readonly RuleSection[],
+  choosing: EndpointSelectionMode = 'numbers',
+): TableState {
+  const sets = new Map<string, TrackedSet>();
   const chains = new Map<string, readonly string[]>();
   const fixed = new Map<string, readonly string[]>();
   const chainsBefore: Before<readonly string[]> = new Map();
@@ -100,15 +100,18 @@ export function createPacketTable(
       addSet(kind, name, holds);
     }
     for (const [name, rules] of Object.entries(part.chains(family))) {
-      assert(!fixed.has(name) && !(name in hookPlaces), `two parts have a chain ${name}`);
+      assert(!fixed.has(name) && !(name in hookDeclarations), `two parts have a chain ${name}`);
       fixed.set(name, rules);
     }
   }
-  for (const hook of Object.keys(hookPlaces) as Hook[]) {
-    fixed.set(hook, [hookPlaces[hook], ...parts.flatMap((part) => part.hooks(family)[hook] ?? [])]);
+  for (const hook of Object.keys(hookDeclarations) as Hook[]) {
+    fixed.set(hook, [
+      hookDeclarations[hook],
+      ...parts.flatMap((part) => part.hooks(family)[hook] ?? []),
+    ]);
   }
 
-  const setNamed = (name: string): KeptSet => {
+  const setNamed = (name: string): TrackedSet => {
     const set = sets.get(name);
     assert(set !== undefined, `there is no set ${name}`);
     return set;
@@ -147,7 +150,7 @@ export function createPacketTable(
     if (rules === undefined) chains.delete(name);
     else chains.set(name, rules);
   };
-  const apply = (change: PacketChange): void => {
+  const apply = (change: RulesetChange): void => {
     switch (change.type) {
       case 'element':
         return put(change.in, change.key, { value: change.value ?? '', of: change.of });
@@ -175,8 +178,8 @@ export function createPacketTable(
     }
   };
 
-  addSet('set', HERE.name, HERE.holds);
-  setNamed(HERE.name).elements.set(HERE.key, { value: '', of: undefined });
+  addSet('set', MARKER_SET.name, MARKER_SET.holds);
+  setNamed(MARKER_SET.name).elements.set(MARKER_SET.key, { value: '', of: undefined });
 
   const at = `${family} ${TABLE_NAME}`;
   const setCommands = (): string[] => {
@@ -216,7 +219,7 @@ export function createPacketTable(
 
   return {
     removal: `add table ${at}; delete table ${at}`,
-    look: `add element ${at} ${HERE.name} { ${HERE.key} }`,
+    look: `add element ${at} ${MARKER_SET.name} { ${MARKER_SET.key} }`,
     change: (changes) => changes.forEach(apply),
     changes: () => {
       const removed: string[] = [];
@@ -277,7 +280,7 @@ export function createPacketTable(
     },
     trial: () => {
       sinceTrial = new Set();
-      const others = [...fixed].filter(([name]) => !(name in hookPlaces));
+      const others = [...fixed].filter(([name]) => !(name in hookDeclarations));
       return trialTable(`${family} ${TRIAL_NAME}`, sets, others, chains);
     },
     leaveOut: (names) => {

@@ -2,32 +2,32 @@
 // Pure.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
-import type { KnownWays } from './known-paths.ts';
-import type { Losses } from './lost-machines.ts';
+import type { KnownPaths } from './known-paths.ts';
+import type { LostMachines } from './lost-machines.ts';
 import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
 import type { MachineLinks } from './overlay-links.ts';
 import type { LinkEntries } from './network-links.ts';
 import { areOnLan } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { elementsOf } from './pod-elements.ts';
-import type { PacketElements } from './pod-elements.ts';
+import type { PodNetworkElements } from './pod-elements.ts';
 import { podRoutes } from './route-plan.ts';
-import { wirePeers } from './wireguard-peers.ts';
+import { wireGuardPeers } from './wireguard-peers.ts';
 
-export interface MachineKnowledge {
+export interface NetworkPlanInputs {
   readonly machine: MachineLinks;
   readonly network: ZoneNetwork;
-  readonly known: Pick<KnownWays, 'to' | 'wireHost'>;
-  readonly losses: Pick<Losses, 'gone'>;
+  readonly known: Pick<KnownPaths, 'to' | 'wireHost'>;
+  readonly losses: Pick<LostMachines, 'gone'>;
 }
 
 /** `left` are entries retained from the peer's previous run. */
-export function wantedOf(
-  { machine, network, known, losses }: MachineKnowledge,
+export function desiredStateOf(
+  { machine, network, known, losses }: NetworkPlanInputs,
   machines: readonly KnownMachine[],
   left: LinkEntries,
   nowMs: number,
-): { readonly entries: LinkEntries; readonly elements: PacketElements } {
+): { readonly entries: LinkEntries; readonly elements: PodNetworkElements } {
   const { own, zone, lanAddress, wireKey } = machine;
   const ports = portsOf(network.podPort);
   const others = machines.map(({ node, peer, ranges, address = '' }) => ({
@@ -42,7 +42,7 @@ export function wantedOf(
   const entries = new Map([
     ...left,
     ...machineEntries(machine),
-    ...wirePeers(wired, ports.wire),
+    ...wireGuardPeers(wired, ports.wire),
     ...podRoutes(own, others, linksOf(machine)),
   ]);
   const elements = elementsOf({

@@ -7,7 +7,7 @@ import type { Mesh, PeerId } from '../../../../mesh/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import type { FrameSocket, OpenFrameSocket } from './frame-socket.ts';
-import { createFrameCutter, destinationOf, isFromRange, withLength } from './mesh-frames.ts';
+import { createFrameSplitter, destinationOf, isFromRange, withLength } from './mesh-frames.ts';
 
 const PROTOCOL = '/skein/pod-frames/1';
 /**
@@ -18,7 +18,7 @@ const WAITING_LIMIT_BYTES = 256 * 1024;
 /** Frames queued while a stream opens: enough for the handshakes of a few connections. */
 const FIRST_FRAMES_LIMIT = 64;
 /** The wait after a stream failed to open. */
-const OPEN_AGAIN_MS = 500;
+const OPEN_RETRY_MS = 500;
 
 export interface Neighbour {
   readonly peer: PeerId;
@@ -39,7 +39,7 @@ export interface FrameCarrier {
   readonly close: () => void;
 }
 
-interface Way {
+interface FrameStream {
   stream: Duplex | undefined;
   readonly first: Buffer[];
   state: 'closed' | 'opening' | 'open';
@@ -57,16 +57,16 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
   const counters: FrameCounters = { carried: 0, lost: 0 };
   const byAddress = new Map<string, PeerId>();
   const rangesOf = new Map<PeerId, readonly string[]>();
-  const ways = new Map<PeerId, Way>();
+  const ways = new Map<PeerId, FrameStream>();
   const incoming = new Map<PeerId, Duplex>();
 
-  const connect = async (peer: PeerId, way: Way): Promise<void> => {
+  const connect = async (peer: PeerId, way: FrameStream): Promise<void> => {
     way.state = 'opening';
     const opened = await mesh.openStream(peer, PROTOCOL, {});
     if (!opened.ok || ways.get(peer) !== way) {
       if (opened.ok) opened.value.destroy();
       way.state = 'closed';
-      way.notBeforeMs = clock.monotonicMs() + OPEN_AGAIN_MS;
+      way.notBeforeMs = clock.monotonicMs() + OPEN_RETRY_MS;
       counters.lost += way.first.splice(0).length;
       return;
     }
@@ -114,7 +114,7 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
     stream.on('close', () => {
       if (incoming.get(from) === stream) incoming.delete(from);
     });
-    const cut = createFrameCutter((frame) => {
+    const cut = createFrameSplitter((frame) => {
       // Anti-spoofing: a machine may only send from its own pod ranges.
       if (isFromRange(frame, rangesOf.get(from) ?? [])) socket.deliver(frame);
       else counters.lost++;

@@ -1,6 +1,6 @@
 // Finds drift: the sysctls, links, routes and neighbours of the pod network that differ from what was written. Pure.
 
-import { entryOf, LOOK_FOR_ENTRIES } from './leftover-entries.ts';
+import { entryOf, LIST_ENTRIES } from './leftover-entries.ts';
 import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { CARRIER_ADDRESS } from './route-plan.ts';
 
@@ -9,7 +9,7 @@ const DETAIL = '#';
 
 /** Prints the kernel's state. It starts the same few programs however many machines there are. */
 export const READ_KERNEL_STATE = `{ ${[
-  LOOK_FOR_ENTRIES,
+  LIST_ENTRIES,
   `{ ${[
     'ip -o link show up',
     'ip -o address show',

@@ -8,15 +8,15 @@ import type { PeerId } from '../../../../mesh/index.ts';
 import { POD_MTU } from './overlay-links.ts';
 import { areOnLan } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import type { PodWay } from './route-plan.ts';
+import type { PodPath } from './route-plan.ts';
 import type { DirectLink } from './path-mtu-discovery.ts';
 
 /** The delay before the next search after all candidates have failed. It doubles each time. */
-const SEARCH_AGAIN_MS = 15_000;
-const SEARCH_AGAIN_LIMIT_MS = 600_000;
+const SEARCH_RETRY_MS = 15_000;
+const SEARCH_RETRY_LIMIT_MS = 600_000;
 const SEARCHES_LIMIT = 8;
 
-const CARRIED: PodWay = { link: 'skein-mesh', mtu: POD_MTU };
+const MESH_PATH: PodPath = { link: 'skein-mesh', mtu: POD_MTU };
 
 export interface Candidate {
   readonly link: DirectLink;
@@ -31,10 +31,10 @@ export interface OwnAbilities {
   readonly hasWire: boolean;
 }
 
-export interface KnownWays {
+export interface KnownPaths {
   /** Replaces the machines. A machine whose advertised details have changed is searched again. */
   readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
-  readonly to: (peer: PeerId) => PodWay;
+  readonly to: (peer: PeerId) => PodPath;
   /** The initial WireGuard endpoint of a machine. */
   readonly wireHost: (peer: PeerId) => string | undefined;
   /** The searches that are due. Each counts as running until `found` is called. */
@@ -42,7 +42,7 @@ export interface KnownWays {
     nowMs: number,
   ) => readonly { readonly machine: KnownMachine; readonly candidate: Candidate }[];
   /** `way` is undefined if no probe got through. */
-  readonly found: (peer: PeerId, way: PodWay | undefined, nowMs: number) => void;
+  readonly found: (peer: PeerId, way: PodPath | undefined, nowMs: number) => void;
   /** Milliseconds until a search may start; undefined if none is planned, or a running one must end first. */
   readonly dueInMs: (nowMs: number) => number | undefined;
 }
@@ -51,7 +51,7 @@ interface Known {
   readonly machine: KnownMachine;
   readonly said: string;
   readonly candidates: readonly Candidate[];
-  way: PodWay;
+  way: PodPath;
   wireHost: string | undefined;
   isBusy: boolean;
   searches: number;
@@ -62,10 +62,10 @@ interface Known {
  * `earlier` are the paths of this peer's previous run, by pod range. They are used for machines whose peers are down,
  * and so can neither carry frames nor answer probes.
  */
-export function createKnownWays(
+export function createKnownPaths(
   own: OwnAbilities,
-  earlier: ReadonlyMap<string, PodWay> = new Map(),
-): KnownWays {
+  earlier: ReadonlyMap<string, PodPath> = new Map(),
+): KnownPaths {
   const known = new Map<PeerId, Known>();
 
   const isDue = ({ machine, candidates, way, isBusy }: Known): boolean =>
@@ -95,11 +95,11 @@ export function createKnownWays(
           kept === undefined
             ? candidates.find(({ link }) => link === 'skein-wire')?.host
             : undefined;
-        const fresh = { way: kept ?? CARRIED, isBusy: false, searches: 0, atMs: nowMs };
+        const fresh = { way: kept ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
         known.set(peer, { machine, said, candidates, wireHost, ...fresh });
       }
     },
-    to: (peer) => known.get(peer)?.way ?? CARRIED,
+    to: (peer) => known.get(peer)?.way ?? MESH_PATH,
     wireHost: (peer) => known.get(peer)?.wireHost,
     searches: (nowMs) => {
       const due = [...known.values()].filter((one) => isDue(one) && one.atMs <= nowMs);
@@ -114,7 +114,7 @@ export function createKnownWays(
       const one = known.get(peer);
       if (one === undefined) return;
       one.isBusy = false;
-      one.way = way ?? CARRIED;
+      one.way = way ?? MESH_PATH;
       if (way !== undefined) {
         one.searches = 0;
         return;
@@ -122,7 +122,7 @@ export function createKnownWays(
       one.searches++;
       const rounds = Math.floor(one.searches / one.candidates.length);
       const isRoundOver = one.searches % one.candidates.length === 0;
-      const pauseMs = Math.min(SEARCH_AGAIN_MS * 2 ** (rounds - 1), SEARCH_AGAIN_LIMIT_MS);
+      const pauseMs = Math.min(SEARCH_RETRY_MS * 2 ** (rounds - 1), SEARCH_RETRY_LIMIT_MS);
       one.atMs = isRoundOver ? nowMs + pauseMs : nowMs;
     },
     dueInMs: (nowMs) => {

@@ -3,12 +3,12 @@
 
 import type { LinkEntries, LinkEntry } from './network-links.ts';
 import { ROUTE_PROTOCOL } from './route-plan.ts';
-import type { PodLink, PodWay } from './route-plan.ts';
+import type { PodLink, PodPath } from './route-plan.ts';
 
 const FRAME_LINKS = 'skein-mesh skein-lan';
 
 /** Prints our routes, the WireGuard keys of other machines, and where frames for them are sent. */
-export const LOOK_FOR_ENTRIES = [
+export const LIST_ENTRIES = [
   `ip route show proto ${ROUTE_PROTOCOL}`,
   `ip -6 route show proto ${ROUTE_PROTOCOL}`,
   'wg show skein-wire peers',
@@ -20,7 +20,7 @@ export const LOOK_FOR_ENTRIES = [
 ].join('; ');
 
 /** The entries, under their names in the route plan. Their exact content is unknown, so they are written again. */
-export const entriesLeft = (printed: string): LinkEntries =>
+export const leftoverEntries = (printed: string): LinkEntries =>
   new Map(
     printed.split('\n').flatMap((line): (readonly [string, LinkEntry])[] => {
       const [name, drop] = entryOf(line.trim().split(/\s+/));
@@ -46,9 +46,12 @@ export function entryOf([first = '', ...more]: readonly string[]): readonly [str
 }
 
 /** The paths that work without the peers at either end, by destination pod range. */
-export const waysLeft = (printed: string, links: readonly PodLink[]): ReadonlyMap<string, PodWay> =>
+export const leftoverPaths = (
+  printed: string,
+  links: readonly PodLink[],
+): ReadonlyMap<string, PodPath> =>
   new Map(
-    printed.split('\n').flatMap((line): (readonly [string, PodWay])[] => {
+    printed.split('\n').flatMap((line): (readonly [string, PodPath])[] => {
       const [, range = '', dev = '', mtu] =
         /^(\S+\/\d+) .*\bdev (\S+) .*\bmtu (\d+)/.exec(line) ?? [];
       const isPlain = range !== '' && links.includes('skein-lan') && !dev.startsWith('skein-');
@@ -62,7 +65,10 @@ export const waysLeft = (printed: string, links: readonly PodLink[]): ReadonlyMa
  * The entries of the previous run to retain until all machines are known, since their pods may still be exchanging
  * traffic.
  */
-export const stillUnheard = (entries: LinkEntries, ranges: readonly string[]): LinkEntries =>
+export const entriesOfUnknownMachines = (
+  entries: LinkEntries,
+  ranges: readonly string[],
+): LinkEntries =>
   new Map(
     [...entries].filter(
       ([name, { put }]) =>

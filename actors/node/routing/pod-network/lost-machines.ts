@@ -6,9 +6,9 @@
 import type { PeerId } from '../../../../mesh/index.ts';
 import type { KnownMachine } from './remote-machines.ts';
 
-const ASK_AGAIN_MS = 1_000;
+const PROBE_INTERVAL_MS = 1_000;
 
-export interface Losses {
+export interface LostMachines {
   /** Replaces what is known. `isDirect` says whether a machine is reached without its peer. */
   readonly take: (
     machines: readonly KnownMachine[],
@@ -32,7 +32,7 @@ interface Loss {
   askAtMs: number;
 }
 
-export function createLosses(): Losses {
+export function createLostMachines(): LostMachines {
   const losses = new Map<PeerId, Loss>();
   /** A peer that restarts carries the packets of its pods again soon. */
   const returnsAtMs = ({ machine, sinceMs }: Loss): number => sinceMs + machine.returnsWithinMs;
@@ -62,7 +62,7 @@ export function createLosses(): Losses {
       if (loss === undefined) return;
       loss.isUp = isUp;
       loss.isAsked = false;
-      loss.askAtMs = nowMs + ASK_AGAIN_MS;
+      loss.askAtMs = nowMs + PROBE_INTERVAL_MS;
     },
     dueInMs: (nowMs) => {
       const due = [...losses.values()].flatMap((loss) => {

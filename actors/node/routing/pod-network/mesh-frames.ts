@@ -59,7 +59,7 @@ function hasPrefix(frame: Buffer, at: number, start: readonly number[], bits: nu
 }
 
 /** Splits a stream into frames. The returned function returns false if the stream is malformed. */
-export function createFrameCutter(cut: (frame: Buffer) => void): (bytes: Buffer) => boolean {
+export function createFrameSplitter(cut: (frame: Buffer) => void): (bytes: Buffer) => boolean {
   let rest: Buffer | undefined;
   return (bytes) => {
     const all = rest === undefined ? bytes : Buffer.concat([rest, bytes]);

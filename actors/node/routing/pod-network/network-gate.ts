@@ -4,9 +4,9 @@ import type { Clock, Result } from '../../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 
 /** After this wait the pod's start fails with the reason, and is retried. */
-const WAIT_LIMIT_MS = 10_000;
+const WAIT_TIMEOUT_MS = 10_000;
 
-export interface NetworkDoor {
+export interface NetworkGate {
   readonly open: () => void;
   /** Records why the gate is still closed. */
   readonly explain: (why: string) => void;
@@ -16,7 +16,7 @@ export interface NetworkDoor {
   readonly trouble: () => string | undefined;
 }
 
-export function createNetworkDoor(clock: Clock): NetworkDoor {
+export function createNetworkGate(clock: Clock): NetworkGate {
   let why: string | undefined = 'this node has no range for its pods yet';
   const waiting = new Set<() => void>();
   return {
@@ -37,7 +37,7 @@ export function createNetworkDoor(clock: Clock): NetworkDoor {
             why === undefined ? ok(undefined) : failed(new SkeinError('unavailable', sentence)),
           );
         };
-        const timer = clock.setTimer(WAIT_LIMIT_MS, settle);
+        const timer = clock.setTimer(WAIT_TIMEOUT_MS, settle);
         waiting.add(settle);
       }),
   };

@@ -31,5 +31,5 @@ export function linkCommands(old: LinkEntries, next: LinkEntries): readonly stri
 }
 
 /** The same entries, marked as not applied, so that all of them are written again. */
-export const untold = (entries: LinkEntries): LinkEntries =>
+export const markUnapplied = (entries: LinkEntries): LinkEntries =>
   new Map([...entries].map(([name, { drop }]) => [name, { put: '', drop }]));

@@ -6,27 +6,27 @@ import type { Clock, Result } from '../../../../runtime/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
-import type { PacketRules } from '../nftables/ruleset.ts';
-import { entriesLeft, LOOK_FOR_ENTRIES, REMOVE_ALL, waysLeft } from './leftover-entries.ts';
+import type { Ruleset } from '../nftables/ruleset.ts';
+import { leftoverEntries, LIST_ENTRIES, REMOVE_ALL, leftoverPaths } from './leftover-entries.ts';
 import { openFrameCarrier } from './frame-carrier.ts';
 import type { FrameCarrier } from './frame-carrier.ts';
 import type { OpenFrameSocket } from './frame-socket.ts';
 import { linksOf, machineEntries, portsOf } from './overlay-links.ts';
 import type { MachineLinks } from './overlay-links.ts';
-import type { NetworkDoor } from './network-gate.ts';
+import type { NetworkGate } from './network-gate.ts';
 import { linkCommands } from './network-links.ts';
 import type { LinkEntries, NetworkLinks } from './network-links.ts';
 import { areOnLan, createRangeTest } from './remote-machines.ts';
 import { tunnelAddress } from './route-plan.ts';
-import type { PodWay } from './route-plan.ts';
-import type { PodWayBoard } from './pod-paths.ts';
-import type { OpenWayProbes, WayProbes } from './path-probes.ts';
+import type { PodPath } from './route-plan.ts';
+import type { PodPathTable } from './pod-paths.ts';
+import type { OpenPathProbes, PathProbes } from './path-probes.ts';
 
 /** The host adapters that the pod network needs. */
 export interface PodNetworkPorts {
   readonly links: NetworkLinks;
   readonly openFrames: OpenFrameSocket;
-  readonly openProbes: OpenWayProbes;
+  readonly openProbes: OpenPathProbes;
   /** False if the container engine already has a CNI network that Skein did not configure, which it then keeps. */
   readonly isEngineFree: () => Promise<Result<boolean>>;
   /** Whether the engine has a pod network now, whoever configured it. */
@@ -43,9 +43,9 @@ export interface MachinePodNetwork extends PodNetworkPorts {
 }
 
 export interface WorkingPodNetwork extends MachinePodNetwork {
-  readonly door: NetworkDoor;
+  readonly door: NetworkGate;
   /** Which pods of other machines the kernel reaches. */
-  readonly ways: PodWayBoard;
+  readonly ways: PodPathTable;
 }
 
 export interface OpenPodNetwork {
@@ -53,11 +53,11 @@ export interface OpenPodNetwork {
   readonly network: ZoneNetwork;
   readonly machine: MachineLinks;
   readonly carrier: FrameCarrier;
-  readonly probes: WayProbes;
+  readonly probes: PathProbes;
   /** The kernel's entries, including those from a previous run of this peer. */
   readonly entries: LinkEntries;
   /** The paths that a previous run used, by pod range. */
-  readonly earlier: ReadonlyMap<string, PodWay>;
+  readonly earlier: ReadonlyMap<string, PodPath>;
   readonly close: () => void;
 }
 
@@ -72,8 +72,8 @@ export interface OpeningOptions extends PodNetworkPorts {
  * Whether this peer manages the pod network. Without nftables rules it defers to another peer on the machine, if there
  * is one.
  */
-export async function whoseNetwork(
-  options: PodNetworkPorts & { readonly rules: PacketRules | undefined },
+export async function checkNetworkOwnership(
+  options: PodNetworkPorts & { readonly rules: Ruleset | undefined },
 ): Promise<Result<boolean>> {
   const free = await options.isEngineFree();
   if (!free.ok || !free.value || options.rules !== undefined) return free;
@@ -83,7 +83,7 @@ export async function whoseNetwork(
 }
 
 /** Prints `yes` if the kernel supports WireGuard and `wg` is installed. The link may exist already. */
-const ASK_FOR_WIRE =
+const CHECK_WIREGUARD =
   '{ ip link show skein-wire || ip link add skein-wire type wireguard; } >/dev/null && wg show skein-wire >/dev/null && echo yes';
 
 export async function openPodNetwork(
@@ -93,11 +93,11 @@ export async function openPodNetwork(
   clock: Clock,
 ): Promise<Result<OpenPodNetwork>> {
   const { links, mesh, openFrames, wireKeys, address } = options;
-  const wire = await links.ask(ASK_FOR_WIRE);
+  const wire = await links.ask(CHECK_WIREGUARD);
   if (!wire.ok) return wire;
   const wireKey = wire.value.includes('yes') ? wireKeys.secret : undefined;
   const machine: MachineLinks = { own, wireKey, ...linksFor(network, address) };
-  const left = await links.ask(LOOK_FOR_ENTRIES);
+  const left = await links.ask(LIST_ENTRIES);
   if (!left.ok) return left;
   const wanted = machineEntries(machine);
   const made = await links.run(linkCommands(new Map(), wanted));
@@ -111,8 +111,8 @@ export async function openPodNetwork(
     if (probes.ok) probes.value.close();
     return probes.ok ? (configured as Result<never>) : probes;
   }
-  const entries = new Map([...entriesLeft(left.value), ...wanted]);
-  const earlier = waysLeft(left.value, linksOf(machine));
+  const entries = new Map([...leftoverEntries(left.value), ...wanted]);
+  const earlier = leftoverPaths(left.value, linksOf(machine));
   return ok(together({ network, machine, entries, earlier }, carrier.value, probes.value));
 }
 
@@ -146,7 +146,7 @@ const linksFor = (
 const probesFor = (
   { openProbes, store }: OpeningOptions,
   { own, podPort }: MachineLinks,
-): Promise<Result<WayProbes>> =>
+): Promise<Result<PathProbes>> =>
   openProbes(tunnelAddress(own[0]!), portsOf(podPort).probes, (address) =>
     createRangeTest(networkOf(store.view).pods)(address),
   );
@@ -154,7 +154,7 @@ const probesFor = (
 const together = (
   parts: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier'>,
   carrier: FrameCarrier,
-  probes: WayProbes,
+  probes: PathProbes,
 ): OpenPodNetwork => ({
   ...parts,
   carrier,

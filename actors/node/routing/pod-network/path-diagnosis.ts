@@ -1,15 +1,15 @@
 // Diagnoses pod network paths for `skein doctor`: sends an MTU-sized probe to each live machine.
 
-import type { KnownWays } from './known-paths.ts';
+import type { KnownPaths } from './known-paths.ts';
 import type { MachineLinks } from './overlay-links.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { tunnelAddress } from './route-plan.ts';
-import type { WayReport } from './pod-paths.ts';
-import type { WayProbes } from './path-probes.ts';
-import { isWayOpen } from './path-mtu-discovery.ts';
+import type { PathReport } from './pod-paths.ts';
+import type { PathProbes } from './path-probes.ts';
+import { isPathOpen } from './path-mtu-discovery.ts';
 
 /** How long a packet may take; there are two attempts. */
-const EXAMINED_MS = 400;
+const PROBE_TIMEOUT_MS = 400;
 
 /** The tunnel addresses of this machine and another, in this machine's main family. */
 export function endsOf(
@@ -22,19 +22,19 @@ export function endsOf(
   return { from: tunnelAddress(main), to: tunnelAddress(range), range };
 }
 
-export async function examineWays(
+export async function diagnosePaths(
   working:
-    | { readonly known: KnownWays; readonly probes: WayProbes; readonly machine: MachineLinks }
+    | { readonly known: KnownPaths; readonly probes: PathProbes; readonly machine: MachineLinks }
     | undefined,
   machines: readonly KnownMachine[],
-): Promise<readonly WayReport[]> {
+): Promise<readonly PathReport[]> {
   if (working === undefined) return [];
   const { known, probes, machine } = working;
   const living = machines.filter(({ isAlive }) => isAlive);
   return Promise.all(
     living.map(async ({ node, peer, ranges, key }) => {
       const { link, mtu } = known.to(peer);
-      const isOpen = await isWayOpen(probes, endsOf(machine, ranges).to, mtu, EXAMINED_MS);
+      const isOpen = await isPathOpen(probes, endsOf(machine, ranges).to, mtu, PROBE_TIMEOUT_MS);
       const hasWire = machine.wireKey !== undefined && key !== undefined;
       return { node, link, mtu, isOpen, hasWire, port: machine.podPort };
     }),

@@ -2,11 +2,11 @@
 
 import type { NetworkLinks } from './network-links.ts';
 import { ROUTE_PROTOCOL } from './route-plan.ts';
-import type { WayLink } from './route-plan.ts';
-import type { WayProbes } from './path-probes.ts';
+import type { PathLink } from './route-plan.ts';
+import type { PathProbes } from './path-probes.ts';
 
 /** A link that reaches another machine without going through its peer. */
-export type DirectLink = Exclude<WayLink, 'skein-mesh'>;
+export type DirectLink = Exclude<PathLink, 'skein-mesh'>;
 
 /** The encapsulation overhead of each link, assuming an IPv6 outer header. */
 const OVERHEAD_BYTES: Readonly<Record<DirectLink, number>> = {
@@ -17,28 +17,28 @@ const OVERHEAD_BYTES: Readonly<Record<DirectLink, number>> = {
 /** Tried if probes of the LAN's MTU are lost: a size that fits through tunnels, and the IPv6 minimum. */
 const SMALLER_MTUS = [1_380, 1_280];
 const SMALL_BYTES = 100;
-const ANSWER_MS = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 /** The two ends may not know of each other yet, and WireGuard repeats its handshake after five seconds. */
-const GREETINGS = 8;
+const HANDSHAKE_ATTEMPTS = 8;
 const ATTEMPTS = 2;
 const USUAL_MTU = 1_500;
 
-export interface SearchedWay {
+export interface CandidatePath {
   readonly link: DirectLink;
   /** Tunnel addresses of this machine and the other. */
   readonly from: string;
   readonly to: string;
-  /** As `wordsTo` gives it. */
+  /** As `routeArguments` gives it. */
   readonly words: string;
   /** The underlay address of the other machine. */
   readonly host: string;
 }
 
 /** The MTU of this path; undefined if no probe gets through. Pods keep using their current path meanwhile. */
-export async function searchWay(
+export async function discoverPathMtu(
   links: NetworkLinks,
-  probes: WayProbes,
-  { link, from, to, words, host }: SearchedWay,
+  probes: PathProbes,
+  { link, from, to, words, host }: CandidatePath,
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const alone = `${to} ${words} proto ${ROUTE_PROTOCOL}`;
@@ -46,12 +46,12 @@ export async function searchWay(
   if (!led.ok) return undefined;
   const passes = async (bytes: number, attempts: number): Promise<boolean> => {
     for (let attempt = 0; attempt < attempts && !signal.aborted; attempt++) {
-      if (await probes.ask(to, bytes, ANSWER_MS)) return true;
+      if (await probes.ask(to, bytes, PROBE_TIMEOUT_MS)) return true;
     }
     return false;
   };
   try {
-    if (!(await passes(SMALL_BYTES, GREETINGS))) return undefined;
+    if (!(await passes(SMALL_BYTES, HANDSHAKE_ATTEMPTS))) return undefined;
     const most = (await lanMtu(links, host)) - OVERHEAD_BYTES[link];
     for (const mtu of [most, ...SMALLER_MTUS.filter((smaller) => smaller < most)]) {
       if (await passes(mtu, ATTEMPTS)) return mtu;
@@ -63,11 +63,11 @@ export async function searchWay(
 }
 
 /** Whether an MTU-sized probe still gets through. */
-export async function isWayOpen(
-  probes: WayProbes,
+export async function isPathOpen(
+  probes: PathProbes,
   to: string,
   mtu: number,
-  answerMs = ANSWER_MS,
+  answerMs = PROBE_TIMEOUT_MS,
 ): Promise<boolean> {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (await probes.ask(to, mtu, answerMs)) return true;

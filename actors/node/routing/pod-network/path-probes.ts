@@ -2,7 +2,7 @@
 
 import type { Result } from '../../../../runtime/index.ts';
 
-export interface WayProbes {
+export interface PathProbes {
   /** Whether a packet of this size, with its headers, comes back from the machine with this tunnel address in time. */
   readonly ask: (address: string, bytes: number, limitMs: number) => Promise<boolean>;
   /** Whether the machine's kernel responds. On a direct path it does so even while its peer is down. */
@@ -11,8 +11,8 @@ export interface WayProbes {
 }
 
 /** Also starts answering other machines' probes. `mayAsk` recognises them by their tunnel addresses. */
-export type OpenWayProbes = (
+export type OpenPathProbes = (
   address: string,
   port: number,
   mayAsk: (address: string) => boolean,
-) => Promise<Result<WayProbes>>;
+) => Promise<Result<PathProbes>>;

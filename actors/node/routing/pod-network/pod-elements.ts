@@ -1,8 +1,8 @@
 // The nftables set elements for the pod network: ranges and machines. Pure.
 
-import type { Family, PacketChange } from '../nftables/ruleset.ts';
+import type { Family, RulesetChange } from '../nftables/ruleset.ts';
 
-export interface PacketFacts {
+export interface PodNetworkFacts {
   readonly own: readonly string[];
   readonly zone: readonly string[];
   /** The pod ranges of dead machines. */
@@ -14,11 +14,11 @@ export interface PacketFacts {
 }
 
 /** `SET KEY`, for each family. */
-export type PacketElements = Readonly<Record<Family, ReadonlySet<string>>>;
+export type PodNetworkElements = Readonly<Record<Family, ReadonlySet<string>>>;
 
-export const NO_ELEMENTS: PacketElements = { ip: new Set(), ip6: new Set() };
+export const NO_ELEMENTS: PodNetworkElements = { ip: new Set(), ip6: new Set() };
 
-export function elementsOf(facts: PacketFacts): PacketElements {
+export function elementsOf(facts: PodNetworkFacts): PodNetworkElements {
   const named = (isOfFamily: (address: string) => boolean): ReadonlySet<string> =>
     new Set([
       ...facts.own.filter(isOfFamily).map((range) => `own-pods ${range}`),
@@ -37,7 +37,7 @@ export function elementsOf(facts: PacketFacts): PacketElements {
 export function elementChanges(
   old: ReadonlySet<string>,
   next: ReadonlySet<string>,
-): readonly PacketChange[] {
+): readonly RulesetChange[] {
   const change = (type: 'element' | 'no-element') => (text: string) => {
     const [set = '', key = ''] = text.split(' ');
     return { type, in: set, key };

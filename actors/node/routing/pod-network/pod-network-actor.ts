@@ -12,19 +12,19 @@ import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts'
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { peerOfNode } from '../../../objects/node-member.ts';
 import { READ_KERNEL_STATE } from './kernel-drift.ts';
-import { createKnownWays } from './known-paths.ts';
-import { createLosses } from './lost-machines.ts';
-import { untold } from './network-links.ts';
+import { createKnownPaths } from './known-paths.ts';
+import { createLostMachines } from './lost-machines.ts';
+import { markUnapplied } from './network-links.ts';
 import {
   adaptPodNetwork,
   openPodNetwork,
   removePodNetwork,
-  whoseNetwork,
+  checkNetworkOwnership,
 } from './open-pod-network.ts';
 import type { OpenPodNetwork } from './open-pod-network.ts';
 import { otherMachines, podRangesOf } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import { complain } from './pod-network-state.ts';
+import { reportTrouble } from './pod-network-state.ts';
 import type {
   Ctx,
   PodNetworkMessage,
@@ -32,25 +32,25 @@ import type {
   PodNetworkState,
   Working,
 } from './pod-network-state.ts';
-import { markDrift, RETRY_MS, write, written } from './pod-network-writing.ts';
-import { linkAddress, wordsTo } from './route-plan.ts';
-import { hasSameLinks, nextStep, PARTING_MS } from './settings-change.ts';
-import { endsOf, examineWays } from './path-diagnosis.ts';
-import { isWayOpen, searchWay } from './path-mtu-discovery.ts';
+import { markDrift, RETRY_MS, write, handleWritten } from './pod-network-writing.ts';
+import { linkAddress, routeArguments } from './route-plan.ts';
+import { hasSameLinks, nextStep, SETTINGS_PROPAGATION_MS } from './settings-change.ts';
+import { endsOf, diagnosePaths } from './path-diagnosis.ts';
+import { isPathOpen, discoverPathMtu } from './path-mtu-discovery.ts';
 
 /** How long to wait for the kernel of a machine whose peer is dead to answer a probe. */
-const LOOK_MS = 500;
+const LIVENESS_PROBE_TIMEOUT_MS = 500;
 /** The minimum time between two checks for due work. */
-const LEAST_MS = 20;
+const MIN_CHECK_INTERVAL_MS = 20;
 /** How often direct paths (all but the mesh) are probed. */
-const TEST_MS = 30_000;
+const PATH_TEST_INTERVAL_MS = 30_000;
 /** How often links, routes and sysctls are compared with the kernel's. */
 const RECONCILE_INTERVAL_MS = 30_000;
 
 export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetworkOptions> = {
   start: (options, ctx) => {
     ctx.self.tell({ type: 'ask' });
-    ctx.after('test', TEST_MS, { type: 'test' });
+    ctx.after('test', PATH_TEST_INTERVAL_MS, { type: 'test' });
     ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
     return {
       ...options,
@@ -69,24 +69,24 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
     switch (message.type) {
       case 'ask':
         ctx.run(
-          () => whoseNetwork(state),
+          () => checkNetworkOwnership(state),
           (outcome) => ({ type: 'asked', outcome }),
         );
         break;
       case 'asked':
-        asked(state, message.outcome, ctx);
+        handleOwnership(state, message.outcome, ctx);
         break;
       case 'changed':
         refresh(state, ctx);
         break;
       case 'opened':
-        opened(state, message.outcome, ctx);
+        handleOpened(state, message.outcome, ctx);
         break;
       case 'written':
-        written(state, message.outcome, ctx);
+        handleWritten(state, message.outcome, ctx);
         break;
       case 'test':
-        ctx.after('test', TEST_MS, { type: 'test' });
+        ctx.after('test', PATH_TEST_INTERVAL_MS, { type: 'test' });
         if (working !== undefined) test(state, working, ctx);
         refresh(state, ctx);
         break;
@@ -141,10 +141,10 @@ function follow(
   ];
 }
 
-function asked(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
+function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
   if (!outcome.ok) {
     state.door.explain(outcome.error.message);
-    complain(state, outcome.error.message, ctx);
+    reportTrouble(state, outcome.error.message, ctx);
     ctx.after('ask', RETRY_MS, { type: 'ask' });
     return;
   }
@@ -164,7 +164,7 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   if (own.length === 0 || isOpening) return;
   const nowMs = ctx.clock.monotonicMs();
   state.machines = otherMachines(view, mesh, network.pods, state.machines);
-  const working = take(state, own, network, ctx);
+  const working = applySettings(state, own, network, ctx);
   if (working === undefined) return;
   const { known, losses } = working;
   known.take(state.machines, nowMs);
@@ -174,10 +174,10 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   for (const { machine, candidate } of searches) {
     const { peer, ranges } = machine;
     const { range, ...ends } = endsOf(working.machine, ranges);
-    const words = wordsTo(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
+    const words = routeArguments(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
     const searched = { ...candidate, ...ends, words };
     ctx.run(
-      (signal) => searchWay(state.links, working.probes, searched, signal),
+      (signal) => discoverPathMtu(state.links, working.probes, searched, signal),
       (outcome) => {
         const mtu = outcome.ok ? outcome.value : undefined;
         const way = mtu === undefined ? undefined : { link: candidate.link, mtu };
@@ -187,18 +187,18 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   }
   for (const { peer, ranges } of losses.questions(nowMs)) {
     ctx.run(
-      () => working.probes.isUp(endsOf(working.machine, ranges).to, LOOK_MS),
+      () => working.probes.isUp(endsOf(working.machine, ranges).to, LIVENESS_PROBE_TIMEOUT_MS),
       (outcome) => ({ type: 'looked', peer, isUp: outcome.ok && outcome.value }),
     );
   }
   const due = [known.dueInMs(nowMs), losses.dueInMs(nowMs)].filter((each) => each !== undefined);
   if (due.length > 0) {
-    ctx.after('due', Math.max(LEAST_MS, Math.min(...due)), { type: 'changed' });
+    ctx.after('due', Math.max(MIN_CHECK_INTERVAL_MS, Math.min(...due)), { type: 'changed' });
   }
 }
 
 /** Applies the settings. Undefined while links are being created. */
-function take(
+function applySettings(
   state: PodNetworkState,
   own: readonly string[],
   network: ZoneNetwork,
@@ -234,9 +234,9 @@ function take(
   }
   state.awaited = why;
   if (step === 'part') {
-    const known = createKnownWays({ lanAddress: undefined, hasWire: false });
-    state.working = { ...working, known, partsAtMs: nowMs + PARTING_MS };
-    ctx.after('part', PARTING_MS, { type: 'changed' });
+    const known = createKnownPaths({ lanAddress: undefined, hasWire: false });
+    state.working = { ...working, known, partsAtMs: nowMs + SETTINGS_PROPAGATION_MS };
+    ctx.after('part', SETTINGS_PROPAGATION_MS, { type: 'changed' });
   }
   return state.working;
 }
@@ -278,12 +278,12 @@ function open(
   );
 }
 
-function opened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): void {
+function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): void {
   const { door, mesh, wireKeys, memory, working: old } = state;
   state.isOpening = false;
   if (!outcome.ok) {
     if (old === undefined) door.explain(outcome.error.message);
-    complain(state, outcome.error.message, ctx);
+    reportTrouble(state, outcome.error.message, ctx);
     ctx.after('retry', RETRY_MS, { type: 'changed' });
     return;
   }
@@ -293,13 +293,13 @@ function opened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ct
   const hasOldLinks = old?.partsAtMs === undefined && old && hasSameLinks(old.network, network);
   const known = hasOldLinks
     ? old.known
-    : createKnownWays({ lanAddress, hasWire: wireKey !== undefined }, earlier);
-  const losses = old?.losses ?? createLosses();
+    : createKnownPaths({ lanAddress, hasWire: wireKey !== undefined }, earlier);
+  const losses = old?.losses ?? createLostMachines();
   state.working = { ...outcome.value, known, losses, partsAtMs: undefined };
-  memory.entries = new Map([...untold(memory.entries), ...entries]);
+  memory.entries = new Map([...markUnapplied(memory.entries), ...entries]);
   state.trouble = undefined;
   mesh.setFacts({ podNetwork: wireKey === undefined ? {} : { key: wireKeys.public } });
-  state.ways.examineBy(() => examineWays(state.working, state.machines));
+  state.ways.examineBy(() => diagnosePaths(state.working, state.machines));
   door.open();
   refresh(state, ctx);
 }
@@ -311,7 +311,7 @@ function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
     const way = known.to(peer);
     if (!isAlive || way.link === 'skein-mesh') continue;
     ctx.run(
-      () => isWayOpen(probes, endsOf(machine, ranges).to, way.mtu),
+      () => isPathOpen(probes, endsOf(machine, ranges).to, way.mtu),
       (outcome) => {
         const isOpen = outcome.ok && outcome.value;
         return { type: 'found', known, peer, way: isOpen ? way : undefined };

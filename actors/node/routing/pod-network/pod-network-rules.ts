@@ -1,13 +1,13 @@
 // The pod network's nftables rules: allowed frame senders, masquerading, MSS clamping, and rejecting traffic to dead
 // machines.
 
-import type { PacketPart } from '../nftables/ruleset.ts';
+import type { RuleSection } from '../nftables/ruleset.ts';
 import { INNER_PORTS } from './overlay-links.ts';
 import { CARRIER_ADDRESS } from './route-plan.ts';
 
 const { frames, carrier } = INNER_PORTS;
 
-export const podPackets: PacketPart = {
+export const podNetworkRuleSection: RuleSection = {
   sets: (family) => {
     const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
     return {

@@ -4,17 +4,17 @@ import type { Store } from '../../../../consensus/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Context, Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { PacketRules } from '../nftables/ruleset.ts';
-import type { KnownWays } from './known-paths.ts';
-import type { Losses } from './lost-machines.ts';
-import type { NetworkDoor } from './network-gate.ts';
+import type { Ruleset } from '../nftables/ruleset.ts';
+import type { KnownPaths } from './known-paths.ts';
+import type { LostMachines } from './lost-machines.ts';
+import type { NetworkGate } from './network-gate.ts';
 import type { LinkEntries } from './network-links.ts';
 import type { OpeningOptions, OpenPodNetwork } from './open-pod-network.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { NO_ELEMENTS } from './pod-elements.ts';
-import type { PacketElements } from './pod-elements.ts';
-import type { PodWay } from './route-plan.ts';
-import type { PodWayBoard } from './pod-paths.ts';
+import type { PodNetworkElements } from './pod-elements.ts';
+import type { PodPath } from './route-plan.ts';
+import type { PodPathTable } from './pod-paths.ts';
 
 export interface PodNetworkOptions extends OpeningOptions {
   /** The name of this peer's Node. */
@@ -26,16 +26,16 @@ export interface PodNetworkOptions extends OpeningOptions {
     'self' | 'member' | 'memberNamed' | 'onMember' | 'setFacts' | 'openStream' | 'handleStream'
   >;
   /** Undefined if nftables is unusable, or another peer on this machine owns the rules. */
-  readonly rules: PacketRules | undefined;
-  readonly ways: PodWayBoard;
-  readonly door: NetworkDoor;
+  readonly rules: Ruleset | undefined;
+  readonly ways: PodPathTable;
+  readonly door: NetworkGate;
   readonly memory: PodNetworkMemory;
 }
 
 /** What was written to the kernel. It outlives a restart of the actor, as links and rules do. */
 export interface PodNetworkMemory {
   entries: LinkEntries;
-  elements: PacketElements;
+  elements: PodNetworkElements;
 }
 
 export const createPodNetworkMemory = (): PodNetworkMemory => ({
@@ -59,14 +59,14 @@ export type PodNetworkMessage =
   /** A path search or test has ended; `way` is undefined if no probe came back. */
   | {
       readonly type: 'found';
-      readonly known: KnownWays;
+      readonly known: KnownPaths;
       readonly peer: string;
-      readonly way: PodWay | undefined;
+      readonly way: PodPath | undefined;
     };
 
 export interface Working extends OpenPodNetwork {
-  readonly losses: Losses;
-  readonly known: KnownWays;
+  readonly losses: LostMachines;
+  readonly known: KnownPaths;
   /** As in settings-change.ts. */
   readonly partsAtMs: number | undefined;
 }
@@ -89,7 +89,7 @@ export interface PodNetworkState extends PodNetworkOptions {
 export type Ctx = Context<PodNetworkMessage>;
 
 /** Reports why pods cannot reach all other pods yet. */
-export function complain(state: PodNetworkState, why: string, ctx: Ctx): void {
+export function reportTrouble(state: PodNetworkState, why: string, ctx: Ctx): void {
   if (state.trouble !== why) ctx.log.warn('the network of pods is not complete here yet', { why });
   state.trouble = why;
 }

@@ -1,17 +1,17 @@
 // Applies the desired pod network state to the kernel's links and routes, to nftables, and to the frame carrier.
 
 import type { Result } from '../../../../runtime/index.ts';
-import { stillUnheard } from './leftover-entries.ts';
+import { entriesOfUnknownMachines } from './leftover-entries.ts';
 import { driftedEntries } from './kernel-drift.ts';
-import { linkCommands, untold } from './network-links.ts';
+import { linkCommands, markUnapplied } from './network-links.ts';
 import type { LinkEntries } from './network-links.ts';
-import { isMoreToHear, unheardRanges } from './remote-machines.ts';
+import { expectsMoreMachines, undiscoveredRanges } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { elementChanges } from './pod-elements.ts';
-import { complain } from './pod-network-state.ts';
+import { reportTrouble } from './pod-network-state.ts';
 import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
 import { linkAddress } from './route-plan.ts';
-import { wantedOf } from './desired-entries.ts';
+import { desiredStateOf } from './desired-entries.ts';
 
 /** What failed is tried again after this. */
 export const RETRY_MS = 5_000;
@@ -20,8 +20,11 @@ const LOGGED_LIMIT = 5;
 /** Writes the changes to the kernel, the nftables rules and the frame carrier. */
 export function write(state: PodNetworkState, working: Working, ctx: Ctx): void {
   const { machines, links, rules, view, mesh, memory } = state;
-  const left = stillUnheard(memory.entries, unheardRanges(view, mesh, working.machine.zone));
-  const { entries, elements } = wantedOf(working, machines, left, ctx.clock.monotonicMs());
+  const left = entriesOfUnknownMachines(
+    memory.entries,
+    undiscoveredRanges(view, mesh, working.machine.zone),
+  );
+  const { entries, elements } = desiredStateOf(working, machines, left, ctx.clock.monotonicMs());
   const commands = linkCommands(memory.entries, entries);
   memory.entries = entries;
   if (commands.length > 0) {
@@ -38,7 +41,7 @@ export function write(state: PodNetworkState, working: Working, ctx: Ctx): void 
   working.carrier.lead(
     machines.map(({ peer, ranges }) => ({ peer, ranges, linkAddress: linkAddress(ranges[0]!) })),
   );
-  if (commands.length === 0) showWays(state);
+  if (commands.length === 0) publishPaths(state);
 }
 
 /** Marks the entries that another program changed, so that the next `write` repeats them. Returns whether there are any. */
@@ -56,12 +59,12 @@ export function markDrift(
     entries: drifted.slice(0, LOGGED_LIMIT).join(', '),
     count: drifted.length,
   });
-  const marked = untold(new Map(drifted.map((name) => [name, entries.get(name)!])));
+  const marked = markUnapplied(new Map(drifted.map((name) => [name, entries.get(name)!])));
   memory.entries = new Map([...memory.entries, ...marked]);
   return true;
 }
 
-function showWays({ machines, ways, working, view, mesh, tellKnown }: PodNetworkState): void {
+function publishPaths({ machines, ways, working, view, mesh, tellKnown }: PodNetworkState): void {
   // Frames over the mesh are carried by this peer.
   const isLasting = ({ peer, isAlive }: KnownMachine): boolean =>
     isAlive && working !== undefined && working.known.to(peer).link !== 'skein-mesh';
@@ -69,16 +72,16 @@ function showWays({ machines, ways, working, view, mesh, tellKnown }: PodNetwork
     new Map(machines.map(({ node, ranges }) => [node, ranges])),
     new Set(machines.filter(isLasting).map(({ node }) => node)),
   );
-  if (!isMoreToHear(view, mesh, working?.machine.zone ?? [])) tellKnown();
+  if (!expectsMoreMachines(view, mesh, working?.machine.zone ?? [])) tellKnown();
 }
 
-export function written(state: PodNetworkState, outcome: Result<void>, ctx: Ctx): void {
+export function handleWritten(state: PodNetworkState, outcome: Result<void>, ctx: Ctx): void {
   if (outcome.ok) {
     state.trouble = undefined;
-    showWays(state);
+    publishPaths(state);
     return;
   }
-  complain(state, outcome.error.message, ctx);
-  state.memory.entries = untold(state.memory.entries);
+  reportTrouble(state, outcome.error.message, ctx);
+  state.memory.entries = markUnapplied(state.memory.entries);
   ctx.after('retry', RETRY_MS, { type: 'changed' });
 }

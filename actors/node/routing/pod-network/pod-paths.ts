@@ -3,7 +3,7 @@
 import { createRangeTest } from './remote-machines.ts';
 
 /** Without a path, connections go through the userspace proxy and the mesh. */
-export interface PodWays {
+export interface PodPaths {
   /** `address` is a pod's own, on another machine. */
   readonly isDirect: (node: string, address: string) => boolean;
   /** The pod ranges of nodes whose peers are alive and that stay reachable while this peer is down. */
@@ -13,7 +13,7 @@ export interface PodWays {
 }
 
 /** The result of an MTU-sized probe to another machine. */
-export interface WayReport {
+export interface PathReport {
   readonly node: string;
   /** The name of the link that the path uses. */
   readonly link: string;
@@ -26,10 +26,10 @@ export interface WayReport {
   readonly port: number;
 }
 
-export interface PodWayBoard extends PodWays {
+export interface PodPathTable extends PodPaths {
   /** Sends an MTU-sized probe to each live machine. Takes at most a second. */
-  readonly examine: () => Promise<readonly WayReport[]>;
-  readonly examineBy: (examine: PodWayBoard['examine']) => void;
+  readonly examine: () => Promise<readonly PathReport[]>;
+  readonly examineBy: (examine: PodPathTable['examine']) => void;
   /**
    * Replaces all paths: the reachable pod ranges of each node. `lasting` names the nodes whose path works without this
    * peer.
@@ -40,9 +40,9 @@ export interface PodWayBoard extends PodWays {
   ) => void;
 }
 
-export function createPodWayBoard(): PodWayBoard {
+export function createPodPathTable(): PodPathTable {
   let shown: ReadonlyMap<string, readonly string[]> = new Map();
-  let examine: PodWayBoard['examine'] = () => Promise.resolve([]);
+  let examine: PodPathTable['examine'] = () => Promise.resolve([]);
   let shownLasting: ReadonlySet<string> = new Set();
   const listeners = new Set<(nodes: readonly string[]) => void>();
   const textsOf = (): ReadonlyMap<string, string> =>

@@ -8,7 +8,7 @@ import { memberOfNode } from '../../../objects/node-member.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { cidrContains, formatCidr, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { isIpAddress } from '../../../values/ip-addresses.ts';
-import { isWireKey } from './wireguard-peers.ts';
+import { isWireGuardKey } from './wireguard-peers.ts';
 
 export interface KnownMachine {
   readonly node: string;
@@ -46,7 +46,7 @@ export function podRangesOf(
 }
 
 /** Nodes whose peers are not in the membership list yet, as after this peer has started. */
-const unheardNodes = (
+const undiscoveredNodes = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
 ): readonly Stored<'Node'>[] =>
@@ -56,21 +56,21 @@ const unheardNodes = (
   });
 
 /** Their pod ranges. */
-export const unheardRanges = (
+export const undiscoveredRanges = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
   zone: readonly string[],
-): readonly string[] => unheardNodes(view, mesh).flatMap((node) => podRangesOf(node, zone));
+): readonly string[] => undiscoveredNodes(view, mesh).flatMap((node) => podRangesOf(node, zone));
 
 /**
  * Whether more machines will be known soon. Nodes that the zone has lost do not count, since they may be off for weeks.
  */
-export const isMoreToHear = (
+export const expectsMoreMachines = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
   zone: readonly string[],
 ): boolean =>
-  unheardNodes(view, mesh).some(
+  undiscoveredNodes(view, mesh).some(
     (node) =>
       podRangesOf(node, zone).length > 0 && isConditionTrue(node.status?.conditions, 'Ready'),
   );
@@ -105,7 +105,7 @@ export function otherMachines(
         ranges,
         ...standing,
         returnsWithinMs: facts.returnsWithinMs ?? 0,
-        key: isWireKey(key) ? key : undefined,
+        key: isWireGuardKey(key) ? key : undefined,
         address: facts.nodeAddress,
         hosts: hostsOf(member),
       },

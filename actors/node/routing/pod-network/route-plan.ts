@@ -13,11 +13,11 @@ import type { LinkEntry, LinkEntries } from './network-links.ts';
 export type PodLink = 'skein-wire' | 'skein-lan' | 'skein-mesh';
 
 /** `plain` is not a link that Skein creates: packets leave unencapsulated through the LAN interface. */
-export type WayLink = PodLink | 'plain';
+export type PathLink = PodLink | 'plain';
 
 /** How the packets for one machine's pods leave. */
-export interface PodWay {
-  readonly link: WayLink;
+export interface PodPath {
+  readonly link: PathLink;
   /** The largest packet that gets there whole. */
   readonly mtu: number;
 }
@@ -28,7 +28,7 @@ export interface OtherMachine {
   readonly ranges: readonly string[];
   /** Its LAN address; absent if frames to it must be encrypted. */
   readonly lanAddress?: string;
-  readonly way: PodWay;
+  readonly way: PodPath;
 }
 
 /** A dummy address that no host has. Packets to it are redirected to this peer's socket. */
@@ -64,7 +64,7 @@ function gatewayTo(range: string, mac: string): string {
  * The `ip route` arguments for a range over a link: `via 10.244.2.0 dev skein-mesh onlink`. `host` is the machine's LAN
  * address.
  */
-export function wordsTo(range: string, mac: string, link: WayLink, host: string): string {
+export function routeArguments(range: string, mac: string, link: PathLink, host: string): string {
   if (link === 'plain') return `via ${host}`;
   // WireGuard picks the peer by its allowed IPs, so no next hop is needed.
   if (link === 'skein-wire') return `dev ${link}`;
@@ -104,7 +104,9 @@ function entriesOf(
   const routes = ranges.flatMap((range) => {
     const source = own.find((each) => each.includes(':') === range.includes(':'));
     if (source === undefined) return [];
-    return [routeTo(range, wordsTo(range, mac, way.link, lanAddress ?? ''), source, way.mtu)];
+    return [
+      routeTo(range, routeArguments(range, mac, way.link, lanAddress ?? ''), source, way.mtu),
+    ];
   });
   return [...frames, ...routes];
 }

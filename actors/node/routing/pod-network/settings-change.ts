@@ -9,7 +9,7 @@
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 
 /** How long new settings may take to reach all machines. Links with different settings cannot communicate. */
-export const PARTING_MS = 5_000;
+export const SETTINGS_PROPAGATION_MS = 5_000;
 
 export interface PresentSettings {
   readonly network: ZoneNetwork;
@@ -21,10 +21,10 @@ export interface PresentSettings {
 
 export type SettingsStep = 'none' | 'anew' | 'later' | 'part' | 'wait' | 'adapt';
 
-const linkWords = ({ trustsLan, podPort }: ZoneNetwork): string => `${trustsLan} ${podPort}`;
+const linkArguments = ({ trustsLan, podPort }: ZoneNetwork): string => `${trustsLan} ${podPort}`;
 
 export const hasSameLinks = (one: ZoneNetwork, other: ZoneNetwork): boolean =>
-  linkWords(one) === linkWords(other);
+  linkArguments(one) === linkArguments(other);
 
 export function nextStep(
   { network, own, partsAtMs }: PresentSettings,

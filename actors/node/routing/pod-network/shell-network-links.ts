@@ -7,8 +7,8 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { NetworkLinks } from './network-links.ts';
 
 /** How long all commands of one call may take: thousands of routes on a busy machine take a second. */
-const ANSWER_LIMIT_MS = 30_000;
-const SAID_LIMIT = 300;
+const COMMAND_TIMEOUT_MS = 30_000;
+const OUTPUT_LIMIT = 300;
 
 /** These commands run in batch mode, which is much faster than one process each. */
 const BATCHED = /^(ip|bridge) ((?:route|neigh|fdb) (?:replace|del) .*)$/;
@@ -60,8 +60,8 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
       const refuse = (why: string): void => settle(failed(new SkeinError('unavailable', why)));
       const timer = setTimeout(() => {
         asked.child.kill('SIGKILL');
-        refuse(`ip has not answered for ${ANSWER_LIMIT_MS} ms`);
-      }, ANSWER_LIMIT_MS);
+        refuse(`ip has not answered for ${COMMAND_TIMEOUT_MS} ms`);
+      }, COMMAND_TIMEOUT_MS);
       asked.heard = () => {
         const at = asked.said.indexOf(`\n${end}\n`);
         if (at >= 0) settle(ok(asked.said.slice(0, at)));
@@ -89,7 +89,7 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
       const why = said.value.trim().replaceAll(/\s*\n\s*/g, ': ');
       return why === ''
         ? ok(undefined)
-        : failed(new SkeinError('unavailable', why.slice(0, SAID_LIMIT)));
+        : failed(new SkeinError('unavailable', why.slice(0, OUTPUT_LIMIT)));
     },
     ask: (command) => inTurn(`${command} 2>/dev/null </dev/null`),
     close: () => {

@@ -6,7 +6,7 @@ import { createSocket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { socketErrorCode } from '../tcp-proxy-listener.ts';
-import type { OpenWayProbes } from './path-probes.ts';
+import type { OpenPathProbes } from './path-probes.ts';
 
 const QUESTION = 1;
 const ANSWER = 2;
@@ -14,7 +14,7 @@ const HEAD_BYTES = 5;
 /** The size of the IP and UDP headers. */
 const headersOf = (address: string): number => (isIPv6(address) ? 48 : 28);
 
-export const openUdpWayProbes: OpenWayProbes = (address, port, mayAsk) =>
+export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
   new Promise((resolve) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
     const waiting = new Map<number, { readonly from: string; readonly heard: () => void }>();

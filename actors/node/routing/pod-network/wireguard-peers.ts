@@ -5,14 +5,14 @@ import type { LinkEntries } from './network-links.ts';
 /** Keeps the path open through NAT and firewalls. */
 const KEEPALIVE_SECONDS = 25;
 
-export interface WirePeer {
+export interface WireGuardPeer {
   readonly key: string;
   readonly host: string | undefined;
   readonly ranges: readonly string[];
 }
 
 /** With `allowed-ips`, the kernel accepts packets under a key only from that machine's pod ranges. */
-export const wirePeers = (peers: readonly WirePeer[], port: number): LinkEntries =>
+export const wireGuardPeers = (peers: readonly WireGuardPeer[], port: number): LinkEntries =>
   new Map(
     peers.map(({ key, host, ranges }) => {
       const place = host?.includes(':') ? `[${host}]` : host;
@@ -24,4 +24,4 @@ export const wirePeers = (peers: readonly WirePeer[], port: number): LinkEntries
   );
 
 /** Keys advertised by other peers are validated before use. */
-export const isWireKey = (key: string): boolean => /^[A-Za-z0-9+/]{43}=$/.test(key);
+export const isWireGuardKey = (key: string): boolean => /^[A-Za-z0-9+/]{43}=$/.test(key);

@@ -1,6 +1,6 @@
 // The static nftables rules for network policies: which packets are evaluated, and at which hooks.
 
-import type { PacketPart } from '../nftables/ruleset.ts';
+import type { RuleSection } from '../nftables/ruleset.ts';
 
 /** Maps each local pod that a policy selects to its egress or ingress chain. */
 export const FROM_POD = 'from-pod';
@@ -10,22 +10,22 @@ export const SAME_POD = 'same-pod';
 /** A chain that denies everything. */
 export const CLOSED = 'closed';
 /** The userspace proxy's listeners. The peer evaluates policies for these connections itself before forwarding them. */
-export const FRONTS = 'policy-fronts';
+export const PROXY_LISTENERS = 'policy-fronts';
 /** The cluster's DNS, which policies never block. */
-export const NAMES = 'policy-names';
+export const DNS_ADDRESSES = 'policy-names';
 
 const NEIGHBOURS =
   'icmpv6 type { nd-router-solicit, nd-router-advert, nd-neighbor-solicit, nd-neighbor-advert, nd-redirect } return';
 
-export const policyPart: PacketPart = {
+export const policyRuleSection: RuleSection = {
   sets: (family) => {
     const address = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
     return {
       [`map ${FROM_POD}`]: `type ${address} : verdict;`,
       [`map ${TO_POD}`]: `type ${address} : verdict;`,
       [`set ${SAME_POD}`]: `type ${address} . ${address};`,
-      [`set ${FRONTS}`]: `type ${address}; flags interval;`,
-      [`set ${NAMES}`]: `type ${address};`,
+      [`set ${PROXY_LISTENERS}`]: `type ${address}; flags interval;`,
+      [`set ${DNS_ADDRESSES}`]: `type ${address};`,
     };
   },
   chains: (family) => ({
@@ -33,7 +33,7 @@ export const policyPart: PacketPart = {
     // Replies belong to a connection that has already been allowed.
     obey: [
       'ct state established,related return',
-      `ct original ${family} daddr @${NAMES} return`,
+      `ct original ${family} daddr @${DNS_ADDRESSES} return`,
       `${family} saddr . ${family} daddr @${SAME_POD} return`,
       `${family} saddr vmap @${FROM_POD}`,
       `${family} daddr vmap @${TO_POD}`,
@@ -41,8 +41,8 @@ export const policyPart: PacketPart = {
     'obey-here': [
       'ct state established,related return',
       ...(family === 'ip6' ? [NEIGHBOURS] : []),
-      `ct original ${family} daddr @${NAMES} return`,
-      `${family} daddr @${FRONTS} return`,
+      `ct original ${family} daddr @${DNS_ADDRESSES} return`,
+      `${family} daddr @${PROXY_LISTENERS} return`,
       `${family} saddr vmap @${FROM_POD}`,
     ],
   }),

@@ -5,8 +5,8 @@ import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { LAST_PORT } from './network-policy-rules.ts';
 import type {
-  End,
-  PodChoice,
+  RulePeer,
+  PodSelection,
   PortMatch,
   Protocol,
   TrafficPolicy,
@@ -26,17 +26,17 @@ interface Peer extends PodsPeer {
   readonly nodes?: LabelSelector;
 }
 
-interface PortWish {
+interface PortSpec {
   readonly destinationPort?: {
     readonly number?: number;
     readonly range?: { readonly start: number; readonly end: number };
   };
 }
 
-interface ProtocolWish {
-  readonly tcp?: PortWish;
-  readonly udp?: PortWish;
-  readonly sctp?: PortWish;
+interface ProtocolSpec {
+  readonly tcp?: PortSpec;
+  readonly udp?: PortSpec;
+  readonly sctp?: PortSpec;
   readonly destinationNamedPort?: string;
 }
 
@@ -44,7 +44,7 @@ interface Rule {
   readonly action: 'Accept' | 'Deny' | 'Pass';
   readonly from?: readonly Peer[];
   readonly to?: readonly Peer[];
-  readonly protocols?: readonly ProtocolWish[];
+  readonly protocols?: readonly ProtocolSpec[];
 }
 
 /** The fields that are read here. The CRD has validated them, unless a user has replaced it. */
@@ -97,25 +97,25 @@ function ruleOf({ action, protocols }: Rule, peers: readonly Peer[] = []): Traff
   };
 }
 
-function endsOf(peer: Peer): readonly End[] | undefined {
+function endsOf(peer: Peer): readonly RulePeer[] | undefined {
   const choice = choiceOf(peer);
   if (choice !== undefined) return [{ type: 'pods', choice }];
   const nodes = selectorOf(peer.nodes);
   if (nodes !== undefined) return [{ type: 'machines', nodes }];
-  return peer.networks?.flatMap((text): readonly End[] => {
+  return peer.networks?.flatMap((text): readonly RulePeer[] => {
     const range = parseCidr(text);
     return range === undefined ? [] : [{ type: 'range', range, except: [] }];
   });
 }
 
 /** Undefined for peers that are not pods, and if a selector has an invalid operator. */
-function choiceOf({ namespaces, pods }: PodsPeer): PodChoice | undefined {
+function choiceOf({ namespaces, pods }: PodsPeer): PodSelection | undefined {
   const spaces = selectorOf(namespaces ?? (pods && (pods.namespaceSelector ?? {})));
   const chosen = selectorOf(pods?.podSelector ?? {});
   return spaces && chosen && { namespaces: spaces, pods: chosen };
 }
 
-function portOf({ destinationNamedPort, ...wishes }: ProtocolWish): PortMatch | undefined {
+function portOf({ destinationNamedPort, ...wishes }: ProtocolSpec): PortMatch | undefined {
   if (destinationNamedPort !== undefined) {
     return { protocol: undefined, name: destinationNamedPort };
   }

@@ -1,14 +1,14 @@
 // Tracks the owner of each nftables set element, so that removing an old pod does not remove a new pod's reused
 // address. Pure.
 
-import type { PacketChange } from '../nftables/ruleset.ts';
+import type { RulesetChange } from '../nftables/ruleset.ts';
 
-export type Element = Extract<PacketChange, { readonly type: 'element' }>;
+export type Element = Extract<RulesetChange, { readonly type: 'element' }>;
 
 export interface ElementLedger {
   /** Replaces all elements of `owner`. An address that had another owner passes to the latest one. */
-  readonly replace: (owner: string, elements: readonly Element[]) => readonly PacketChange[];
-  readonly add: (owner: string, element: Element) => readonly PacketChange[];
+  readonly replace: (owner: string, elements: readonly Element[]) => readonly RulesetChange[];
+  readonly add: (owner: string, element: Element) => readonly RulesetChange[];
   /** The sets are gone, with all that is in them. */
   readonly forget: (sets: ReadonlySet<string>) => void;
   readonly owners: () => Iterable<string>;
@@ -22,7 +22,7 @@ export function createElementLedger(): ElementLedger {
   const owned = new Map<string, Map<string, Element>>();
   const ownerOf = new Map<string, string>();
 
-  const add = (owner: string, element: Element): readonly PacketChange[] => {
+  const add = (owner: string, element: Element): readonly RulesetChange[] => {
     const name = nameOf(element);
     const own = owned.get(owner) ?? new Map<string, Element>();
     const isThere = ownerOf.get(name) === owner && own.get(name)?.value === element.value;
@@ -30,7 +30,7 @@ export function createElementLedger(): ElementLedger {
     ownerOf.set(name, owner);
     return isThere ? [] : [element];
   };
-  const drop = (owner: string, name: string): readonly PacketChange[] => {
+  const drop = (owner: string, name: string): readonly RulesetChange[] => {
     const { in: set, key } = owned.get(owner)!.get(name)!;
     owned.get(owner)!.delete(name);
     if (owned.get(owner)!.size === 0) owned.delete(owner);

@@ -5,7 +5,7 @@
 //   pod changed         -> its elements
 //   namespace changed   -> the elements of its pods
 
-import type { PacketChange } from '../nftables/ruleset.ts';
+import type { RulesetChange } from '../nftables/ruleset.ts';
 import { createElementLedger } from './element-owners.ts';
 import type { Element } from './element-owners.ts';
 import { createChainPlanner } from './pod-chains.ts';
@@ -25,7 +25,7 @@ import {
 import type { Direction, TrafficPolicy } from './traffic-policy.ts';
 
 /** What has changed since the last time. */
-export interface PolicyNews {
+export interface PolicyChanges {
   /** Whether policies or this machine's pods have changed. */
   readonly areRulesNew: boolean;
   /** Pods by uid; also those that are gone. */
@@ -35,9 +35,9 @@ export interface PolicyNews {
 
 export interface KernelPolicies {
   /** The changes that make the kernel's rules right again. */
-  readonly follow: (news: PolicyNews) => readonly PacketChange[];
+  readonly follow: (news: PolicyChanges) => readonly RulesetChange[];
   /** The same, but recomputed without the cached state of pods. */
-  readonly renew: () => readonly PacketChange[];
+  readonly renew: () => readonly RulesetChange[];
   /** Whether changes to pods on other machines can matter. */
   readonly hasSets: () => boolean;
   /** Whether this pod of this machine is under a policy. */
@@ -108,7 +108,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
     });
   };
 
-  const membersOf = (set: AddressSet): readonly PacketChange[] =>
+  const membersOf = (set: AddressSet): readonly RulesetChange[] =>
     [...('nodes' in set ? [] : podsIn(view, set))].flatMap((pod) => {
       const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
       if (traits === undefined) return [];
@@ -116,7 +116,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
       return elements.flatMap((element) => ledger.add(traits.uid, element));
     });
 
-  const follow = ({ areRulesNew, pods, areNodesNew }: PolicyNews): readonly PacketChange[] => {
+  const follow = ({ areRulesNew, pods, areNodesNew }: PolicyChanges): readonly RulesetChange[] => {
     const old = plan;
     // Pods were added since the sets were counted, and may have filled the budget.
     const isRecounted = ledger.size() > recountAbove;

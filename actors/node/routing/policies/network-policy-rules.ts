@@ -5,8 +5,8 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { parseCidr } from '../../../values/cidr.ts';
 import { selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type {
-  End,
-  PodChoice,
+  RulePeer,
+  PodSelection,
   PortMatch,
   Protocol,
   TrafficPolicy,
@@ -42,7 +42,7 @@ export function trafficPolicyOf({ metadata, spec }: Stored<'NetworkPolicy'>): Tr
 const isMissing = (list: readonly unknown[] | undefined): list is undefined | readonly [] =>
   list === undefined || list.length === 0;
 
-function endOf(peer: NetworkPolicyPeer, namespace: string): readonly End[] {
+function endOf(peer: NetworkPolicyPeer, namespace: string): readonly RulePeer[] {
   const { ipBlock } = peer;
   if (ipBlock === undefined) {
     const choice = choiceOf(peer, namespace);
@@ -59,7 +59,7 @@ function endOf(peer: NetworkPolicyPeer, namespace: string): readonly End[] {
 function choiceOf(
   { podSelector, namespaceSelector }: Pick<NetworkPolicyPeer, 'podSelector' | 'namespaceSelector'>,
   namespace: string,
-): PodChoice | undefined {
+): PodSelection | undefined {
   const pods = selectorOf(podSelector ?? {});
   const namespaces = selectorOf(namespaceSelector ?? {});
   return pods && namespaces && { ...(namespaceSelector ? {} : { namespace }), namespaces, pods };

@@ -13,11 +13,11 @@ import { chainsOf, compilePolicy, withoutRules } from './policy-chains.ts';
 import type { Chain, CompiledPolicy } from './policy-chains.ts';
 import type { AddressSet } from './rule-matches.ts';
 import { seenAddresses } from './set-members.ts';
-import type { SeenFrom } from './set-members.ts';
+import type { NodeViewpoint } from './set-members.ts';
 import type { Direction, TrafficPolicy } from './traffic-policy.ts';
-import { covering } from './verdict.ts';
+import { policiesSelecting } from './verdict.ts';
 
-export interface PodChainOptions extends SeenFrom {
+export interface PodChainOptions extends NodeViewpoint {
   /** The most entries for all policies; see `policy-budget.ts`. Default: no limit. */
   readonly budget?: number;
   readonly processing?: Processing;
@@ -77,7 +77,7 @@ export function createChainPlanner(
 }
 
 function groupsOf(
-  seen: SeenFrom,
+  seen: NodeViewpoint,
   compile: (policy: TrafficPolicy, direction: Direction) => CompiledPolicy,
 ): readonly Group[] {
   const { view, node, pods } = seen;
@@ -89,7 +89,9 @@ function groupsOf(
     if (traits === undefined || seenAddresses(seen, pod).length === 0) continue;
     const all = [...ofCluster, ...policiesOfNamespace(view, namespace)];
     for (const direction of ['out', 'in'] as const) {
-      const policies = covering(all, traits, direction).map((one) => compile(one, direction));
+      const policies = policiesSelecting(all, traits, direction).map((one) =>
+        compile(one, direction),
+      );
       if (policies.length === 0) continue;
       const key = [direction, ...policies.map(({ policy }) => policy.name)].join('\n');
       const group = groups.get(key) ?? { direction, policies, uids: [] };

@@ -9,8 +9,8 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
-import type { Family, PacketRules } from '../nftables/ruleset.ts';
-import type { PodWays } from '../pod-network/pod-paths.ts';
+import type { Family, Ruleset } from '../nftables/ruleset.ts';
+import type { PodPaths } from '../pod-network/pod-paths.ts';
 import { createKernelPolicies } from './kernel-policies.ts';
 import type { KernelPolicies } from './kernel-policies.ts';
 import type { PodChainOptions } from './pod-chains.ts';
@@ -26,9 +26,9 @@ const FAMILIES: readonly Family[] = ['ip', 'ip6'];
 
 interface PolicyOptions {
   readonly view: ObjectView;
-  readonly rules: PacketRules;
+  readonly rules: Ruleset;
   readonly memory: PolicyMemory;
-  readonly ways: Pick<PodWays, 'onChange'>;
+  readonly ways: Pick<PodPaths, 'onChange'>;
   /** Notifies the owners of policies that do not fit this node's budget. */
   readonly report: (overBudget: readonly TrafficPolicy[]) => void;
 }
@@ -44,7 +44,7 @@ export function createPolicyMemory(
   view: ObjectView,
   node: string,
   pods: RunningPods,
-  isDirect: PodWays['isDirect'],
+  isDirect: PodPaths['isDirect'],
   limits: Pick<PodChainOptions, 'budget' | 'processing'> = {},
 ): PolicyMemory {
   const families = FAMILIES.map((family) => {
@@ -70,7 +70,7 @@ export type PolicyMessage =
   | { readonly type: 'ended'; readonly uid: string }
   | { readonly type: 'told' };
 
-interface News {
+interface PendingChanges {
   areRulesNew: boolean;
   areNodesNew: boolean;
   pods: Set<string>;
@@ -79,7 +79,7 @@ interface News {
 }
 
 interface PolicyState extends PolicyOptions {
-  readonly news: News;
+  readonly news: PendingChanges;
   readonly stops: readonly (() => void)[];
   isSettling: boolean;
   reported: ReadonlySet<TrafficPolicy>;
@@ -87,9 +87,14 @@ interface PolicyState extends PolicyOptions {
 
 export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
   start: (options, ctx) => {
-    const news: News = { areRulesNew: false, areNodesNew: false, pods: new Set(), isTold: false };
+    const news: PendingChanges = {
+      areRulesNew: false,
+      areNodesNew: false,
+      pods: new Set(),
+      isTold: false,
+    };
     renew(options);
-    const stops = follow(options, news, () => ctx.self.tell({ type: 'changed' }));
+    const stops = watchChanges(options, news, () => ctx.self.tell({ type: 'changed' }));
     return reportNew({ ...options, news, stops, isSettling: false, reported: new Set() }, ctx);
   },
   receive: (state, message, ctx) => {
@@ -112,10 +117,10 @@ export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
         state.reported = new Set();
         break;
       case 'starts':
-        starts(state, message, ctx);
+        handlePodStart(state, message, ctx);
         break;
       case 'ended':
-        ended(state, message.uid);
+        handlePodEnd(state, message.uid);
         refresh(state);
         break;
       case 'told':
@@ -147,7 +152,7 @@ const policiesOverBudgetIn = ({ families }: PolicyMemory): readonly TrafficPolic
   ...new Set([...families.values()].flatMap((policies) => [...policies.overBudget()])),
 ];
 
-function starts(
+function handlePodStart(
   state: PolicyState,
   { uid, addresses, replyTo }: Extract<PolicyMessage, { type: 'starts' }>,
   ctx: Context<PolicyMessage>,
@@ -165,7 +170,7 @@ function starts(
   );
 }
 
-function ended({ memory, news }: PolicyState, uid: string): void {
+function handlePodEnd({ memory, news }: PolicyState, uid: string): void {
   if (!memory.pods.ended(uid)) return;
   news.areRulesNew = true;
   news.pods.add(uid);
@@ -182,9 +187,9 @@ function refresh({ news, memory, rules }: PolicyState): void {
 }
 
 /** Watches the store, collects changes, and sends the actor one message for them. */
-function follow(
+function watchChanges(
   { view, memory, ways }: PolicyOptions,
-  news: News,
+  news: PendingChanges,
   tell: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {

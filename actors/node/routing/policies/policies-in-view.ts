@@ -11,7 +11,7 @@ import { clusterPolicyOf } from './cluster-policy-rules.ts';
 import type { ClusterNetworkPolicy } from './cluster-policy-rules.ts';
 import { trafficPolicyOf } from './network-policy-rules.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
-import type { NamedPort, Party, PodTraits } from './verdict.ts';
+import type { NamedPort, ConnectionEnd, PodTraits } from './verdict.ts';
 
 /** Served by a CRD, which users may replace or delete. */
 export const CLUSTER_POLICY: CustomKind = 'clusternetworkpolicies.policy.networking.k8s.io';
@@ -19,7 +19,7 @@ export const CLUSTER_POLICY: CustomKind = 'clusternetworkpolicies.policy.network
 type View = Pick<ObjectView, 'get' | 'list' | 'kinds'>;
 
 /** Memoises `read` per object. Objects in the store are immutable: an update makes a new object. */
-function remembered<O extends object, P>(read: (object: O) => P): (object: O) => P {
+function memoise<O extends object, P>(read: (object: O) => P): (object: O) => P {
   const known = new WeakMap<O, { readonly policy: P }>();
   return (object) => {
     const found = known.get(object) ?? { policy: read(object) };
@@ -28,8 +28,8 @@ function remembered<O extends object, P>(read: (object: O) => P): (object: O) =>
   };
 }
 
-const ofNamespace = remembered(trafficPolicyOf);
-const ofCluster = remembered((policy: ClusterNetworkPolicy) => {
+const ofNamespace = memoise(trafficPolicyOf);
+const ofCluster = memoise((policy: ClusterNetworkPolicy) => {
   try {
     return clusterPolicyOf(policy);
   } catch {
@@ -77,7 +77,7 @@ export function addressesOfPod(pod: Stored<'Pod'>): readonly string[] {
   return [...new Set(all.filter((ip) => ip !== undefined && ip !== ''))] as readonly string[];
 }
 
-export function partyOfPod(view: View, pod: Stored<'Pod'>): Party {
+export function partyOfPod(view: View, pod: Stored<'Pod'>): ConnectionEnd {
   const traits = traitsOf(pod, labelsOfNamespace(view, pod.metadata?.namespace ?? ''));
   const addresses = addressesOfPod(pod).flatMap((text) => parseAddress(text) ?? []);
   if (traits !== undefined) return { addresses, pod: traits };

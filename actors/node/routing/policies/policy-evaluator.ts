@@ -15,7 +15,7 @@ import {
 import type { RunningPods } from './running-pods.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
 import { refusalOf } from './verdict.ts';
-import type { Connection, Party, Refusal } from './verdict.ts';
+import type { Connection, ConnectionEnd, PolicyDenial } from './verdict.ts';
 
 interface PodPort {
   readonly podUid: string;
@@ -30,7 +30,7 @@ interface AddressPort {
   readonly protocol: string;
 }
 
-export interface PolicyJudge {
+export interface PolicyEvaluator {
   /** `from` is the client's address on the machine of `node`, which defaults to this one. '' means another zone. */
   readonly mayReach: (from: string, to: PodPort | AddressPort, node?: string) => boolean;
 }
@@ -41,7 +41,11 @@ type View = Pick<
 >;
 
 /** `own` is the name of this peer's Node. `pods` is absent on a witness, which has none. */
-export const createPolicyJudge = (view: View, own: string, pods?: RunningPods): PolicyJudge => ({
+export const createPolicyEvaluator = (
+  view: View,
+  own: string,
+  pods?: RunningPods,
+): PolicyEvaluator => ({
   mayReach: (from, to, node = own) => {
     // Host processes and `hostNetwork` pods are always allowed.
     if (isOfMachine(view, from, node)) return true;
@@ -77,7 +81,7 @@ function isOfMachine(view: View, from: string, node: string): boolean {
 }
 
 /** Evaluates all policies that select either end of the connection. */
-export function refusalIn(view: View, connection: Connection): Refusal | undefined {
+export function refusalIn(view: View, connection: Connection): PolicyDenial | undefined {
   const namespaces = [connection.from, connection.to].flatMap(({ pod }) => pod?.namespace ?? []);
   if (namespaces.length === 0) return undefined;
   const policies: readonly TrafficPolicy[] = [
@@ -103,7 +107,7 @@ function podAt(view: View, node: string, from: string): Stored<'Pod'> | undefine
 }
 
 /** The Node for the address, if any, is looked up only when a policy needs it. */
-export function partyAt(view: View, text: string): Party {
+export function partyAt(view: View, text: string): ConnectionEnd {
   const address = plainAddress(text);
   const isAt = ({ status }: Stored<'Node'>): boolean =>
     (status?.addresses ?? []).some((one) => one.address === text);

@@ -16,12 +16,18 @@ import type { Cidr } from '../../../values/cidr.ts';
 import type { Selector } from '../../../kinds/values/label-selectors.ts';
 import type { Family } from '../nftables/ruleset.ts';
 import { LAST_PORT } from './network-policy-rules.ts';
-import type { Direction, End, PodChoice, PortMatch, TrafficRule } from './traffic-policy.ts';
+import type {
+  Direction,
+  RulePeer,
+  PodSelection,
+  PortMatch,
+  TrafficRule,
+} from './traffic-policy.ts';
 
 /** The addresses of the pods that any of the choices selects, or with `ports` their ports with these names. */
 export interface PodSet {
   readonly name: string;
-  readonly choices: readonly PodChoice[];
+  readonly choices: readonly PodSelection[];
   /** Each made by `namedPortKey`. */
   readonly ports?: ReadonlySet<string>;
 }
@@ -42,7 +48,7 @@ export const contentName = (prefix: string, content: unknown): string =>
 /** Without a protocol, the name matches in every protocol. */
 export const namedPortKey = (name: string, protocol = ''): string => `${protocol}/${name}`;
 
-const ALL_PODS: PodChoice = { namespaces: [], pods: [] };
+const ALL_PODS: PodSelection = { namespaces: [], pods: [] };
 const ANY: Match = { text: '', sets: [] };
 
 /** A packet matches the rule if any of these matches does. `covers` are the pods that the rule's policy selects. */
@@ -50,7 +56,7 @@ export function matchesOf(
   { ends, ports }: TrafficRule,
   direction: Direction,
   family: Family,
-  covers: PodChoice,
+  covers: PodSelection,
 ): readonly Match[] {
   const field = `${family} ${direction === 'in' ? 'saddr' : 'daddr'}`;
   return (ends === 'all' ? [ANY] : peerMatches(ends, family, field)).flatMap((peer) => {
@@ -64,7 +70,7 @@ export function matchesOf(
   });
 }
 
-function peerMatches(ends: readonly End[], family: Family, field: string): readonly Match[] {
+function peerMatches(ends: readonly RulePeer[], family: Family, field: string): readonly Match[] {
   const choices = ends.flatMap((end) => (end.type === 'pods' ? [end.choice] : []));
   const nodes = ends.flatMap((end) => (end.type === 'machines' ? [end.nodes] : []));
   const sets: readonly AddressSet[] = [
@@ -77,7 +83,7 @@ function peerMatches(ends: readonly End[], family: Family, field: string): reado
   ];
 }
 
-function rangeMatches(ends: readonly End[], family: Family, field: string): readonly Match[] {
+function rangeMatches(ends: readonly RulePeer[], family: Family, field: string): readonly Match[] {
   const bytes = family === 'ip' ? 4 : 16;
   const isOfFamily = ({ address }: Cidr): boolean => address.toByteArray().length === bytes;
   const intervals = unionOf(
@@ -97,7 +103,7 @@ function rangeMatches(ends: readonly End[], family: Family, field: string): read
 function portMatches(
   ports: readonly PortMatch[],
   family: Family,
-  servers: readonly PodChoice[],
+  servers: readonly PodSelection[],
 ): readonly Match[] {
   const numbered = (['TCP', 'UDP', 'SCTP'] as const).flatMap((protocol): readonly Match[] => {
     const intervals = unionOf(

@@ -12,11 +12,11 @@ import { addressesOfPod, traitsOf } from './policies-in-view.ts';
 import { namedPortKey } from './rule-matches.ts';
 import type { AddressSet, PodSet } from './rule-matches.ts';
 import type { RunningPods } from './running-pods.ts';
-import type { PodChoice } from './traffic-policy.ts';
+import type { PodSelection } from './traffic-policy.ts';
 import { isChosen } from './verdict.ts';
 import type { PodTraits } from './verdict.ts';
 
-export interface SeenFrom {
+export interface NodeViewpoint {
   readonly family: Family;
   /** The name of this peer's Node. */
   readonly node: string;
@@ -34,7 +34,7 @@ const isOf = (family: Family, address: string): boolean =>
  * The source addresses that a pod's packets have on this machine. A pod that runs as a host process uses the machine's
  * address and has none of its own.
  */
-export function seenAddresses(seen: SeenFrom, pod: Stored<'Pod'>): readonly string[] {
+export function seenAddresses(seen: NodeViewpoint, pod: Stored<'Pod'>): readonly string[] {
   const { family, node, pods, isDirect } = seen;
   if (isPodTerminal(pod)) return [];
   const at = pod.spec?.nodeName ?? '';
@@ -46,7 +46,7 @@ export function seenAddresses(seen: SeenFrom, pod: Stored<'Pod'>): readonly stri
 
 /** The addresses of local pods, without the machine's own. */
 export function ofOwnPods(
-  { family, node, view }: SeenFrom,
+  { family, node, view }: NodeViewpoint,
   addresses: readonly string[],
 ): readonly string[] {
   const ofMachine = (view.get('Node', '', node)?.status?.addresses ?? []).map(
@@ -109,7 +109,7 @@ export function countMembers(view: ObjectView, set: AddressSet, limit: number): 
 
 function podsChosen(
   view: ObjectView,
-  { namespace, namespaces, pods }: PodChoice,
+  { namespace, namespaces, pods }: PodSelection,
 ): readonly Stored<'Pod'>[] {
   const spaces =
     namespace === undefined
@@ -121,7 +121,7 @@ function podsChosen(
   return spaces.flatMap((space) => view.listSelected('Pod', space, pods));
 }
 
-export const machinesIn = (set: AddressSet, { family, view }: SeenFrom): readonly Element[] =>
+export const machinesIn = (set: AddressSet, { family, view }: NodeViewpoint): readonly Element[] =>
   !('nodes' in set)
     ? []
     : view

@@ -10,7 +10,7 @@ export type Direction = 'in' | 'out';
 export type Protocol = 'TCP' | 'UDP' | 'SCTP';
 
 /** Selects pods by their labels and their namespace's labels. Never selects `hostNetwork` pods. */
-export interface PodChoice {
+export interface PodSelection {
   /** The only namespace. Without it, all that `namespaces` selects. */
   readonly namespace?: string;
   readonly namespaces: Selector;
@@ -18,8 +18,8 @@ export interface PodChoice {
 }
 
 /** The other end of a connection: a policy peer, in Kubernetes' terms. */
-export type End =
-  | { readonly type: 'pods'; readonly choice: PodChoice }
+export type RulePeer =
+  | { readonly type: 'pods'; readonly choice: PodSelection }
   | { readonly type: 'range'; readonly range: Cidr; readonly except: readonly Cidr[] }
   | { readonly type: 'machines'; readonly nodes: Selector };
 
@@ -32,7 +32,7 @@ export interface TrafficRule {
   /** `pass` leaves the decision to the next tier. */
   readonly action: 'allow' | 'refuse' | 'pass';
   /** At least one must match. */
-  readonly ends: readonly End[] | 'all';
+  readonly ends: readonly RulePeer[] | 'all';
   readonly ports: readonly PortMatch[] | 'all';
 }
 
@@ -46,7 +46,7 @@ export interface TrafficPolicy {
   /** The name shown to users, such as `networkpolicy shop/web`. */
   readonly name: string;
   readonly tier: Tier;
-  readonly covers: PodChoice;
+  readonly covers: PodSelection;
   /** Absent where the policy says nothing about the direction. */
   readonly in?: readonly TrafficRule[];
   readonly out?: readonly TrafficRule[];

@@ -6,8 +6,8 @@ import { matchesLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import type {
   Direction,
-  End,
-  PodChoice,
+  RulePeer,
+  PodSelection,
   PortMatch,
   Tier,
   TrafficPolicy,
@@ -30,7 +30,7 @@ export interface PodTraits {
 }
 
 /** One end of a connection: a pod, a node of the cluster, or an external host. */
-export interface Party {
+export interface ConnectionEnd {
   readonly addresses: readonly Address[];
   /** Absent for `hostNetwork` pods. */
   readonly pod?: PodTraits;
@@ -39,26 +39,26 @@ export interface Party {
 }
 
 export interface Connection {
-  readonly from: Party;
-  readonly to: Party;
+  readonly from: ConnectionEnd;
+  readonly to: ConnectionEnd;
   readonly port: number;
   readonly protocol: string;
 }
 
 /** Why a connection is refused. */
-export interface Refusal {
+export interface PolicyDenial {
   readonly direction: Direction;
   /** The names of the policies involved. */
   readonly policies: readonly string[];
 }
 
-export const isChosen = (choice: PodChoice, pod: PodTraits): boolean =>
+export const isChosen = (choice: PodSelection, pod: PodTraits): boolean =>
   (choice.namespace === undefined || choice.namespace === pod.namespace) &&
   matchesLabels(choice.namespaces, pod.namespaceLabels) &&
   matchesLabels(choice.pods, pod.labels);
 
 /** The policies that select the pod in this direction. */
-export const covering = (
+export const policiesSelecting = (
   policies: readonly TrafficPolicy[],
   pod: PodTraits,
   direction: Direction,
@@ -69,7 +69,7 @@ export const covering = (
 export function refusalOf(
   policies: readonly TrafficPolicy[],
   connection: Connection,
-): Refusal | undefined {
+): PolicyDenial | undefined {
   const { from, to } = connection;
   // A pod always reaches itself.
   if (from.pod !== undefined && from.pod.uid === to.pod?.uid) return undefined;
@@ -80,14 +80,14 @@ function refusalAt(
   policies: readonly TrafficPolicy[],
   connection: Connection,
   direction: Direction,
-): Refusal | undefined {
+): PolicyDenial | undefined {
   const { pod } = direction === 'in' ? connection.to : connection.from;
   if (pod === undefined) return undefined;
   const other = direction === 'in' ? connection.from : connection.to;
   const fits = ({ ends, ports }: TrafficRule): boolean =>
     (ends === 'all' || ends.some((end) => isAt(end, other))) &&
     (ports === 'all' || ports.some((port) => isPort(port, connection)));
-  const own = covering(policies, pod, direction);
+  const own = policiesSelecting(policies, pod, direction);
   const of = (tier: Tier): readonly TrafficPolicy[] => own.filter((one) => one.tier === tier);
   /** The first matching rule, with the name of its policy. */
   const first = (tier: Tier): { rule: TrafficRule; name: string } | undefined => {
@@ -97,7 +97,7 @@ function refusalAt(
     }
     return undefined;
   };
-  const byTier = (tier: 'admin' | 'baseline'): 'allow' | 'pass' | Refusal => {
+  const byTier = (tier: 'admin' | 'baseline'): 'allow' | 'pass' | PolicyDenial => {
     const found = first(tier);
     if (found === undefined || found.rule.action === 'pass') return 'pass';
     return found.rule.action === 'allow' ? 'allow' : { direction, policies: [found.name] };
@@ -113,7 +113,7 @@ function refusalAt(
   return typeof last === 'string' ? undefined : last;
 }
 
-function isAt(end: End, { pod, addresses, machine }: Party): boolean {
+function isAt(end: RulePeer, { pod, addresses, machine }: ConnectionEnd): boolean {
   switch (end.type) {
     case 'pods':
       return pod !== undefined && isChosen(end.choice, pod);

@@ -1,6 +1,6 @@
 // The static nftables rules for Services: the maps of frontends and endpoints for DNAT, and masquerading.
 
-import type { Choosing, Family, PacketPart } from '../nftables/ruleset.ts';
+import type { EndpointSelectionMode, Family, RuleSection } from '../nftables/ruleset.ts';
 
 const PROTOCOLS = ['tcp', 'udp', 'sctp'];
 
@@ -10,7 +10,10 @@ const typeOf = (family: Family): string => (family === 'ip' ? 'ipv4_addr' : 'ipv
  * One map for all protocols does not work: nft adds an implicit protocol match, and a different one in later
  * transactions.
  */
-function backends(family: Family, choosing: Choosing): Readonly<Record<string, string>> {
+function backends(
+  family: Family,
+  choosing: EndpointSelectionMode,
+): Readonly<Record<string, string>> {
   const maps = PROTOCOLS.map((protocol) => {
     const place = `${family} daddr . ${protocol} dport`;
     const slot = choosing === 'numbers' ? 'numgen random mod 65536' : `${protocol} sport`;
@@ -35,7 +38,7 @@ const sources = (address: string): Readonly<Record<string, string>> =>
 const withoutRefusal = (family: Family): string =>
   `tcp flags & rst == rst ct status & assured == 0 ct original ${family} daddr @retried drop`;
 
-export const servicePart: PacketPart = {
+export const serviceRuleSection: RuleSection = {
   sets: (family, choosing) => {
     const address = typeOf(family);
     const place = `${address} . inet_proto . inet_service`;

@@ -3,19 +3,19 @@
 //   services:      ADDRESS . tcp . PORT -> goto tcp-3         one of three, at random
 //   tcp-backends:  ADDRESS . PORT . 0 -> POD . PORT           and so for 1 and 2
 
-import type { Choosing, Family, PacketChange } from '../nftables/ruleset.ts';
+import type { EndpointSelectionMode, Family, RulesetChange } from '../nftables/ruleset.ts';
 import { targetsOf, textOf } from './frontend-targets.ts';
-import type { FrontPlace, Target } from './frontend-targets.ts';
+import type { TargetAddress, Target } from './frontend-targets.ts';
 import { familyOf } from './frontends.ts';
-import type { Place } from './frontends.ts';
+import type { Frontend } from './frontends.ts';
 import { ENDPOINTS_LIMIT, slotKeys, slotsFor } from './slot-keys.ts';
-import { stickyChoice } from './session-affinity.ts';
+import { affinitySelection } from './session-affinity.ts';
 
-export type Kept = Extract<PacketChange, { type: 'element' | 'chain' | 'set' }>;
+export type RuleObject = Extract<RulesetChange, { type: 'element' | 'chain' | 'set' }>;
 
-export interface PlaceRules {
-  readonly kept: readonly Kept[];
-  readonly place: Pick<Place, 'address' | 'port' | 'protocol'>;
+export interface FrontendRules {
+  readonly kept: readonly RuleObject[];
+  readonly place: Pick<Frontend, 'address' | 'port' | 'protocol'>;
   /** Its endpoints as `ADDRESS PORT`, to find conntrack entries that point elsewhere. */
   readonly targets: ReadonlySet<string>;
 }
@@ -24,19 +24,19 @@ export interface PlaceRules {
 export const NEAR = 'near ';
 
 /** A unique name. */
-export const placeKey = ({ address, protocol, port, isNear }: Place): string =>
+export const frontendKey = ({ address, protocol, port, isNear }: Frontend): string =>
   `${isNear ? NEAR : ''}${address} . ${protocol.toLowerCase()} . ${port}`;
 
 /**
  * `front` is the userspace proxy listener for the frontend, if one is open, and `of` is the frontend's owner. Undefined
  * if there is nothing to route to.
  */
-export function placeRules(
-  place: Place,
-  front: FrontPlace | undefined,
+export function frontendRules(
+  place: Frontend,
+  front: TargetAddress | undefined,
   of?: string,
-  choosing: Choosing = 'numbers',
-): PlaceRules | undefined {
+  choosing: EndpointSelectionMode = 'numbers',
+): FrontendRules | undefined {
   const family = familyOf(place.address);
   const targets = targetsOf(place, family, front).slice(0, ENDPOINTS_LIMIT);
   if (targets.length === 0) return undefined;
@@ -45,8 +45,8 @@ export function placeRules(
   // Other frontends may need the same chains and addresses.
   const owned = of === undefined ? {} : { of };
   const { chain, kept } = isSticky
-    ? stickyChoice(targets, { family, protocol, of: of ?? placeKey(place), seconds })
-    : choiceByChance(place, targets, choosing, owned);
+    ? affinitySelection(targets, { family, protocol, of: of ?? frontendKey(place), seconds })
+    : randomSelection(place, targets, choosing, owned);
   const guard = guardOf(family, chain, place);
   const allowed = sources.filter((source) => familyOf(source) === family);
   const key = `${address} . ${protocol} . ${port}`;
@@ -64,7 +64,7 @@ export function placeRules(
         value: `goto ${guard?.name ?? chain}`,
         ...owned,
       },
-      ...allowed.map((source): Kept => ({
+      ...allowed.map((source): RuleObject => ({
         type: 'element',
         in: `${protocol}-sources`,
         key: `${address} . ${port} . ${source}`,
@@ -75,7 +75,7 @@ export function placeRules(
       ...(place.isRetried === true && unique.length > 1 && !isSticky && choosing === 'numbers'
         ? [{ type: 'element', in: 'retried', key: address } as const]
         : []),
-      ...unique.flatMap(({ address: at, among }): Kept[] => {
+      ...unique.flatMap(({ address: at, among }): RuleObject[] => {
         if (among === undefined) return [];
         return [{ type: 'element', in: among, key: among === 'itself' ? `${at} . ${at}` : at }];
       }),
@@ -84,12 +84,12 @@ export function placeRules(
 }
 
 /** Random selection. One chain serves all frontends with the same number of endpoints, which are elements of a map. */
-function choiceByChance(
-  { address, port, protocol: name, isNear }: Place,
+function randomSelection(
+  { address, port, protocol: name, isNear }: Frontend,
   targets: readonly Target[],
-  choosing: Choosing,
+  choosing: EndpointSelectionMode,
   owned: { readonly of?: string },
-): { readonly chain: string; readonly kept: readonly Kept[] } {
+): { readonly chain: string; readonly kept: readonly RuleObject[] } {
   const family = familyOf(address);
   const protocol = name.toLowerCase();
   const isOne = new Set(targets.map(textOf)).size === 1;
@@ -97,7 +97,7 @@ function choiceByChance(
   const { map, lookup, keyOf } = slotKeys(choosing, protocol, { count, isNear });
   const chain = `${isNear ? 'near-' : ''}${protocol}-${count}`;
   const rule = `dnat ${family} to ${family} daddr . ${protocol} dport . ${lookup} map @${map}`;
-  const slots = Array.from({ length: count }, (_, slot): Kept => {
+  const slots = Array.from({ length: count }, (_, slot): RuleObject => {
     const target = targets[slot % targets.length]!;
     const key = `${address} . ${port} . ${keyOf(slot)}`;
     return { type: 'element', in: map, key, value: `${target.address} . ${target.port}`, ...owned };
@@ -109,8 +109,8 @@ function choiceByChance(
 function guardOf(
   family: Family,
   chain: string,
-  { sources, isNamed, protocol: name }: Place,
-): Extract<Kept, { type: 'chain' }> | undefined {
+  { sources, isNamed, protocol: name }: Frontend,
+): Extract<RuleObject, { type: 'chain' }> | undefined {
   if (isNamed === true) {
     const rules = [`fib daddr type local goto ${chain}`];
     return { type: 'chain', name: `here-${chain}`, rules };

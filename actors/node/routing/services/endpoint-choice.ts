@@ -16,14 +16,14 @@ export interface Hints {
 }
 
 /** This machine's Node, and its topology zone. */
-export interface Here {
+export interface NodeLocation {
   readonly node: string;
   readonly zone?: string | undefined;
 }
 
 type Candidates<E> = readonly Candidate<E>[];
 
-const atWork = <E>(candidates: Candidates<E>): Candidates<E> => {
+const usableEndpoints = <E>(candidates: Candidates<E>): Candidates<E> => {
   const ready = candidates.filter(({ isEnding }) => !isEnding);
   return ready.length > 0 ? ready : candidates;
 };
@@ -32,15 +32,15 @@ const endpoints = <E>(candidates: Candidates<E>): readonly E[] =>
   candidates.map(({ endpoint }) => endpoint);
 
 /** Those on this machine, for the traffic policy `Local`. */
-export const endpointsHere = <E>(candidates: Candidates<E>, here: Here): readonly E[] =>
-  endpoints(atWork(candidates.filter(({ node }) => node === here.node)));
+export const endpointsHere = <E>(candidates: Candidates<E>, here: NodeLocation): readonly E[] =>
+  endpoints(usableEndpoints(candidates.filter(({ node }) => node === here.node)));
 
 /**
  * Topology-aware routing: the endpoints hinted for this node, else for its topology zone, else all. Hints are ignored
  * if any endpoint has none.
  */
-export function nearestEndpoints<E>(candidates: Candidates<E>, here: Here): readonly E[] {
-  const all = atWork(candidates);
+export function nearestEndpoints<E>(candidates: Candidates<E>, here: NodeLocation): readonly E[] {
+  const all = usableEndpoints(candidates);
   if (all.some(({ hints }) => hints === undefined)) return endpoints(all);
   const near = all.filter(({ hints }) => hints!.nodes.includes(here.node));
   if (near.length > 0) return endpoints(near);

@@ -1,17 +1,17 @@
 // Tracks the owner of each frontend, and reference-counts the nftables objects that frontends share. A frontend has one
 // owner, and other claimants wait. Pure.
 
-import type { PacketChange } from '../nftables/ruleset.ts';
+import type { RulesetChange } from '../nftables/ruleset.ts';
 import { NEAR } from './dnat-rules.ts';
-import type { Kept, PlaceRules } from './dnat-rules.ts';
+import type { RuleObject, FrontendRules } from './dnat-rules.ts';
 
-export interface PlaceBook {
+export interface FrontendTable {
   /** Replaces all frontends of an owner. */
   readonly put: (
     owner: string,
-    places: ReadonlyMap<string, PlaceRules>,
+    places: ReadonlyMap<string, FrontendRules>,
   ) => {
-    readonly changes: readonly PacketChange[];
+    readonly changes: readonly RulesetChange[];
     /** Frontends that may have stale conntrack entries, as `ADDRESS . PROTOCOL . PORT`. */
     readonly left: readonly string[];
   };
@@ -19,17 +19,17 @@ export interface PlaceBook {
   readonly targetsOf: (place: string) => ReadonlySet<string> | undefined;
 }
 
-export function createPlaceBook(): PlaceBook {
+export function createFrontendTable(): FrontendTable {
   const placesOf = new Map<string, ReadonlySet<string>>();
   /** The first claimant owns the frontend. */
-  const claims = new Map<string, Map<string, PlaceRules>>();
+  const claims = new Map<string, Map<string, FrontendRules>>();
   /** How many frontends need each element, chain or set. */
   const uses = new Map<string, number>();
 
   const swap = (
-    old: PlaceRules | undefined,
-    next: PlaceRules | undefined,
-    touched: Map<string, PacketChange>,
+    old: FrontendRules | undefined,
+    next: FrontendRules | undefined,
+    touched: Map<string, RulesetChange>,
   ): void => {
     for (const kept of next?.kept ?? []) {
       const name = nameOf(kept);
@@ -49,10 +49,10 @@ export function createPlaceBook(): PlaceBook {
 
   return {
     put: (owner, places) => {
-      const touched = new Map<string, PacketChange>();
+      const touched = new Map<string, RulesetChange>();
       const left: string[] = [];
       for (const place of new Set([...(placesOf.get(owner) ?? []), ...places.keys()])) {
-        const here = claims.get(place) ?? new Map<string, PlaceRules>();
+        const here = claims.get(place) ?? new Map<string, FrontendRules>();
         const [old] = here.values();
         const wanted = places.get(place);
         if (wanted === undefined) here.delete(owner);
@@ -62,7 +62,7 @@ export function createPlaceBook(): PlaceBook {
         else claims.set(place, here);
         if (old === next) continue;
         swap(old, next, touched);
-        if (isLeft(old, next)) left.push(place.replace(NEAR, ''));
+        if (mayHaveStaleFlows(old, next)) left.push(place.replace(NEAR, ''));
       }
       if (places.size === 0) placesOf.delete(owner);
       else placesOf.set(owner, new Set(places.keys()));
@@ -77,16 +77,19 @@ export function createPlaceBook(): PlaceBook {
   };
 }
 
-const nameOf = (kept: Kept): string =>
+const nameOf = (kept: RuleObject): string =>
   kept.type === 'element' ? `${kept.in} ${kept.key}` : `${kept.type} ${kept.name}`;
 
-const removalOf = (kept: Kept): PacketChange =>
+const removalOf = (kept: RuleObject): RulesetChange =>
   kept.type === 'element'
     ? { type: 'no-element', in: kept.in, key: kept.key }
     : { type: `no-${kept.type}`, name: kept.name };
 
 /** Flows that began while the address had no endpoints still go nowhere. */
-const isLeft = (old: PlaceRules | undefined, next: PlaceRules | undefined): boolean =>
+const mayHaveStaleFlows = (
+  old: FrontendRules | undefined,
+  next: FrontendRules | undefined,
+): boolean =>
   old === undefined
     ? next?.place.protocol !== 'TCP'
     : [...old.targets].some((target) => next?.targets.has(target) !== true);

@@ -3,14 +3,14 @@
 import type { Family } from '../nftables/ruleset.ts';
 import type { Endpoint } from '../route-table.ts';
 import { directAddress } from './frontends.ts';
-import type { Place } from './frontends.ts';
+import type { Frontend } from './frontends.ts';
 
-export interface FrontPlace {
+export interface TargetAddress {
   readonly address: string;
   readonly port: number;
 }
 
-export interface Target extends FrontPlace {
+export interface Target extends TargetAddress {
   /** The same at every peer, whatever the order. */
   readonly identity: string;
   /**
@@ -22,9 +22,9 @@ export interface Target extends FrontPlace {
 
 /** One target per endpoint. `front`, the proxy listener, stands in for all endpoints that the kernel cannot reach. */
 export function targetsOf(
-  { endpoints }: Place,
+  { endpoints }: Frontend,
   family: Family,
-  front: FrontPlace | undefined,
+  front: TargetAddress | undefined,
 ): readonly Target[] {
   const behindFront = (endpoint?: Endpoint): readonly Target[] => {
     const identity = endpoint === undefined ? '' : identityOf(endpoint);
@@ -43,4 +43,4 @@ const identityOf = (endpoint: Endpoint): string =>
   'podUid' in endpoint ? endpoint.podUid : endpoint.address;
 
 /** `ADDRESS PORT` */
-export const textOf = ({ address, port }: FrontPlace): string => `${address} ${port}`;
+export const textOf = ({ address, port }: TargetAddress): string => `${address} ${port}`;

@@ -8,7 +8,7 @@ import type { Endpoint, Route, TransportProtocol } from '../route-table.ts';
 /** The group of endpoints for connections from inside or from outside the cluster. */
 export type Side = 'inside' | 'outside';
 
-export interface Place {
+export interface Frontend {
   readonly address: string;
   readonly port: number;
   readonly protocol: TransportProtocol;
@@ -37,11 +37,11 @@ export const familyOf = (address: string): Family => (address.includes(':') ? 'i
  * `nodeAddresses` are this machine's addresses, for node ports. A Service never gets a port for which `isKept` is true:
  * the ports by which peers and users reach the machine.
  */
-export function placesOf(
+export function frontendsOf(
   route: Route,
   nodeAddresses: readonly string[],
   isKept: (address: string, port: number) => boolean = () => false,
-): readonly Place[] {
+): readonly Frontend[] {
   const { port, protocol, isSticky, staySeconds, clusterIPs, endpoints, outside, nodePort } = route;
   const inside = {
     port,
@@ -56,7 +56,7 @@ export function placesOf(
   // Only for cluster IPs: refusals are dropped per address, which at other addresses would affect all ports of the
   // machine.
   const cluster = route.isRetried === true ? { ...inside, isRetried: true } : inside;
-  const outer: readonly Pick<Place, 'address' | 'port' | 'sources'>[] = [
+  const outer: readonly Pick<Frontend, 'address' | 'port' | 'sources'>[] = [
     ...outside.addresses.map((address) => ({ address, port, sources: [] })),
     ...outside.balancers.map((address) => ({ address, port, sources: outside.sources })),
     ...(nodePort === undefined
@@ -65,7 +65,7 @@ export function placesOf(
   ];
   return [
     ...clusterIPs.map((address) => ({ ...cluster, address })),
-    ...outer.flatMap((place): Place[] => {
+    ...outer.flatMap((place): Frontend[] => {
       if (isKept(place.address, place.port)) return [];
       if (!outside.isLocal) return [{ ...inside, ...place }];
       const { endpoints: local } = outside;
@@ -81,7 +81,7 @@ export function placesOf(
  * Where connections go while the proxy listener is not open. With no endpoints, that is the Service's own port on this
  * machine, where nothing listens, so clients are refused at once at every address.
  */
-export function withoutFront(
+export function withoutProxy(
   { endpoints, outside, port }: Route,
   side: Side,
   clusterIP: string,
@@ -104,7 +104,7 @@ export function directAddress(endpoint: Endpoint, family: Family): string | unde
  * Whether a proxy listener is needed for some of the endpoints. With no endpoints it serves those that other zones may
  * have, except for external traffic under the policy `Local`, which is refused.
  */
-export function needsFront(route: Route, side: Side, family: Family): boolean {
+export function needsProxy(route: Route, side: Side, family: Family): boolean {
   if (route.protocol === 'SCTP') return false;
   const { endpoints } = side === 'inside' ? route : route.outside;
   if (endpoints.length === 0) {

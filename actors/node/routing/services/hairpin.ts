@@ -6,7 +6,7 @@
  * pod is routed to the gateway, possibly over a bridge that has the machine's uplink, and hairpin mode there would
  * break the network. Ports that are already in hairpin mode are skipped, since each change starts a process.
  */
-export const allowLoops = (address: string): string =>
+export const enableHairpin = (address: string): string =>
   [
     `ip route get ${address} | sed -n '/ via /d; s/.* dev \\([^ ]*\\).*/\\1/p'`,
     'while read -r bridge; do ip -d -o link show master "$bridge" type veth; done',

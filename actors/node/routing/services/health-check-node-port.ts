@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream';
 import type { Route } from '../route-table.ts';
 
 /** The same response as kube-proxy's, to any request: 200 if there are ready local pods, otherwise 503. */
-export function healthAnswer(route: Route | undefined): string {
+export function healthResponse(route: Route | undefined): string {
   const localEndpoints = route?.outside.readyHere ?? 0;
   const service = { namespace: route?.namespace ?? '', name: route?.service ?? '' };
   const body = JSON.stringify({ service, localEndpoints });
@@ -24,7 +24,7 @@ export function answerHealth(route: Route | undefined, connection: Duplex): void
   // Many health checkers only connect, and send no request.
   connection.once('end', () => connection.end());
   connection.once('data', () => {
-    connection.end(healthAnswer(route));
+    connection.end(healthResponse(route));
     connection.resume();
   });
 }

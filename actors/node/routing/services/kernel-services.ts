@@ -1,16 +1,16 @@
 // Syncs the frontends of Services and pods' host ports to nftables, and deletes stale conntrack entries.
 
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
-import type { Choosing, Family, PacketChange, PacketRules } from '../nftables/ruleset.ts';
+import type { EndpointSelectionMode, Family, RulesetChange, Ruleset } from '../nftables/ruleset.ts';
 import type { MachineShell } from './machine-shell.ts';
-import { allowLoops } from './hairpin.ts';
-import { createPlaceBook } from './frontend-table.ts';
-import type { PlaceBook } from './frontend-table.ts';
-import { placeKey, placeRules } from './dnat-rules.ts';
-import type { PlaceRules } from './dnat-rules.ts';
+import { enableHairpin } from './hairpin.ts';
+import { createFrontendTable } from './frontend-table.ts';
+import type { FrontendTable } from './frontend-table.ts';
+import { frontendKey, frontendRules } from './dnat-rules.ts';
+import type { FrontendRules } from './dnat-rules.ts';
 import { familyOf } from './frontends.ts';
-import type { Place } from './frontends.ts';
-import { endFlow, lookForFlows, strayFlows } from './stale-conntrack.ts';
+import type { Frontend } from './frontends.ts';
+import { deleteFlow, listFlows, staleFlows } from './stale-conntrack.ts';
 
 export interface KernelServices {
   /**
@@ -18,8 +18,8 @@ export interface KernelServices {
    */
   readonly put: (
     owner: string,
-    places: readonly Place[],
-    frontOf: (place: Place) => { readonly address: string; readonly port: number } | undefined,
+    places: readonly Frontend[],
+    frontOf: (place: Frontend) => { readonly address: string; readonly port: number } | undefined,
   ) => void;
   /** Adds or removes the address of a pod of this machine. */
   readonly putPod: (address: string, isHere: boolean) => void;
@@ -35,14 +35,14 @@ export interface KernelServices {
 }
 
 export interface KernelServicesOptions {
-  readonly rules: PacketRules;
+  readonly rules: Ruleset;
   readonly shell: MachineShell;
   readonly network: Pick<ZoneNetwork, 'services'>;
   /** Whether an address is in a range of Services, also in one that was added later. */
   readonly isService: (address: string) => boolean;
   /** Whether traffic between the ports of a bridge bypasses netfilter. */
   readonly hasShortWays: boolean;
-  readonly choosing?: Choosing;
+  readonly choosing?: EndpointSelectionMode;
   /** Whether another proxy handles the Service with this address. Default: never. */
   readonly isLedByOthers?: (address: string) => boolean;
 }
@@ -52,7 +52,9 @@ const NOWHERE: ReadonlySet<string> = new Set();
 export function createKernelServices(options: KernelServicesOptions): KernelServices {
   const { rules, shell, network, isService, hasShortWays, choosing, isLedByOthers } = options;
   const families = [...new Set(network.services.map(familyOf))];
-  const books = new Map<Family, PlaceBook>(families.map((family) => [family, createPlaceBook()]));
+  const books = new Map<Family, FrontendTable>(
+    families.map((family) => [family, createFrontendTable()]),
+  );
   /** Frontends to check for stale conntrack entries. */
   let left = new Set<string>();
   /** The owners and pods in the kernel's rules, and those not put again during a resync. */
@@ -70,15 +72,15 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
       const here = [...places].filter((place) => familyOf(place) === family);
       if (here.length === 0) continue;
       const protocols = new Set(here.map((place) => place.split(' . ')[1]!));
-      const printed = await shell.ask(lookForFlows(family, protocols));
-      const strays = strayFlows(printed, ({ protocol, address, port }) => {
+      const printed = await shell.ask(listFlows(family, protocols));
+      const strays = staleFlows(printed, ({ protocol, address, port }) => {
         const place = `${address} . ${protocol} . ${port}`;
         // Services may also have been deleted unnoticed.
         const isOurs =
           places.has(place) || (isService(address) && isLedByOthers?.(address) !== true);
         return book.targetsOf(place) ?? (isOurs ? NOWHERE : undefined);
       });
-      if (strays.length > 0) shell.run(strays.map(endFlow));
+      if (strays.length > 0) shell.run(strays.map(deleteFlow));
     }
   };
   const leave = (places: readonly string[]): void => {
@@ -92,9 +94,9 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     else owners.add(owner);
     for (const [family, book] of books) {
       const here = places.filter(({ address }) => familyOf(address) === family);
-      const found = here.flatMap((place): (readonly [string, PlaceRules])[] => {
-        const made = placeRules(place, frontOf(place), owner, choosing);
-        return made === undefined ? [] : [[placeKey(place), made]];
+      const found = here.flatMap((place): (readonly [string, FrontendRules])[] => {
+        const made = frontendRules(place, frontOf(place), owner, choosing);
+        return made === undefined ? [] : [[frontendKey(place), made]];
       });
       const { changes, left: behind } = book.put(owner, new Map(found));
       if (changes.length > 0) rules.change(family, changes);
@@ -108,7 +110,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     if (isHere) pods.add(key);
     else pods.delete(key);
     rules.change(family, [{ type: isHere ? 'element' : 'no-element', in: 'pods-here', key }]);
-    if (isHere && !hasShortWays) shell.run([allowLoops(key)]);
+    if (isHere && !hasShortWays) shell.run([enableHairpin(key)]);
   };
 
   return {
@@ -135,8 +137,8 @@ function fixedElements(
   family: Family,
   { services }: KernelServicesOptions['network'],
   hasShortWays: boolean,
-): readonly PacketChange[] {
-  const all = (name: string, keys: readonly string[]): readonly PacketChange[] =>
+): readonly RulesetChange[] {
+  const all = (name: string, keys: readonly string[]): readonly RulesetChange[] =>
     keys.map((key) => ({ type: 'element', in: name, key }));
   const ranges = services.filter((range) => familyOf(range) === family);
   return [

@@ -6,7 +6,7 @@ import { specialIpProblems } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { TransportProtocol } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
-import type { Place } from './frontends.ts';
+import type { Frontend } from './frontends.ts';
 
 /** Undefined for `hostNetwork` pods and for pods that have ended. */
 function ownAddress({ spec, status }: Stored<'Pod'>): string | undefined {
@@ -17,15 +17,15 @@ function ownAddress({ spec, status }: Stored<'Pod'>): string | undefined {
   return isOwn && specialIpProblems(podIP).length === 0 ? podIP : undefined;
 }
 
-export function hostPortPlaces(
+export function hostPortFrontends(
   pod: Stored<'Pod'>,
   nodeAddresses: readonly string[],
-): readonly Place[] {
+): readonly Frontend[] {
   const podIP = ownAddress(pod);
   if (podIP === undefined) return [];
   const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
   return containers.flatMap(({ ports = [] }) =>
-    ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }): Place[] => {
+    ports.flatMap(({ hostPort = 0, hostIP = '', containerPort, protocol = 'TCP' }): Frontend[] => {
       if (hostPort === 0) return [];
       const wanted = hostIP === '' ? '::' : canonicalAddress(hostIP);
       if (wanted === undefined) return [];
@@ -53,18 +53,18 @@ export function hostPortPlaces(
  * peer's ports would cut it off, and then do the same on the next machine. `stray` is called for ports at addresses
  * that this machine does not have. Call `refresh` when the results of `isKept` change.
  */
-export function followPodsHere(
+export function watchLocalPods(
   view: Pick<ObjectView, 'podsOnNode' | 'watch'>,
   node: string,
   nodeAddresses: readonly string[],
   kernel: Pick<KernelServices, 'put' | 'putPod' | 'isOwnAddress'>,
-  isKept: (place: Place, pod: Stored<'Pod'>) => boolean,
+  isKept: (place: Frontend, pod: Stored<'Pod'>) => boolean,
   stray: (pod: string, address: string) => void,
 ): { readonly refresh: () => void; readonly stop: () => void } {
   const addresses = new Map<string, string>();
   /** The host IPs of each pod that have been checked. */
   const named = new Map<string, ReadonlySet<string>>();
-  const examine = (pod: Stored<'Pod'>, places: readonly Place[]): void => {
+  const examine = (pod: Stored<'Pod'>, places: readonly Frontend[]): void => {
     const { uid = '', namespace, name } = pod.metadata ?? {};
     const before = named.get(uid);
     const all = new Set(places.flatMap(({ address, isNamed }) => (isNamed ? [address] : [])));
@@ -79,7 +79,7 @@ export function followPodsHere(
   };
   const put = (pod: Stored<'Pod'>, isHere: boolean): void => {
     const uid = pod.metadata?.uid ?? '';
-    const places = isHere ? hostPortPlaces(pod, nodeAddresses) : [];
+    const places = isHere ? hostPortFrontends(pod, nodeAddresses) : [];
     const free = places.filter((place) => !isKept(place, pod));
     kernel.put(`pod ${uid}`, free, () => undefined);
     examine(pod, free);

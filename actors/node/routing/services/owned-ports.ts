@@ -8,9 +8,9 @@ import { reservedAddresses } from '../../../objects/routing/reserved-addresses.t
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Route } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
-import { followPodsHere } from './local-pods.ts';
-import { placesOf } from './frontends.ts';
-import type { Place } from './frontends.ts';
+import { watchLocalPods } from './local-pods.ts';
+import { frontendsOf } from './frontends.ts';
+import type { Frontend } from './frontends.ts';
 import type { AddressPort } from '../../../objects/routing/port-table.ts';
 
 export interface PortOwnership {
@@ -51,11 +51,11 @@ function allowedExternalIPs(
   return addresses.filter((address) => !reserved.has(address) && isInZoneRange?.(address) !== true);
 }
 
-export function placesHere(options: PortOwnership, route: Route): readonly Place[] {
+export function ownedFrontends(options: PortOwnership, route: Route): readonly Frontend[] {
   const { namespace, service, protocol } = route;
   const claimant = serviceClaimant(namespace, service);
   const outside = { ...route.outside, addresses: allowedExternalIPs(options, route) };
-  return placesOf(
+  return frontendsOf(
     { ...route, outside },
     [options.nodeAddress],
     (address, port) =>
@@ -64,12 +64,12 @@ export function placesHere(options: PortOwnership, route: Route): readonly Place
   );
 }
 
-export const followHostPorts = (
+export const watchHostPorts = (
   options: PortOwnership,
   kernel: KernelServices,
   log: Logger,
-): ReturnType<typeof followPodsHere> =>
-  followPodsHere(
+): ReturnType<typeof watchLocalPods> =>
+  watchLocalPods(
     options.view,
     options.nodeName,
     [options.nodeAddress],

@@ -4,7 +4,7 @@ import type { Logger } from '../../../../runtime/index.ts';
 import type { NetworkLinks } from '../pod-network/network-links.ts';
 import type { MachineShell } from './machine-shell.ts';
 
-export function createKeptShell(shell: NetworkLinks, log: Logger): MachineShell {
+export function createPersistentShell(shell: NetworkLinks, log: Logger): MachineShell {
   const told = new Set<string>();
   let isClosed = false;
   const notice = (said: string): void => {

@@ -10,17 +10,17 @@ const PROXY_LABEL = 'service.kubernetes.io/service-proxy-name';
 /** EndpointSlices with this label are only used for DNS. */
 const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 
-export interface LedService {
+export interface ProxiedService {
   readonly service: Stored<'Service'>;
   readonly slices: readonly Stored<'EndpointSlice'>[];
 }
 
 /** Undefined if there is no such Service, or another proxy handles it. */
-export function ledService(
+export function proxiedService(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
   namespace: string,
   name: string,
-): LedService | undefined {
+): ProxiedService | undefined {
   const service = view.get('Service', namespace, name);
   if (service === undefined || hasLabel(service, PROXY_LABEL)) return undefined;
   const slices = slicesOfService(view, namespace, name).filter(
@@ -30,7 +30,10 @@ export function ledService(
 }
 
 /** Whether another proxy handles the Service with this cluster IP. */
-export const isLedByOthers = (view: Pick<ObjectView, 'listLeadingTo'>, address: string): boolean =>
+export const isProxiedByOthers = (
+  view: Pick<ObjectView, 'listLeadingTo'>,
+  address: string,
+): boolean =>
   view.listLeadingTo('Service', { address }).some((service) => hasLabel(service, PROXY_LABEL));
 
 const hasLabel = ({ metadata }: Pick<Stored<'Service'>, 'metadata'>, label: string): boolean =>

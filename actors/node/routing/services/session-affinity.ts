@@ -9,15 +9,15 @@
 
 import { createHash } from 'node:crypto';
 import { hash32 } from '../../../kinds/values/stable-hash.ts';
-import type { Family, PacketChange } from '../nftables/ruleset.ts';
-import { USUAL_STAY_SECONDS } from '../route-table.ts';
+import type { Family, RulesetChange } from '../nftables/ruleset.ts';
+import { DEFAULT_AFFINITY_SECONDS } from '../route-table.ts';
 import { textOf } from './frontend-targets.ts';
 import type { Target } from './frontend-targets.ts';
 
 /** The number of hash buckets for new clients: two per endpoint, within these limits. */
-const PARTS = { least: 64, most: 512 };
+const BUCKETS = { least: 64, most: 512 };
 
-export interface StickyPlace {
+export interface AffinityFrontend {
   readonly family: Family;
   /** In nft syntax: `tcp`. */
   readonly protocol: string;
@@ -27,14 +27,14 @@ export interface StickyPlace {
   readonly seconds: number;
 }
 
-export type StickyRule = Extract<PacketChange, { type: 'chain' | 'set' }>;
+export type AffinityRule = Extract<RulesetChange, { type: 'chain' | 'set' }>;
 
 /** The chain that selects the endpoint, and the chains and sets that it needs. */
-export function stickyChoice(
+export function affinitySelection(
   targets: readonly Target[],
-  place: StickyPlace,
-): { readonly chain: string; readonly kept: readonly StickyRule[] } {
-  const ways = new Map(targets.map((target) => [textOf(target), wayTo(target, place)]));
+  place: AffinityFrontend,
+): { readonly chain: string; readonly kept: readonly AffinityRule[] } {
+  const ways = new Map(targets.map((target) => [textOf(target), affinityTargetOf(target, place)]));
   const known = [...ways.values()].map(
     ({ clients, at }) => `${place.family} saddr @${clients.name} goto ${at.name}`,
   );
@@ -43,12 +43,15 @@ export function stickyChoice(
   return { chain: choice.name, kept: [...kept, choice] };
 }
 
-interface Way {
-  readonly clients: Extract<StickyRule, { type: 'set' }>;
-  readonly at: Extract<StickyRule, { type: 'chain' }>;
+interface AffinityTarget {
+  readonly clients: Extract<AffinityRule, { type: 'set' }>;
+  readonly at: Extract<AffinityRule, { type: 'chain' }>;
 }
 
-function wayTo(target: Target, { family, protocol, of, seconds }: StickyPlace): Way {
+function affinityTargetOf(
+  target: Target,
+  { family, protocol, of, seconds }: AffinityFrontend,
+): AffinityTarget {
   const { among, identity, address, port } = target;
   // A proxy listener gets a new port at each start of its peer, and its clients must keep their affinity.
   const who = among === undefined ? 'front' : `${identity} ${port}`;
@@ -69,19 +72,19 @@ function wayTo(target: Target, { family, protocol, of, seconds }: StickyPlace): 
 
 function firstChoice(
   targets: readonly Target[],
-  ways: ReadonlyMap<string, Way>,
-  { family, seconds }: StickyPlace,
+  ways: ReadonlyMap<string, AffinityTarget>,
+  { family, seconds }: AffinityFrontend,
 ): string {
   const goTo = (target: Target): string => `goto ${ways.get(textOf(target))!.at.name}`;
   if (ways.size === 1) return goTo(targets[0]!);
   const wanted = 2 ** Math.ceil(Math.log2(targets.length * 2));
-  const count = Math.min(PARTS.most, Math.max(PARTS.least, wanted));
+  const count = Math.min(BUCKETS.most, Math.max(BUCKETS.least, wanted));
   const parts = Array.from(
     { length: count },
     (_, part) => `${part} : ${goTo(firstFor(part, targets))}`,
   );
   const part =
-    seconds < USUAL_STAY_SECONDS
+    seconds < DEFAULT_AFFINITY_SECONDS
       ? `numgen random mod ${count}`
       : `jhash ${family} saddr mod ${count} seed 0x5ce1`;
   return `${part} vmap { ${parts.join(', ')} }`;
@@ -97,7 +100,7 @@ const firstFor = (part: number, targets: readonly Target[]): Target =>
     .reduce((best, next) => (next.rank < best.rank ? next : best)).target;
 
 /** Named by its content, so that frontends with the same rules share the chain. */
-const chainOf = (what: string, rules: readonly string[]): Way['at'] => ({
+const chainOf = (what: string, rules: readonly string[]): AffinityTarget['at'] => ({
   type: 'chain',
   name: nameOf(what, rules),
   rules,

@@ -3,14 +3,14 @@
 //   numbers   a random number
 //   clients   bits of the client's port, for an nft that does not support numbers in keys (before 1.0.3)
 
-import type { Choosing } from '../nftables/ruleset.ts';
+import type { EndpointSelectionMode } from '../nftables/ruleset.ts';
 
 /** The first slot for frontends of local pods and host processes. */
 const NEAR_FROM = 32_768;
 /** Per frontend; further endpoints get no connections from this machine. */
 export const ENDPOINTS_LIMIT = NEAR_FROM / 2;
 /** Slots per endpoint when the client's port is the source of randomness, so that traffic is spread almost evenly. */
-const SHARES = 8;
+const SLOTS_PER_ENDPOINT = 8;
 
 export interface SlotKeys {
   /** The map that holds the slots. */
@@ -21,14 +21,14 @@ export interface SlotKeys {
 }
 
 /** How many slots a frontend needs for random selection among this many endpoints. */
-export const slotsFor = (endpoints: number, choosing: Choosing): number =>
+export const slotsFor = (endpoints: number, choosing: EndpointSelectionMode): number =>
   choosing === 'numbers' || endpoints === 1
     ? endpoints
-    : Math.min(ENDPOINTS_LIMIT, 2 ** Math.ceil(Math.log2(endpoints * SHARES)));
+    : Math.min(ENDPOINTS_LIMIT, 2 ** Math.ceil(Math.log2(endpoints * SLOTS_PER_ENDPOINT)));
 
 /** In the mode `clients`, `count` is a power of two. */
 export function slotKeys(
-  choosing: Choosing,
+  choosing: EndpointSelectionMode,
   protocol: string,
   { count, isNear }: { readonly count: number; readonly isNear: boolean },
 ): SlotKeys {

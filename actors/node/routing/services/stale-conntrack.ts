@@ -20,7 +20,7 @@ const FLOW =
   's/^\\([a-z]*\\) .*src=[^ ]* dst=\\([^ ]*\\) sport=[0-9]* dport=\\([0-9]*\\).* src=\\([^ ]*\\) dst=[^ ]* sport=\\([0-9]*\\) .*/\\1 \\2 \\3 \\4 \\5/p';
 
 /** Prints each pair of frontend and target once, however many flows use it. */
-export const lookForFlows = (family: Family, protocols: Iterable<string>): string => {
+export const listFlows = (family: Family, protocols: Iterable<string>): string => {
   const lists = Array.from(protocols, (protocol) => {
     const state = protocol === 'tcp' ? ` ${UNANSWERED}` : '';
     return `conntrack -L -f ${family === 'ip' ? 'ipv4' : 'ipv6'} -p ${protocol}${state}`;
@@ -29,7 +29,7 @@ export const lookForFlows = (family: Family, protocols: Iterable<string>): strin
 };
 
 /** `leadsTo` returns the targets of a frontend, as `ADDRESS PORT`; undefined if it belongs to no Service. */
-export function strayFlows(
+export function staleFlows(
   printed: string,
   leadsTo: (place: Omit<Flow, 'target'>) => ReadonlySet<string> | undefined,
 ): readonly Flow[] {
@@ -46,7 +46,7 @@ export function strayFlows(
   });
 }
 
-export function endFlow({ protocol, address, port, target }: Flow): string {
+export function deleteFlow({ protocol, address, port, target }: Flow): string {
   const family = address.includes(':') ? 'ipv6' : 'ipv4';
   const state = protocol === 'tcp' ? ` ${UNANSWERED}` : '';
   const [from, at] = target.split(' ');

@@ -4,7 +4,7 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Objects } from '../../../objects/objects.ts';
-import type { AskedVolume } from '../../../objects/storage/volume-attacher.ts';
+import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
 import { storageBytes } from '../../../objects/storage/volume-claims.ts';
 import type { CsiDriver } from './csi-driver.ts';
 import { secretsOf } from '../../containers/volumes/volume-secrets.ts';
@@ -35,7 +35,7 @@ export function grownClaim(claim: Claim, capacity: string): Claim {
 /** Does nothing unless the claim is waiting for this node. Idempotent. */
 export async function growFileSystem(
   { view, write }: Pick<Objects, 'view' | 'write'>,
-  asked: AskedVolume,
+  asked: RequestedVolume,
   driver: CsiDriver,
   paths: { readonly volumePath: string; readonly stagingTargetPath: string },
 ): Promise<Result<void>> {

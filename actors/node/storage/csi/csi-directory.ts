@@ -11,7 +11,7 @@ import { openSharedDirectories } from './shared-directories.ts';
 export const STORAGE_DRIVER = 'CSIPlugin';
 
 /** A driver that has just been started should answer at once. */
-const HELLO_LIMIT_MS = 10_000;
+const REGISTRATION_TIMEOUT_MS = 10_000;
 
 interface OpenDriver extends CsiDriver {
   readonly close: () => void;
@@ -36,7 +36,7 @@ export const openCsiDirectory = (directory: string, clock: Clock, log: Logger): 
             ? undefined
             : `the driver speaks CSI ${supportedVersions.join(', ')}, and this node 1.x`,
         open: async (name, endpoint) => {
-          const hello = openCsiSocket(endpoint, HELLO_LIMIT_MS);
+          const hello = openCsiSocket(endpoint, REGISTRATION_TIMEOUT_MS);
           try {
             const [info, abilities] = await Promise.all([
               hello.call('NodeGetInfo', {}),

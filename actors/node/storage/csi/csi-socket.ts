@@ -11,7 +11,7 @@ import { CSI_CALLS, CSI_MESSAGES } from './messages.generated.ts';
 import type { CsiCalls } from './messages.generated.ts';
 
 /** Drivers rely on a long timeout, since they format and check disks during a call. */
-const ANSWER_LIMIT_MS = 120_000;
+const CALL_TIMEOUT_MS = 120_000;
 
 const root = protobuf.Root.fromJSON({ nested: CSI_MESSAGES });
 const READING = { longs: Number, enums: String, defaults: true, arrays: true, objects: true };
@@ -31,7 +31,7 @@ export interface CsiSocket {
   readonly close: () => void;
 }
 
-export function openCsiSocket(path: string, limitMs = ANSWER_LIMIT_MS): CsiSocket {
+export function openCsiSocket(path: string, limitMs = CALL_TIMEOUT_MS): CsiSocket {
   const client = new Client(`unix://${path}`, credentials.createInsecure(), RECONNECT);
   return {
     call: <Name extends keyof CsiCalls>(name: Name, request: object) => {

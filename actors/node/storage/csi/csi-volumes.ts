@@ -11,10 +11,10 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { attachmentName, needsAttachment } from '../../../objects/storage/volume-attachments.ts';
 import type {
-  AskedVolume,
-  BroughtPlace,
-  BroughtVolume,
-  VolumeBringer,
+  RequestedVolume,
+  AttachedPath,
+  AttachedVolume,
+  VolumeAttacher,
 } from '../../../objects/storage/volume-attacher.ts';
 import { heldElsewhere, isForManyNodes } from '../../../objects/storage/volume-holders.ts';
 import type { VolumeHolding } from '../../containers/volumes/volume-holding.ts';
@@ -42,12 +42,12 @@ type Texts = Readonly<Record<string, string>>;
 const refuse = (code: 'not-found' | 'unavailable' | 'invalid', message: string): Result<never> =>
   failed(new SkeinError(code, message));
 
-export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
+export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   const { nodeName, objects, drivers, directories, holding } = options;
   const { view } = objects;
   const { root } = directories;
 
-  const driverOf = ({ details: { driver = '' } }: BroughtVolume): Result<CsiDriver> => {
+  const driverOf = ({ details: { driver = '' } }: AttachedVolume): Result<CsiDriver> => {
     const found = drivers.find(driver);
     const why = `the driver ${driver} is not registered on node ${nodeName}: see to its pods, and start the peer with --device-drivers`;
     return found === undefined ? refuse('unavailable', why) : ok(found);
@@ -71,7 +71,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
   };
 
   /** The volume fields common to all CSI calls that mount something. */
-  const requestFor = (asked: AskedVolume, driver: CsiDriver) => {
+  const requestFor = (asked: RequestedVolume, driver: CsiDriver) => {
     const { csi } = asked.volume?.spec ?? {};
     const attachment = asked.volume && attachmentOf(asked.volume);
     if (attachment?.ok === false) return attachment;
@@ -83,8 +83,8 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
   };
 
   const stage = async (
-    volume: BroughtVolume,
-    asked: AskedVolume,
+    volume: AttachedVolume,
+    asked: RequestedVolume,
     driver: CsiDriver,
   ): Promise<Result<unknown>> => {
     const secrets = secretsOf(view, asked.volume?.spec?.csi?.nodeStageSecretRef);
@@ -104,7 +104,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
 
   /** Includes the pod information that the driver's CSIDriver object asks for. */
   const publicationFor = async (
-    asked: AskedVolume,
+    asked: RequestedVolume,
     context: Texts,
   ): Promise<Result<{ readonly volumeContext: Texts; readonly secrets: Texts }>> => {
     const inline = asked.volume === undefined ? asked.source.csi : undefined;
@@ -129,8 +129,8 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
   };
 
   const publish = async (
-    volume: BroughtVolume,
-    asked: AskedVolume,
+    volume: AttachedVolume,
+    asked: RequestedVolume,
     driver: CsiDriver,
   ): Promise<Result<string>> => {
     const request = requestFor(asked, driver);
@@ -152,7 +152,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
     return published.ok ? ok(targetPath) : published;
   };
 
-  const grow = (volume: BroughtVolume, asked: AskedVolume, driver: CsiDriver) =>
+  const grow = (volume: AttachedVolume, asked: RequestedVolume, driver: CsiDriver) =>
     growFileSystem(objects, asked, driver, {
       volumePath: podPath(root, volume, asked.pod.metadata?.uid ?? ''),
       stagingTargetPath: driver.can.has('STAGE_UNSTAGE_VOLUME') ? stagePath(root, volume) : '',
@@ -210,7 +210,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
       return isHeld === 'true' ? holding.letGo(name) : ok(undefined);
     },
     perPod: {
-      open: async (volume, asked): Promise<Result<BroughtPlace>> => {
+      open: async (volume, asked): Promise<Result<AttachedPath>> => {
         const driver = driverOf(volume);
         if (!driver.ok) return driver;
         const published = await publish(volume, asked, driver.value);
@@ -248,9 +248,9 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
 
   /** An ephemeral inline volume, which lives as long as its pod. */
   function inlineVolume(
-    { pod, name }: AskedVolume,
+    { pod, name }: RequestedVolume,
     { driver }: Pick<CSIVolumeSource, 'driver'>,
-  ): Result<BroughtVolume> {
+  ): Result<AttachedVolume> {
     const modes = view.get('CSIDriver', '', driver)?.spec?.volumeLifecycleModes ?? [];
     if (!modes.includes('Ephemeral')) {
       const message = `the driver ${driver} makes no volumes for single pods (volumeLifecycleModes of its CSIDriver): use a claim`;
@@ -264,7 +264,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeBringer {
 
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/'));
 
-const readsOnly = ({ source, volume }: AskedVolume): boolean => {
+const readsOnly = ({ source, volume }: RequestedVolume): boolean => {
   const { readOnly } = (source.csi ?? {}) as { readonly readOnly?: boolean };
   const modes = volume?.spec?.accessModes ?? [];
   return readOnly === true || (modes.length > 0 && modes.every((mode) => mode === 'ReadOnlyMany'));

@@ -2,17 +2,17 @@
 
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { BroughtVolume } from '../../../objects/storage/volume-attacher.ts';
+import type { AttachedVolume } from '../../../objects/storage/volume-attacher.ts';
 
 export const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 const PLUGIN = 'plugins/kubernetes.io/csi';
 
 /** The subdirectories that drivers mount to reach these paths. */
-export const DRIVERS_PLACES: readonly string[] = ['pods', PLUGIN];
+export const DRIVER_DIRECTORIES: readonly string[] = ['pods', PLUGIN];
 
 /** The staging path, where a volume is mounted once for all pods. */
-export function stagePath(root: string, { details }: BroughtVolume): string {
+export function stagePath(root: string, { details }: AttachedVolume): string {
   const { driver = '', handle = '', volume = '', mode } = details;
   return mode === 'block'
     ? join(root, PLUGIN, 'volumeDevices/staging', volume)
@@ -20,7 +20,7 @@ export function stagePath(root: string, { details }: BroughtVolume): string {
 }
 
 /** The target path for one pod: a directory, or a device file. The driver creates it. */
-export function podPath(root: string, { details }: BroughtVolume, podUid: string): string {
+export function podPath(root: string, { details }: AttachedVolume, podUid: string): string {
   const { volume = '', mode } = details;
   return mode === 'block'
     ? join(root, PLUGIN, 'volumeDevices/publish', volume, podUid)

@@ -1,7 +1,7 @@
 // Builds the fields of CSI requests: volume capability and pod information. Pure.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import type { AskedVolume } from '../../../objects/storage/volume-attacher.ts';
+import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
 import type { Given } from '../../containers/cri/cri-client.ts';
 import type { CsiDriver } from './csi-driver.ts';
 import type { VolumeCapability, VolumeCapabilityAccessModeMode } from './messages.generated.ts';
@@ -10,7 +10,7 @@ type Texts = Readonly<Record<string, string>>;
 
 /** The first access mode of the volume decides, as on Kubernetes. */
 function accessMode(
-  { volume }: AskedVolume,
+  { volume }: RequestedVolume,
   { can }: Pick<CsiDriver, 'can'>,
 ): VolumeCapabilityAccessModeMode {
   const isExact = can.has('SINGLE_NODE_MULTI_WRITER');
@@ -27,7 +27,7 @@ function accessMode(
 }
 
 export function capabilityOf(
-  asked: AskedVolume,
+  asked: RequestedVolume,
   driver: Pick<CsiDriver, 'can'>,
 ): Given<VolumeCapability> {
   const mode = { accessMode: { mode: accessMode(asked, driver) } };
@@ -46,7 +46,7 @@ export function capabilityOf(
 }
 
 /** What a driver with `podInfoOnMount` learns of the pod. */
-export const podInfo = ({ pod, volume }: AskedVolume): Texts => ({
+export const podInfo = ({ pod, volume }: RequestedVolume): Texts => ({
   'csi.storage.k8s.io/pod.name': pod.metadata?.name ?? '',
   'csi.storage.k8s.io/pod.namespace': pod.metadata?.namespace ?? '',
   'csi.storage.k8s.io/pod.uid': pod.metadata?.uid ?? '',
@@ -59,7 +59,7 @@ export const podInfo = ({ pod, volume }: AskedVolume): Texts => ({
  * disk that only this machine has, and `elsewhere` for one whose server may not answer.
  */
 export function groupPolicy(
-  asked: AskedVolume,
+  asked: RequestedVolume,
   driver: Stored<'CSIDriver'> | undefined,
   { can }: Pick<CsiDriver, 'can'>,
 ): 'disk' | 'elsewhere' | 'none' {

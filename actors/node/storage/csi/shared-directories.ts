@@ -4,9 +4,12 @@ import { chmodSync, mkdirSync } from 'node:fs';
 import { chmod, mkdir, rmdir, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { asSkeinError, failed, ok } from '../../../../runtime/index.ts';
-import { makePassage, PASSAGE } from '../../containers/volumes/disk/pod-directories.ts';
+import {
+  makeTraversableDirectory,
+  TRAVERSE_MODE,
+} from '../../containers/volumes/disk/pod-directories.ts';
 import type { DriverDirectories } from './csi-driver.ts';
-import { DRIVERS_PLACES } from './driver-paths.ts';
+import { DRIVER_DIRECTORIES } from './driver-paths.ts';
 
 /** The name of the registration directory in drivers' manifests. They expect the other directories beside it. */
 const REGISTRY = 'plugins_registry';
@@ -14,7 +17,7 @@ const REGISTRY = 'plugins_registry';
 /** `registry` is the registration directory. Pods that run as processes reach their volumes through its siblings. */
 export function openSharedDirectories(registry: string): DriverDirectories {
   const root = dirname(registry);
-  const places = DRIVERS_PLACES.map((place) => join(root, place));
+  const places = DRIVER_DIRECTORIES.map((place) => join(root, place));
   // A running driver has these mounted. If one were recreated, the driver would still see the old one.
   const isKept = (path: string): boolean =>
     places.some((place) => `${place}/`.startsWith(`${path}/`));
@@ -50,7 +53,8 @@ export function openSharedDirectories(registry: string): DriverDirectories {
 /** Drivers do not start without this directory. A peer that may not create it has no CSI drivers either. */
 function makeEarly(path: string): void {
   try {
-    if (mkdirSync(path, { recursive: true, mode: PASSAGE }) !== undefined) chmodSync(path, PASSAGE);
+    if (mkdirSync(path, { recursive: true, mode: TRAVERSE_MODE }) !== undefined)
+      chmodSync(path, TRAVERSE_MODE);
   } catch {
     // `make` reports the error when the directory is needed.
   }
@@ -58,14 +62,14 @@ function makeEarly(path: string): void {
 
 /** After a restart of the peer a volume may already be mounted there, and a `stat` could hang on its server. */
 async function makeOne(path: string): Promise<void> {
-  await makePassage(dirname(path));
+  await makeTraversableDirectory(dirname(path));
   try {
-    await mkdir(path, { mode: PASSAGE });
+    await mkdir(path, { mode: TRAVERSE_MODE });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') return;
     throw error;
   }
-  await chmod(path, PASSAGE);
+  await chmod(path, TRAVERSE_MODE);
 }
 
 /** Fails for a mount point and for a directory with files, so no data is ever removed. */

@@ -4,13 +4,13 @@
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { isReplicated, replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
-import type { VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
-import type { Wish } from './replica-state.ts';
+import type { VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
+import type { DesiredAttachment } from './replica-state.ts';
 
 /** `ask` resolves once the request is fulfilled. */
-export const createCopiesBringer = (
-  ask: (volume: string, wish: Wish) => Promise<Result<void>>,
-): VolumeBringer => ({
+export const createDrbdAttacher = (
+  ask: (volume: string, wish: DesiredAttachment) => Promise<Result<void>>,
+): VolumeAttacher => ({
   name: 'replicated',
   volumeFor: ({ volume }) =>
     volume !== undefined && isReplicated(volume)

@@ -1,6 +1,6 @@
 // The resource names, minor numbers, ports and command options for DRBD 8.4. Pure.
 
-import type { CopyPlace } from './replica-devices.ts';
+import type { LocalReplica } from './replica-devices.ts';
 import { REPLICATED_VOLUMES_LIMIT } from '../../../objects/storage/volume-replicas.ts';
 
 /** Other programs use low minor numbers. `FENCE_PROGRAM` relies on ours. */
@@ -8,7 +8,7 @@ const FIRST_MINOR = 500;
 /** The replication port of the first volume; each further volume uses the next port. */
 const FIRST_PORT = 17_800;
 
-type Numbered = Pick<CopyPlace, 'number'>;
+type Numbered = Pick<LocalReplica, 'number'>;
 
 export const minorOf = ({ number }: Numbered): number => FIRST_MINOR + number;
 

@@ -5,8 +5,8 @@
 // here, and a few lines of Perl send it.
 
 import { parseAddress } from '../../../values/cidr.ts';
-import type { CopyPlace } from './replica-devices.ts';
-import type { CopyStep } from './replica-steps.ts';
+import type { LocalReplica } from './replica-devices.ts';
+import type { ReplicaStep } from './replica-steps.ts';
 import { portOf, resourceOf } from './drbd-commands.ts';
 
 /** The kernel's numbers for the command and for the attribute groups. */
@@ -51,9 +51,9 @@ function socketAddress(text: string, port: number): Buffer {
 
 /** The payload of the message, after the netlink header that names the family. */
 export function connectMessage(
-  place: CopyPlace,
+  place: LocalReplica,
   address: string,
-  { to, isBehind }: Pick<Extract<CopyStep, { type: 'connect' }>, 'to' | 'isBehind'>,
+  { to, isBehind }: Pick<Extract<ReplicaStep, { type: 'connect' }>, 'to' | 'isBehind'>,
 ): Buffer {
   const port = portOf(place);
   return Buffer.concat([

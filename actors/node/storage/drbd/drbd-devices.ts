@@ -11,9 +11,14 @@ import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
-import type { CopyDevices, CopyPlace, DeviceStep, MachineCopies } from './replica-devices.ts';
+import type {
+  ReplicaDevices,
+  LocalReplica,
+  DeviceStep,
+  MachineReplicas,
+} from './replica-devices.ts';
 import {
-  copyFiles,
+  listReplicaFiles,
   freeLoops,
   inOrder,
   isMounted,
@@ -23,7 +28,7 @@ import {
   removeFile,
   resizeFile,
   run,
-  takeRoom,
+  preallocate,
 } from './replica-files.ts';
 import { moduleVersion, parseDevices } from './device.ts';
 import {
@@ -47,54 +52,55 @@ const HELPER_PARAMETER = '/sys/module/drbd/parameters/usermode_helper';
 const HELPER_LIMIT = 79;
 /** DRBD's error code when there is no resource to take down. */
 const UNKNOWN_RESOURCE = '(158)';
-const PERL_PLACES = ['/usr/bin/perl', '/usr/local/bin/perl'];
-const SETUP_PLACES = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
+const PERL_PATHS = ['/usr/bin/perl', '/usr/local/bin/perl'];
+const DRBDSETUP_PATHS = ['/lib/drbd/drbdsetup-84', '/usr/lib/drbd/drbdsetup-84'];
 /** The timeout to create or grow a file system, or to mount it after a power failure. Large volumes take long. */
-const FORMAT_MS = 50_000;
-const CONNECT_MS = 12_000;
+const FORMAT_TIMEOUT_MS = 50_000;
+const CONNECT_TIMEOUT_MS = 12_000;
 
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
-export interface DrbdPlaces {
+export interface DrbdOptions {
   /** The directory for the backing files, on the disk for volumes. */
   readonly directory: string;
   readonly address: string;
 }
 
-export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevices {
+export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaDevices {
   const helper = join(directory, 'fence-peer');
   /** The address that each device connects to, as far as this run has read or set it. */
   const connections = new Map<number, string>();
   let isClaimed = false;
 
   const setup = (...words: readonly string[]): Promise<Result<string>> =>
-    run(SETUP_PLACES.find(existsSync) ?? SETUP_PLACES[0]!, ...words);
-  const fileOf = ({ number, volume }: CopyPlace, id: string): string =>
+    run(DRBDSETUP_PATHS.find(existsSync) ?? DRBDSETUP_PATHS[0]!, ...words);
+  const fileOf = ({ number, volume }: LocalReplica, id: string): string =>
     join(directory, `${number}.${id}.${volume}`);
   /** The file that records a replica's size before it began to grow. */
-  const growing = (place: CopyPlace): string => join(directory, `${resourceOf(place)}${GROWING}`);
-  const filesOf = ({ volume }: CopyPlace): readonly string[] =>
-    copyFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
+  const growing = (place: LocalReplica): string =>
+    join(directory, `${resourceOf(place)}${GROWING}`);
+  const filesOf = ({ volume }: LocalReplica): readonly string[] =>
+    listReplicaFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
 
-  const down = async (place: CopyPlace): Promise<Result<unknown>> => {
+  const down = async (place: LocalReplica): Promise<Result<unknown>> => {
     connections.delete(place.number);
     const done = await setup('down', resourceOf(place));
     const isGone = done.ok || done.error.message.includes(UNKNOWN_RESOURCE);
     return isGone ? ok(undefined) : done;
   };
-  const disconnect = async (place: CopyPlace): Promise<Result<unknown>> => {
+  const disconnect = async (place: LocalReplica): Promise<Result<unknown>> => {
     const to = connections.get(place.number) ?? (await connectionOf(place));
     connections.delete(place.number);
     if (to === undefined) return ok(undefined);
     // Without `--force`, the remaining replica agrees to become Outdated, and could never take over.
     return setup('disconnect', endpoint(address, place), endpoint(to, place), '--force');
   };
-  const connectionOf = async (place: Pick<CopyPlace, 'number'>): Promise<string | undefined> => {
+  const connectionOf = async (place: Pick<LocalReplica, 'number'>): Promise<string | undefined> => {
     const shown = await setup('show', resourceOf(place));
     return shown.ok ? otherAddressIn(shown.value) : undefined;
   };
   /** The kernel asks the fence handler whether this replica may continue alone, which the Raft log has allowed. */
-  const aloneAllowed = async (place: CopyPlace, act: () => Promise<Result<unknown>>) => {
+  const aloneAllowed = async (place: LocalReplica, act: () => Promise<Result<unknown>>) => {
     const allowed = join(directory, `${resourceOf(place)}${ALLOWED}`);
     await writeFile(allowed, '');
     try {
@@ -108,14 +114,14 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     const left = readdirSync(directory).filter((name) => name.endsWith(ALLOWED));
     for (const name of left) await rm(join(directory, name), { force: true });
   };
-  const unmount = async ({ volume }: CopyPlace): Promise<Result<unknown>> =>
+  const unmount = async ({ volume }: LocalReplica): Promise<Result<unknown>> =>
     (await isMounted(volume)) ? run('umount', mountOf(volume)) : ok(undefined);
 
   /**
    * DRBD stores its metadata at the end of the file, and moves it when the device grows. If the machine lost power just
    * before the move, the metadata is still at the old end.
    */
-  const findNotes = async (place: CopyPlace, file: string): Promise<Result<unknown>> => {
+  const findNotes = async (place: LocalReplica, file: string): Promise<Result<unknown>> => {
     const before = growing(place);
     const loop = await loopOf(file);
     if (!loop.ok) return loop;
@@ -129,7 +135,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     return done;
   };
 
-  const attach = async (place: CopyPlace, id: string): Promise<Result<unknown>> => {
+  const attach = async (place: LocalReplica, id: string): Promise<Result<unknown>> => {
     await writeFile(helper, FENCE_PROGRAM, { mode: 0o755 });
     await writeFile(HELPER_PARAMETER, helper);
     const [minor, resource] = [String(minorOf(place)), resourceOf(place)];
@@ -145,8 +151,8 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     );
   };
 
-  const remove = (place: CopyPlace): Promise<Result<unknown>> => {
-    const files = copyFiles(directory).filter(({ number }) => number === place.number);
+  const remove = (place: LocalReplica): Promise<Result<unknown>> => {
+    const files = listReplicaFiles(directory).filter(({ number }) => number === place.number);
     // If this machine was down for long, the device number may now belong to a newer volume.
     const isOurs = files.every(({ volume }) => volume === place.volume);
     return inOrder(
@@ -157,12 +163,12 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     );
   };
 
-  const make = async (place: CopyPlace, id: string): Promise<Result<unknown>> => {
+  const make = async (place: LocalReplica, id: string): Promise<Result<unknown>> => {
     // If this is interrupted, the next reconcile finds an unwanted replica.
     const begun = fileOf(place, 'begun');
     const made = await inOrder(
       () => remove(place),
-      () => takeRoom(begun, fileBytes(place.sizeBytes)),
+      () => preallocate(begun, fileBytes(place.sizeBytes)),
       async () => {
         const loop = await loopOf(begun);
         if (!loop.ok) return loop;
@@ -178,8 +184,8 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
   };
 
   /** Makes a point-in-time reflink copy of another volume's local file. The two files share unchanged blocks. */
-  const clone = async (place: CopyPlace, id: string, from: string): Promise<Result<unknown>> => {
-    const [source] = copyFiles(directory).filter(({ volume }) => volume === from);
+  const clone = async (place: LocalReplica, id: string, from: string): Promise<Result<unknown>> => {
+    const [source] = listReplicaFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
       return failed(new SkeinError('not-found', `this machine has no copy of volume ${from}`));
     }
@@ -198,7 +204,7 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
 
   /** Both machines do this, and the device is as large as the smaller replica. */
   const enlarge = async (
-    place: CopyPlace,
+    place: LocalReplica,
     id: string,
     sizeBytes: number,
   ): Promise<Result<unknown>> => {
@@ -221,11 +227,11 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     if (Number(size.value) < sizeBytes) {
       return failed(new SkeinError('unavailable', `${device} has not grown yet`));
     }
-    return runLimited('resize2fs', [device], FORMAT_MS);
+    return runLimited('resize2fs', [device], FORMAT_TIMEOUT_MS);
   };
 
   const connect = async (
-    place: CopyPlace,
+    place: LocalReplica,
     step: Extract<DeviceStep, { type: 'connect' }>,
   ): Promise<Result<unknown>> => {
     const minor = String(minorOf(place));
@@ -238,12 +244,12 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     );
     if (!marked.ok) return marked;
     const message = connectMessage(place, address, step);
-    const connected = await runLimited('perl', ['-e', SEND_PROGRAM], CONNECT_MS, message);
+    const connected = await runLimited('perl', ['-e', SEND_PROGRAM], CONNECT_TIMEOUT_MS, message);
     if (connected.ok) connections.set(place.number, step.to);
     return connected;
   };
 
-  const act = async (place: CopyPlace, step: DeviceStep): Promise<Result<unknown>> => {
+  const act = async (place: LocalReplica, step: DeviceStep): Promise<Result<unknown>> => {
     const minor = String(minorOf(place));
     const device = `/dev/drbd${minor}`;
     const mount = mountOf(place.volume);
@@ -286,14 +292,14 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
         return runLimited(
           'mkfs.ext4',
           ['-q', '-F', '-m', '0', '-E', 'nodiscard', device],
-          FORMAT_MS,
+          FORMAT_TIMEOUT_MS,
         );
       case 'mount':
         return inOrder(
           () => run('mkdir', '-p', mount),
           async () => {
             const words = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
-            const done = await runLimited('mount', words, FORMAT_MS);
+            const done = await runLimited('mount', words, FORMAT_TIMEOUT_MS);
             // The command may have timed out before the kernel finished.
             return (await isMounted(place.volume)) ? ok(undefined) : done;
           },
@@ -311,11 +317,10 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
     if (process.platform !== 'linux') return 'it does not run Linux';
     if (process.getuid?.() !== 0) return 'its peer does not run as root';
     if (/^(127\.|::1$)/.test(address)) return 'its peer listens on loopback only';
-    if (!SETUP_PLACES.some(existsSync)) {
+    if (!DRBDSETUP_PATHS.some(existsSync)) {
       return 'it lacks the package drbd-utils: apt-get install drbd-utils';
     }
-    if (!PERL_PLACES.some(existsSync))
-      return 'it lacks the program perl: apt-get install perl-base';
+    if (!PERL_PATHS.some(existsSync)) return 'it lacks the program perl: apt-get install perl-base';
     if (helper.length > HELPER_LIMIT) {
       return `the path ${helper} is too long for the kernel: use a shorter data directory`;
     }
@@ -359,8 +364,8 @@ export function createDrbdDevices({ directory, address }: DrbdPlaces): CopyDevic
           const to = await connectionOf({ number });
           if (to !== undefined) connections.set(number, to);
         }
-        const files = copyFiles(directory);
-        return ok<MachineCopies>({
+        const files = listReplicaFiles(directory);
+        return ok<MachineReplicas>({
           files,
           devices,
           connections: new Map(connections),

@@ -5,8 +5,8 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
 /** A peer's own PATH may lack the sbin directories. */
-const PROGRAM_PLACES = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-const SAID_LIMIT = 4_096;
+const PROGRAM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const OUTPUT_LIMIT = 4_096;
 
 /**
  * Resolves with the program's output. An error's message has the end of the output. `input` goes to stdin, for secrets.
@@ -18,17 +18,17 @@ export function runLimited(
   input?: Buffer,
 ): Promise<Result<string>> {
   return new Promise((resolve) => {
-    const env = { ...process.env, PATH: PROGRAM_PLACES, LC_ALL: 'C' };
+    const env = { ...process.env, PATH: PROGRAM_PATH, LC_ALL: 'C' };
     const child = spawn(program, words, { env });
     // The program may exit before it has read all input.
     child.stdin.on('error', () => undefined).end(input);
     let out = '';
     let wrong = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
-      if (out.length < SAID_LIMIT) out += text;
+      if (out.length < OUTPUT_LIMIT) out += text;
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      wrong = (wrong + text).slice(-SAID_LIMIT);
+      wrong = (wrong + text).slice(-OUTPUT_LIMIT);
     });
     const refuse = (code: 'unavailable' | 'timeout', why: string): void => {
       clearTimeout(timer);

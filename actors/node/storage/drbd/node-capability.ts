@@ -4,12 +4,12 @@ import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import {
-  COPIES_ADDRESS_KEY,
-  COPIES_CLONE_KEY,
-  COPIES_MISSING_KEY,
+  REPLICAS_ADDRESS_KEY,
+  REPLICAS_CLONE_KEY,
+  REPLICAS_MISSING_KEY,
 } from '../../../objects/storage/replicated-volumes.ts';
 
-export interface Ability {
+export interface ReplicaCapability {
   /** Undefined if nothing is missing. */
   readonly missing: string | undefined;
   /** Whether it can make point-in-time clones. */
@@ -17,18 +17,18 @@ export interface Ability {
 }
 
 /** Writes only if something has changed. */
-export async function tellAbility(
+export async function publishCapability(
   { node, objects, address }: { node: string; objects: Objects; address: string },
-  { missing, canClone }: Ability,
+  { missing, canClone }: ReplicaCapability,
 ): Promise<Result<unknown>> {
   const object = objects.view.get('Node', '', node);
   if (object === undefined) {
     return failed(new SkeinError('not-found', `the zone has no Node ${node} yet`));
   }
   const {
-    [COPIES_ADDRESS_KEY]: toldAddress,
-    [COPIES_MISSING_KEY]: toldMissing,
-    [COPIES_CLONE_KEY]: toldClone,
+    [REPLICAS_ADDRESS_KEY]: toldAddress,
+    [REPLICAS_MISSING_KEY]: toldMissing,
+    [REPLICAS_CLONE_KEY]: toldClone,
     ...others
   } = object.metadata?.annotations ?? {};
   const told = missing === undefined ? address : undefined;
@@ -39,9 +39,9 @@ export async function tellAbility(
   const annotations = {
     ...others,
     ...(missing === undefined
-      ? { [COPIES_ADDRESS_KEY]: address }
-      : { [COPIES_MISSING_KEY]: missing }),
-    ...(clone !== undefined && { [COPIES_CLONE_KEY]: clone }),
+      ? { [REPLICAS_ADDRESS_KEY]: address }
+      : { [REPLICAS_MISSING_KEY]: missing }),
+    ...(clone !== undefined && { [REPLICAS_CLONE_KEY]: clone }),
   };
   const next = { ...object, metadata: { ...object.metadata, annotations } };
   return objects.write([{ type: 'update', kind: 'Node', object: next }]);

@@ -1,11 +1,11 @@
 // The port for the devices that hold volume replicas on this machine.
 
 import type { Result } from '../../../../runtime/index.ts';
-import type { CopyStep } from './replica-steps.ts';
+import type { ReplicaStep } from './replica-steps.ts';
 import type { Device } from './device.ts';
 
 /** Identifies a volume's replica on this machine. */
-export interface CopyPlace {
+export interface LocalReplica {
   readonly volume: string;
   /** The device's minor number and the port are derived from it. */
   readonly number: number;
@@ -15,10 +15,10 @@ export interface CopyPlace {
 }
 
 /** The steps that touch the machine. */
-export type DeviceStep = Exclude<CopyStep, { type: 'rest' | 'decide' }>;
+export type DeviceStep = Exclude<ReplicaStep, { type: 'rest' | 'decide' }>;
 
 /** The state of all volume replicas on this machine. */
-export interface MachineCopies {
+export interface MachineReplicas {
   readonly files: readonly {
     readonly volume: string;
     readonly number: number;
@@ -31,7 +31,7 @@ export interface MachineCopies {
   readonly mounted: ReadonlySet<string>;
 }
 
-export interface CopyDevices {
+export interface ReplicaDevices {
   /** The address at which other machines reach this machine's replicas. */
   readonly address: string;
   /** What this machine lacks, with a remedy; undefined if it can hold replicas. */
@@ -39,7 +39,7 @@ export interface CopyDevices {
   /** Whether it can make a point-in-time clone of a volume. Called only if nothing is missing. */
   readonly canClone: () => Promise<boolean>;
   /** Never waits for a device. */
-  readonly look: () => Promise<Result<MachineCopies>>;
+  readonly look: () => Promise<Result<MachineReplicas>>;
   /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
-  readonly act: (place: CopyPlace, step: DeviceStep) => Promise<Result<void>>;
+  readonly act: (place: LocalReplica, step: DeviceStep) => Promise<Result<void>>;
 }

@@ -9,10 +9,10 @@ import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.t
 import { runLimited } from './limited-program.ts';
 
 /** The timeout for one command. A step runs a few of them. */
-const COMMAND_MS = 12_000;
+const COMMAND_TIMEOUT_MS = 12_000;
 
 export const run = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
-  runLimited(program, words, COMMAND_MS);
+  runLimited(program, words, COMMAND_TIMEOUT_MS);
 
 /** Stops at the first that fails. */
 export async function inOrder(
@@ -25,7 +25,7 @@ export async function inOrder(
   return ok(undefined);
 }
 
-export interface CopyFile {
+export interface ReplicaFile {
   readonly number: number;
   readonly id: string;
   readonly volume: string;
@@ -35,7 +35,7 @@ export interface CopyFile {
 /** NUMBER.ID.VOLUME */
 const FILE = /^(\d+)\.([0-9a-z-]+)\.(.+)$/;
 
-export const copyFiles = (directory: string): readonly CopyFile[] =>
+export const listReplicaFiles = (directory: string): readonly ReplicaFile[] =>
   readdirSync(directory).flatMap((name) => {
     const [, number, id, volume] = FILE.exec(name) ?? [];
     if (volume === undefined) return [];
@@ -76,7 +76,7 @@ export async function removeFile(file: string): Promise<Result<unknown>> {
  * Preallocates the whole file, so that a replica cannot fail because others have filled the disk. Allocates nothing if
  * there is not enough space, because even a briefly full disk harms all of its users.
  */
-export async function takeRoom(file: string, bytes: number): Promise<Result<unknown>> {
+export async function preallocate(file: string, bytes: number): Promise<Result<unknown>> {
   const { bavail, bsize } = await statfs(dirname(file));
   const missing = bytes - (statSync(file, { throwIfNoEntry: false })?.size ?? 0) - bavail * bsize;
   if (missing <= 0) return run('fallocate', '--length', String(bytes), file);
@@ -88,7 +88,7 @@ export async function takeRoom(file: string, bytes: number): Promise<Result<unkn
 export async function resizeFile(file: string, bytes: number): Promise<Result<unknown>> {
   const isLarger = bytes > statSync(file).size;
   return inOrder(
-    () => (isLarger ? takeRoom(file, bytes) : run('truncate', '--size', String(bytes), file)),
+    () => (isLarger ? preallocate(file, bytes) : run('truncate', '--size', String(bytes), file)),
     async () => {
       const loop = await loopOf(file);
       return loop.ok ? run('losetup', '--set-capacity', loop.value) : loop;

@@ -3,14 +3,14 @@
 import type { Result } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Decision, IsLost } from '../../../objects/storage/replica-decisions.ts';
-import { copiesAddress } from '../../../objects/storage/replicated-volumes.ts';
-import type { ReadCopies } from '../../../objects/storage/volume-replicas.ts';
-import type { CopyPlace, MachineCopies } from './replica-devices.ts';
-import type { CopyNeeds, CopyStep, SeenCopy } from './replica-steps.ts';
+import type { ReplicaDecision, IsLost } from '../../../objects/storage/replica-decisions.ts';
+import { replicationAddress } from '../../../objects/storage/replicated-volumes.ts';
+import type { ReadVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
+import type { LocalReplica, MachineReplicas } from './replica-devices.ts';
+import type { ReplicaNeeds, ReplicaStep, ObservedReplica } from './replica-steps.ts';
 
 /** Two machines that start together connect within this time. */
-const CONNECT_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 const REFUSALS_LIMIT = 5;
 const ATTACHES_LIMIT = 3;
 
@@ -18,7 +18,7 @@ const ATTACHES_LIMIT = 3;
  * The decision to record in the Raft log after each of these steps. If that write fails, the step is harmlessly
  * repeated.
  */
-export const HEARD: Partial<Record<CopyStep['type'], Decision>> = {
+export const DECISION_AFTER_STEP: Partial<Record<ReplicaStep['type'], ReplicaDecision>> = {
   // No pod has seen it yet.
   format: 'formatted',
   enlarge: 'enlarged',
@@ -28,10 +28,10 @@ export const HEARD: Partial<Record<CopyStep['type'], Decision>> = {
 export type Settle = (done: Result<void>) => void;
 
 /** `here`: a pod needs the volume. `away`: none does any more. */
-export type Wish = 'here' | 'away';
+export type DesiredAttachment = 'here' | 'away';
 
-export interface Work {
-  wish: Wish | undefined;
+export interface ReplicaWork {
+  wish: DesiredAttachment | undefined;
   isBusy: boolean;
   waiting: readonly { readonly settle: Settle; readonly untilMs: number }[];
   /** What the volume waits for. */
@@ -46,7 +46,7 @@ export interface Work {
   failedAttaches: number;
 }
 
-export const freshWork = (): Work => ({
+export const freshWork = (): ReplicaWork => ({
   wish: undefined,
   isBusy: false,
   waiting: [],
@@ -59,7 +59,11 @@ export const freshWork = (): Work => ({
 });
 
 /** `outcome` has the revision of a decision. */
-export function noteOutcome(work: Work, step: CopyStep, outcome: Result<number | undefined>): void {
+export function noteOutcome(
+  work: ReplicaWork,
+  step: ReplicaStep,
+  outcome: Result<number | undefined>,
+): void {
   const { type } = step;
   const revision = outcome.ok ? outcome.value : undefined;
   const isAlone = type === 'decide' && step.decision === 'alone';
@@ -70,18 +74,18 @@ export function noteOutcome(work: Work, step: CopyStep, outcome: Result<number |
   if (type === 'attach') work.failedAttaches = outcome.ok ? 0 : work.failedAttaches + 1;
 }
 
-export interface FoundCopy {
-  readonly place: CopyPlace;
+export interface FoundReplica {
+  readonly place: LocalReplica;
   /** Undefined when the volume is gone. */
-  readonly read: ReadCopies | undefined;
-  readonly copy: SeenCopy;
+  readonly read: ReadVolumeReplicas | undefined;
+  readonly copy: ObservedReplica;
 }
 
-export function findCopy(
+export function findReplica(
   volume: string,
-  records: ReadonlyMap<string, ReadCopies>,
-  { files, devices, connections, mounted }: MachineCopies,
-): FoundCopy {
+  records: ReadonlyMap<string, ReadVolumeReplicas>,
+  { files, devices, connections, mounted }: MachineReplicas,
+): FoundReplica {
   const read = records.get(volume);
   const own = files.filter((file) => file.volume === volume);
   const { number = own[0]?.number ?? -1, sizeBytes = 0, secret = '' } = read?.copies ?? {};
@@ -101,22 +105,22 @@ export function findCopy(
 }
 
 export function needsOf(
-  work: Work,
+  work: ReplicaWork,
   node: string,
   view: Pick<ObjectView, 'get'>,
   isLost: IsLost,
-  { read, copy: { device } }: FoundCopy,
+  { read, copy: { device } }: FoundReplica,
   nowMs: number,
-): Omit<CopyNeeds, 'isLeaving'> {
+): Omit<ReplicaNeeds, 'isLeaving'> {
   const isTogether = device !== undefined && device.otherRole !== 'Unknown';
   work.lonelySinceMs = isTogether ? undefined : (work.lonelySinceMs ?? nowMs);
   if (isTogether) [work.refusals, work.aloneAt] = [0, undefined];
   const other = read?.copies.copies.find((copy) => copy.node !== node)?.node ?? '';
   const machine = view.get('Node', '', other);
-  const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_MS;
+  const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_TIMEOUT_MS;
   return {
     wish: work.wish,
-    otherAddress: machine && copiesAddress(machine),
+    otherAddress: machine && replicationAddress(machine),
     isWriterLost: read?.copies.writer !== undefined && isLost(read.copies.writer),
     isOtherExpected: machine !== undefined && isNodeReady(machine) && isNew,
     isTaken: read !== undefined && work.takenAt === read.revision,

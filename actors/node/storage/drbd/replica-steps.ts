@@ -6,12 +6,12 @@
 //   the other replica is lost: writes are suspended -> log says "alone" -> writes resume
 //   another machine took over: fenced, so that nothing more reaches the disk -> set up again and resynced
 
-import type { Decision } from '../../../objects/storage/replica-decisions.ts';
-import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import type { ReplicaDecision } from '../../../objects/storage/replica-decisions.ts';
+import type { VolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import type { Device } from './device.ts';
 
 /** The observed state of a volume on this machine. */
-export interface SeenCopy {
+export interface ObservedReplica {
   /** The ids of the replicas on its disk. */
   readonly made: readonly string[];
   /** Undefined while it is not set up. */
@@ -22,7 +22,7 @@ export interface SeenCopy {
 }
 
 /** What the replica is needed for, and what is known of the other replica. */
-export interface CopyNeeds {
+export interface ReplicaNeeds {
   /** Whether a pod here wants it. Undefined after a start of the peer, when pods may still have it. */
   readonly wish: 'here' | 'away' | undefined;
   /** The address of the other machine; undefined while it is not known. */
@@ -45,11 +45,11 @@ export interface CopyNeeds {
   readonly isLeaving: boolean;
 }
 
-export type CopyStep =
+export type ReplicaStep =
   /** Nothing to do; `why` says what a pod waits for. */
   | { readonly type: 'rest'; readonly why?: string }
   /** Proposes a decision to the Raft log. */
-  | { readonly type: 'decide'; readonly decision: Decision }
+  | { readonly type: 'decide'; readonly decision: ReplicaDecision }
   /** Removes everything of the volume from this machine. */
   | { readonly type: 'remove' }
   /** Creates an empty replica, replacing any other. */
@@ -82,9 +82,9 @@ export type CopyStep =
   | { readonly type: 'cut-off' }
   | { readonly type: 'format' | 'mount' | 'unmount' | 'demote' };
 
-const REST: CopyStep = { type: 'rest' };
-const decide = (decision: Decision): CopyStep => ({ type: 'decide', decision });
-const wait = (why: string): CopyStep => ({ type: 'rest', why });
+const REST: ReplicaStep = { type: 'rest' };
+const decide = (decision: ReplicaDecision): ReplicaStep => ({ type: 'decide', decision });
+const wait = (why: string): ReplicaStep => ({ type: 'rest', why });
 
 /** Disk states with no readable data. */
 const GONE = new Set(['Diskless', 'Failed']);
@@ -93,11 +93,11 @@ const MIXED = new Set(['Inconsistent', 'Outdated']);
 
 /** `copies` is undefined when the volume is gone. */
 export function nextStep(
-  copies: VolumeCopies | undefined,
+  copies: VolumeReplicas | undefined,
   node: string,
-  seen: SeenCopy,
-  needs: CopyNeeds,
-): CopyStep {
+  seen: ObservedReplica,
+  needs: ReplicaNeeds,
+): ReplicaStep {
   const { device, isMounted } = seen;
   if (device?.role === 'Primary' && copies?.writer !== node) return { type: 'cut-off' };
   const own = copies?.copies.find((copy) => copy.node === node);
@@ -106,7 +106,7 @@ export function nextStep(
     return needs.wish === 'here' ? wait('this machine has no copy of its data') : REST;
   }
   const place = { copies, node, id: own.id, isOwnCurrent: copies.current.includes(node) };
-  if (needs.isLeaving && needs.wish !== 'here') return farewellStep(place, seen);
+  if (needs.isLeaving && needs.wish !== 'here') return leaveZoneStep(place, seen);
   if (copies.source !== undefined && place.isOwnCurrent) {
     const isFilled = seen.made.includes(own.id);
     return isFilled ? decide('filled') : { type: 'clone', id: own.id, from: copies.source };
@@ -118,10 +118,11 @@ export function nextStep(
   }
   const isWanted =
     needs.wish === 'here' || (needs.wish === undefined && (isMounted || device.role === 'Primary'));
-  const isTakingOver = isWanted && device.role === 'Secondary' && goesOnAlone(place, device, needs);
+  const isTakingOver =
+    isWanted && device.role === 'Secondary' && continuesAlone(place, device, needs);
   const upkeep = isTakingOver
     ? undefined
-    : (linkStep(place, device, seen, needs) ?? bookStep(place, device, needs));
+    : (linkStep(place, device, seen, needs) ?? recordStep(place, device, needs));
   if (upkeep !== undefined) return upkeep;
   // The surviving replica counts as newer only once it has become Primary on its own. Until then the two must not
   // connect.
@@ -132,8 +133,8 @@ export function nextStep(
   return isWanted ? useStep(place, seen, device, needs) : leaveStep(place, seen, device);
 }
 
-interface Place {
-  readonly copies: VolumeCopies;
+interface ReplicaContext {
+  readonly copies: VolumeReplicas;
   readonly node: string;
   /** The id of its replica. */
   readonly id: string;
@@ -141,10 +142,10 @@ interface Place {
 }
 
 /** Whether the Raft log allows this replica to continue without the other one, or is about to. */
-function goesOnAlone(
-  { copies, node, isOwnCurrent }: Place,
+function continuesAlone(
+  { copies, node, isOwnCurrent }: ReplicaContext,
   { otherRole }: Device,
-  { isWriterLost, isOtherExpected }: CopyNeeds,
+  { isWriterLost, isOtherExpected }: ReplicaNeeds,
 ): boolean {
   if (!copies.isFormatted || !isOwnCurrent) return false;
   const { writer = node, current } = copies;
@@ -152,13 +153,14 @@ function goesOnAlone(
   return current.length === 1 || (otherRole === 'Unknown' && !isOtherExpected);
 }
 
-const otherOf = ({ copies, node }: Place): string =>
+const otherOf = ({ copies, node }: ReplicaContext): string =>
   copies.copies.find((copy) => copy.node !== node)!.node;
 
-const isOtherCurrent = (place: Place): boolean => place.copies.current.includes(otherOf(place));
+const isOtherCurrent = (place: ReplicaContext): boolean =>
+  place.copies.current.includes(otherOf(place));
 
 /** Cleans up when this machine leaves the zone, since nothing would manage its replicas afterwards. */
-function farewellStep(place: Place, { made, device }: SeenCopy): CopyStep {
+function leaveZoneStep(place: ReplicaContext, { made, device }: ObservedReplica): ReplicaStep {
   if (device?.role === 'Primary') return wait('a pod still has the volume');
   if (place.isOwnCurrent && place.copies.isFormatted) {
     return isOtherCurrent(place) ? decide('behind') : wait('this machine has all its data alone');
@@ -168,10 +170,10 @@ function farewellStep(place: Place, { made, device }: SeenCopy): CopyStep {
 
 /** Devices grow only while both replicas are in sync and one of them is in use. */
 function growthStep(
-  { copies: { growsTo, grown = [] }, node, id }: Place,
-  { isMounted }: SeenCopy,
+  { copies: { growsTo, grown = [] }, node, id }: ReplicaContext,
+  { isMounted }: ObservedReplica,
   { connection, role, otherRole, disk, otherDisk }: Device,
-): CopyStep | undefined {
+): ReplicaStep | undefined {
   const isSame = connection === 'Connected' && disk === 'UpToDate' && otherDisk === 'UpToDate';
   const isInUse = role === 'Primary' || otherRole === 'Primary';
   if (growsTo === undefined || !isSame || !isInUse) return undefined;
@@ -182,10 +184,10 @@ function growthStep(
 
 /** A missing or broken replica is recreated, but only while it is not in use. */
 function repairStep(
-  place: Place,
-  { made, device }: SeenCopy,
-  { isUnreadable }: CopyNeeds,
-): CopyStep | undefined {
+  place: ReplicaContext,
+  { made, device }: ObservedReplica,
+  { isUnreadable }: ReplicaNeeds,
+): ReplicaStep | undefined {
   const { copies, id, isOwnCurrent } = place;
   const hasData = isOwnCurrent && copies.isFormatted;
   const isPrimary = device?.role === 'Primary';
@@ -203,11 +205,11 @@ function repairStep(
 }
 
 function linkStep(
-  place: Place,
+  place: ReplicaContext,
   device: Device,
-  { connectsTo }: SeenCopy,
-  { otherAddress: to, isRefused }: CopyNeeds,
-): CopyStep | undefined {
+  { connectsTo }: ObservedReplica,
+  { otherAddress: to, isRefused }: ReplicaNeeds,
+): ReplicaStep | undefined {
   if (to === undefined || (device.connection !== 'StandAlone' && connectsTo === to)) {
     return undefined;
   }
@@ -221,7 +223,11 @@ function linkStep(
 }
 
 /** Keeps the record in the Raft log accurate, and asks the log whether writes may continue. */
-function bookStep(place: Place, device: Device, needs: CopyNeeds): CopyStep | undefined {
+function recordStep(
+  place: ReplicaContext,
+  device: Device,
+  needs: ReplicaNeeds,
+): ReplicaStep | undefined {
   const { copies, node, isOwnCurrent } = place;
   if (!isOwnCurrent || device.disk !== 'UpToDate') return undefined;
   if (device.role === 'Primary' && device.isFrozen && device.otherRole === 'Unknown') {
@@ -235,7 +241,12 @@ function bookStep(place: Place, device: Device, needs: CopyNeeds): CopyStep | un
   return isOurs && copies.isFormatted && isLeftBehind ? decide('alone') : undefined;
 }
 
-function useStep(place: Place, seen: SeenCopy, device: Device, needs: CopyNeeds): CopyStep {
+function useStep(
+  place: ReplicaContext,
+  seen: ObservedReplica,
+  device: Device,
+  needs: ReplicaNeeds,
+): ReplicaStep {
   const { copies, node } = place;
   if (copies.writer !== node || (device.role === 'Secondary' && !needs.isTaken)) {
     return decide('take');
@@ -254,14 +265,18 @@ function useStep(place: Place, seen: SeenCopy, device: Device, needs: CopyNeeds)
   return seen.isMounted ? REST : { type: 'mount' };
 }
 
-function goAlone(place: Place, needs: CopyNeeds): CopyStep | undefined {
+function goAlone(place: ReplicaContext, needs: ReplicaNeeds): ReplicaStep | undefined {
   if (isOtherCurrent(place) && needs.isOtherExpected) {
     return wait(`the copy on ${otherOf(place)} connects`);
   }
   return needs.isAloneSure ? undefined : decide('alone');
 }
 
-function leaveStep({ copies, node }: Place, { isMounted }: SeenCopy, { role }: Device): CopyStep {
+function leaveStep(
+  { copies, node }: ReplicaContext,
+  { isMounted }: ObservedReplica,
+  { role }: Device,
+): ReplicaStep {
   if (isMounted) return { type: 'unmount' };
   if (role === 'Primary') return { type: 'demote' };
   return copies.writer === node ? decide('release') : REST;

@@ -11,47 +11,53 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { decide, lostIn } from '../../../objects/storage/replica-decisions.ts';
-import type { Decision } from '../../../objects/storage/replica-decisions.ts';
+import type { ReplicaDecision } from '../../../objects/storage/replica-decisions.ts';
 import {
-  allCopies,
-  copiesKey,
-  COPIES_PREFIX,
-  encodeCopies,
-  unchangedCopies,
+  allVolumeReplicas,
+  volumeReplicasKey,
+  VOLUME_REPLICAS_PREFIX,
+  encodeVolumeReplicas,
+  unchangedVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { ReadCopies } from '../../../objects/storage/volume-replicas.ts';
-import type { CopyDevices, DeviceStep, MachineCopies } from './replica-devices.ts';
+import type { ReadVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
+import type { ReplicaDevices, DeviceStep, MachineReplicas } from './replica-devices.ts';
 import { nextStep } from './replica-steps.ts';
-import type { CopyStep } from './replica-steps.ts';
-import { findCopy, freshWork, HEARD, needsOf, noteOutcome } from './replica-state.ts';
-import type { FoundCopy, Settle, Wish, Work } from './replica-state.ts';
-import { tellAbility } from './node-capability.ts';
+import type { ReplicaStep } from './replica-steps.ts';
+import {
+  findReplica,
+  freshWork,
+  DECISION_AFTER_STEP,
+  needsOf,
+  noteOutcome,
+} from './replica-state.ts';
+import type { FoundReplica, Settle, DesiredAttachment, ReplicaWork } from './replica-state.ts';
+import { publishCapability } from './node-capability.ts';
 
-export interface CopiesArgs {
+export interface ReplicasArgs {
   readonly node: string;
   readonly store: Pick<Store, 'view' | 'watch' | 'transact' | 'barrier'>;
   readonly objects: Objects;
-  readonly devices: CopyDevices;
+  readonly devices: ReplicaDevices;
 }
 
 interface Seen {
-  readonly records: ReadonlyMap<string, ReadCopies>;
-  readonly machine: MachineCopies;
+  readonly records: ReadonlyMap<string, ReadVolumeReplicas>;
+  readonly machine: MachineReplicas;
 }
 
-export type CopiesMessage =
+export type ReplicasMessage =
   | { readonly type: 'look' }
   | { readonly type: 'looked'; readonly seen: Result<Seen> }
   | {
       readonly type: 'wish';
       readonly volume: string;
-      readonly wish: Wish;
+      readonly wish: DesiredAttachment;
       readonly settle: Settle;
     }
   | {
       readonly type: 'done';
       readonly volume: string;
-      readonly step: CopyStep;
+      readonly step: ReplicaStep;
       /** The revision at which a decision was committed. */
       readonly outcome: Result<number | undefined>;
     }
@@ -61,8 +67,8 @@ export type CopiesMessage =
   | { readonly type: 'able'; readonly missing: Result<string | undefined> };
 
 interface State {
-  readonly args: CopiesArgs;
-  readonly works: Map<string, Work>;
+  readonly args: ReplicasArgs;
+  readonly works: Map<string, ReplicaWork>;
   isLooking: boolean;
   /** What this machine lacks; undefined if it can hold replicas. */
   missing: string | undefined;
@@ -71,20 +77,25 @@ interface State {
   readonly stop: () => void;
 }
 
-type Doing = Context<CopiesMessage>;
+type Doing = Context<ReplicasMessage>;
 
 /** The poll interval while a pod uses or waits for a volume. Its writes can be suspended unnoticed for this long. */
-const BUSY_LOOK_MS = 250;
-const IDLE_LOOK_MS = 2_000;
-const ASK_MACHINE_MS = 60_000;
+const BUSY_POLL_INTERVAL_MS = 250;
+const IDLE_POLL_INTERVAL_MS = 2_000;
+const CAPABILITY_CHECK_INTERVAL_MS = 60_000;
 /** After this time a pod is told what it is waiting for, and asks again. */
-const PATIENCE_MS = 40_000;
-const BARRIER_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 40_000;
+const BARRIER_TIMEOUT_MS = 2_000;
 
 /** These steps must not be decided from a stale read of the store. */
-const NEEDS_NEWS: ReadonlySet<CopyStep['type']> = new Set(['remove', 'make', 'clone', 'cut-off']);
+const NEEDS_FRESH_READ: ReadonlySet<ReplicaStep['type']> = new Set([
+  'remove',
+  'make',
+  'clone',
+  'cut-off',
+]);
 /** These are logged, because they change what happens when a machine dies. */
-const TOLD: ReadonlySet<string> = new Set([
+const LOGGED_STEPS: ReadonlySet<string> = new Set([
   'alone',
   'complete',
   'behind',
@@ -94,13 +105,18 @@ const TOLD: ReadonlySet<string> = new Set([
   'extend',
 ]);
 
-export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
+export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
   start: (args, ctx) => {
-    const look = (): void => ctx.self.tell({ type: 'look' });
-    const stop = watchAlways(args.store, COPIES_PREFIX, prefixEnd(COPIES_PREFIX), {
-      events: look,
-      skipped: look,
-    });
+    const observe = (): void => ctx.self.tell({ type: 'look' });
+    const stop = watchAlways(
+      args.store,
+      VOLUME_REPLICAS_PREFIX,
+      prefixEnd(VOLUME_REPLICAS_PREFIX),
+      {
+        events: observe,
+        skipped: observe,
+      },
+    );
     ctx.self.tell({ type: 'ask-machine' });
     const missing = 'its peer is starting';
     return { args, works: new Map(), isLooking: false, missing, leaving: undefined, stop };
@@ -108,11 +124,11 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'look':
-        look(state, ctx);
+        observe(state, ctx);
         return state;
       case 'looked':
         state.isLooking = false;
-        looked(state, message.seen, ctx);
+        handleObserved(state, message.seen, ctx);
         return state;
       case 'wish': {
         const work = workOn(state, message.volume);
@@ -122,10 +138,10 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
           work.waiting = [];
         }
         work.wish = message.wish;
-        const untilMs = ctx.clock.monotonicMs() + PATIENCE_MS;
+        const untilMs = ctx.clock.monotonicMs() + REQUEST_TIMEOUT_MS;
         work.waiting = [...work.waiting, { settle: message.settle, untilMs }];
         if (state.missing !== undefined) refuseAll(state);
-        look(state, ctx);
+        observe(state, ctx);
         return state;
       }
       case 'done':
@@ -134,7 +150,7 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
       case 'leave':
         state.leaving = message.settle;
         // Without any, there is nothing to wait for.
-        if (state.missing === undefined) look(state, ctx);
+        if (state.missing === undefined) observe(state, ctx);
         else message.settle(ok(undefined));
         return state;
       case 'ask-machine': {
@@ -144,7 +160,7 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
             const missing = await devices.missing();
             const canClone = missing === undefined && (await devices.canClone());
             const { address } = devices;
-            const told = await tellAbility({ ...state.args, address }, { missing, canClone });
+            const told = await publishCapability({ ...state.args, address }, { missing, canClone });
             return told.ok ? ok(missing) : told;
           },
           (missing) => ({ type: 'able', missing }),
@@ -155,9 +171,11 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
         const { missing } = message;
         if (missing.ok) state.missing = missing.value;
         if (!missing.ok || state.missing !== undefined) {
-          ctx.after('machine', missing.ok ? ASK_MACHINE_MS : BARRIER_MS, { type: 'ask-machine' });
+          ctx.after('machine', missing.ok ? CAPABILITY_CHECK_INTERVAL_MS : BARRIER_TIMEOUT_MS, {
+            type: 'ask-machine',
+          });
         }
-        look(state, ctx);
+        observe(state, ctx);
         return state;
       }
       default:
@@ -171,7 +189,7 @@ export const copiesActor: Actor<CopiesMessage, State, CopiesArgs> = {
   },
 };
 
-function workOn({ works }: State, volume: string): Work {
+function workOn({ works }: State, volume: string): ReplicaWork {
   const work = works.get(volume) ?? freshWork();
   works.set(volume, work);
   return work;
@@ -185,14 +203,14 @@ function refuseAll({ works, missing }: State): void {
   }
 }
 
-function look(state: State, ctx: Doing): void {
+function observe(state: State, ctx: Doing): void {
   if (state.isLooking || state.missing !== undefined) return;
   state.isLooking = true;
   const { store, devices } = state.args;
   ctx.run(
     async (): Promise<Seen> => {
       // Read before the devices, so that a decision based on both fails if the record has changed since.
-      const records = allCopies(store.view);
+      const records = allVolumeReplicas(store.view);
       const machine = await devices.look();
       if (!machine.ok) throw machine.error;
       return { records, machine: machine.value };
@@ -201,10 +219,10 @@ function look(state: State, ctx: Doing): void {
   );
 }
 
-function looked(state: State, seen: Result<Seen>, ctx: Doing): void {
+function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
   if (!seen.ok) {
     ctx.log.warn('the copies of volumes here are not seen', { why: seen.error.message });
-    ctx.after('look', IDLE_LOOK_MS, { type: 'look' });
+    ctx.after('look', IDLE_POLL_INTERVAL_MS, { type: 'look' });
     return;
   }
   const { records, machine } = seen.value;
@@ -220,17 +238,23 @@ function looked(state: State, seen: Result<Seen>, ctx: Doing): void {
   let isInUse = false;
   for (const volume of volumes) {
     const work = workOn(state, volume);
-    const found = findCopy(volume, records, machine);
+    const found = findReplica(volume, records, machine);
     isInUse ||= found.copy.device?.role === 'Primary' || work.waiting.length > 0;
-    if (!work.isBusy) goOn(state, found, work, ctx);
+    if (!work.isBusy) advance(state, found, work, ctx);
     const isOver = found.read === undefined && found.copy.made.length === 0;
     if (isOver && !work.isBusy && work.waiting.length === 0) state.works.delete(volume);
   }
-  if (volumes.size > 0) ctx.after('look', isInUse ? BUSY_LOOK_MS : IDLE_LOOK_MS, { type: 'look' });
+  if (volumes.size > 0)
+    ctx.after('look', isInUse ? BUSY_POLL_INTERVAL_MS : IDLE_POLL_INTERVAL_MS, { type: 'look' });
   if (machine.files.length === 0) state.leaving?.(ok(undefined));
 }
 
-function goOn({ args, leaving }: State, found: FoundCopy, work: Work, ctx: Doing): void {
+function advance(
+  { args, leaving }: State,
+  found: FoundReplica,
+  work: ReplicaWork,
+  ctx: Doing,
+): void {
   const { place, read, copy } = found;
   const { volume } = place;
   const nowMs = ctx.clock.monotonicMs();
@@ -257,7 +281,7 @@ function goOn({ args, leaving }: State, found: FoundCopy, work: Work, ctx: Doing
 
 function done(
   state: State,
-  { volume, step, outcome }: Extract<CopiesMessage, { type: 'done' }>,
+  { volume, step, outcome }: Extract<ReplicasMessage, { type: 'done' }>,
   ctx: Doing,
 ): void {
   const work = workOn(state, volume);
@@ -270,25 +294,28 @@ function done(
     ctx.log.debug('a step for a copy is not done yet', { volume, step: what, why: work.why });
     return;
   }
-  if (TOLD.has(what)) ctx.log.info('a copy of a volume has changed', { volume, step: what });
-  look(state, ctx);
+  if (LOGGED_STEPS.has(what))
+    ctx.log.info('a copy of a volume has changed', { volume, step: what });
+  observe(state, ctx);
 }
 
-function settleAll(work: Work, outcome: Result<void>): void {
+function settleAll(work: ReplicaWork, outcome: Result<void>): void {
   for (const { settle } of work.waiting) settle(outcome);
   work.waiting = [];
 }
 
 async function propose(
-  { store, objects, node }: CopiesArgs,
-  { place: { volume }, read }: FoundCopy,
-  decision: Decision,
+  { store, objects, node }: ReplicasArgs,
+  { place: { volume }, read }: FoundReplica,
+  decision: ReplicaDecision,
 ): Promise<Result<number>> {
   const next = decide(decision, read!.copies, node, lostIn(objects.view, store.view));
   if (!next.ok) return next;
   const written = await store.transact({
-    compare: [unchangedCopies(volume, read!)],
-    success: [{ type: 'put', key: copiesKey(volume), value: encodeCopies(next.value) }],
+    compare: [unchangedVolumeReplicas(volume, read!)],
+    success: [
+      { type: 'put', key: volumeReplicasKey(volume), value: encodeVolumeReplicas(next.value) },
+    ],
   });
   if (!written.ok) return written;
   if (written.value.succeeded) return ok(written.value.revision);
@@ -296,17 +323,17 @@ async function propose(
 }
 
 async function act(
-  args: CopiesArgs,
-  found: FoundCopy,
+  args: ReplicasArgs,
+  found: FoundReplica,
   step: DeviceStep,
 ): Promise<Result<number | undefined>> {
   const { store, devices } = args;
   const { place, read } = found;
-  if (NEEDS_NEWS.has(step.type)) {
-    const current = await store.barrier(BARRIER_MS);
+  if (NEEDS_FRESH_READ.has(step.type)) {
+    const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) return current;
     // The data also stays if the record can be read only by a later release.
-    if (store.view.get(copiesKey(place.volume))?.modRevision !== read?.revision) {
+    if (store.view.get(volumeReplicasKey(place.volume))?.modRevision !== read?.revision) {
       return failed(new SkeinError('conflict', 'the log has gone on'));
     }
   }
@@ -318,6 +345,6 @@ async function act(
       await propose(args, found, 'full');
     return done;
   }
-  const decision = HEARD[step.type];
+  const decision = DECISION_AFTER_STEP[step.type];
   return decision === undefined ? ok(undefined) : propose(args, found, decision);
 }

@@ -7,27 +7,27 @@ import type { Result } from '../../../../runtime/index.ts';
 import type { IscsiDisk } from './iscsi-disk.ts';
 import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
 
-const RECORD_LIMIT_MS = 10_000;
+const RECORD_TIMEOUT_MS = 10_000;
 /** Where distributions keep the records. */
 const DATABASES = ['/etc/iscsi/nodes', '/var/lib/iscsi/nodes'];
 /** The exit code of iscsiadm if there is no such record or session. */
 const NOTHING_FOUND = 21;
 
 const iscsiadm = (...words: readonly string[]): Promise<Result<string>> =>
-  runWithin(RECORD_LIMIT_MS, 'iscsiadm', words);
+  runWithin(RECORD_TIMEOUT_MS, 'iscsiadm', words);
 
 export const doneIfGone = (done: Result<unknown>): Result<unknown> =>
   !done.ok && done.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : done;
 
 export const interfaceOf = ({ id }: Pick<IscsiDisk, 'id'>): string => `skein-${id}`;
 
-export const recordWords = (disk: Pick<IscsiDisk, 'id' | 'target'>): readonly string[] => [
+export const recordArguments = (disk: Pick<IscsiDisk, 'id' | 'target'>): readonly string[] => [
   '--mode=node',
   `--targetname=${disk.target}`,
   `--interface=${interfaceOf(disk)}`,
 ];
 
-const settingWords = (settings: Readonly<Record<string, string>>): readonly string[] => [
+const settingArguments = (settings: Readonly<Record<string, string>>): readonly string[] => [
   '--op=update',
   ...Object.entries(settings).flatMap(([name, value]) => [`--name=${name}`, `--value=${value}`]),
 ];
@@ -48,12 +48,12 @@ export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
   const own = ['--mode=iface', `--interface=${interfaceOf(disk)}`];
   const commands = [
     [...own, '--op=new'],
-    [...own, ...settingWords(settings)],
+    [...own, ...settingArguments(settings)],
     // Without a portal group tag, all interfaces would share one record. The target corrects the tag.
-    ...disk.portals.map((portal) => [...recordWords(disk), `--portal=${portal},1`, '--op=new']),
+    ...disk.portals.map((portal) => [...recordArguments(disk), `--portal=${portal},1`, '--op=new']),
     [
-      ...recordWords(disk),
-      ...settingWords({
+      ...recordArguments(disk),
+      ...settingArguments({
         // No automatic login after a reboot: the zone decides which node has the disk.
         'node.startup': 'manual',
         // The target's other LUNs are for other sessions, perhaps of other machines.
@@ -110,7 +110,7 @@ export async function removeRecords(
 ): Promise<Result<unknown>> {
   const known = doneIfGone(await iscsiadm('--mode=iface'));
   if (!known.ok || !String(known.value).includes(`${interfaceOf(disk)} `)) return known;
-  const removed = doneIfGone(await iscsiadm(...recordWords(disk), '--op=delete'));
+  const removed = doneIfGone(await iscsiadm(...recordArguments(disk), '--op=delete'));
   if (!removed.ok) return removed;
   return iscsiadm('--mode=iface', `--interface=${interfaceOf(disk)}`, '--op=delete');
 }

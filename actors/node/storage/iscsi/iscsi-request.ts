@@ -5,14 +5,14 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { AskedVolume } from '../../../objects/storage/volume-attacher.ts';
+import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
 import { isForManyNodes } from '../../../objects/storage/volume-holders.ts';
 import type { Chap, IscsiDisk } from './iscsi-disk.ts';
 import { secretsOf } from '../../containers/volumes/volume-secrets.ts';
 
 type Source = Readonly<ISCSIPersistentVolumeSource>;
 
-const USUAL_PORT = 3260;
+const DEFAULT_PORT = 3260;
 /** These values become file names and lines in files, and anyone who may create pods can choose them. */
 const NAME = /^\w[\w.:@+=-]*$/;
 const PORTAL = /^(\w[\w.-]*|\[[\da-f:.]+\])(:\d{1,5})?$/i;
@@ -27,7 +27,7 @@ export const diskId = ({ iqn, lun, initiatorName = '' }: Source): string =>
   `iscsi-${hash64(`${iqn.toLowerCase()}\n${lun}\n${initiatorName}`)}`;
 
 /** Without passwords. */
-export function diskOf(asked: AskedVolume, source: Source): Result<IscsiDisk> {
+export function diskOf(asked: RequestedVolume, source: Source): Result<IscsiDisk> {
   const { iqn, lun, initiatorName, iscsiInterface = 'default', fsType } = source;
   for (const [field, value] of Object.entries({ iqn, initiatorName, iscsiInterface, fsType })) {
     if (value === undefined || value === '' || NAME.test(value)) continue;
@@ -35,7 +35,7 @@ export function diskOf(asked: AskedVolume, source: Source): Result<IscsiDisk> {
   }
   const portals = new Set<string>();
   for (const said of [source.targetPortal, ...(source.portals ?? [])]) {
-    const [, host, port = `:${USUAL_PORT}`] =
+    const [, host, port = `:${DEFAULT_PORT}`] =
       PORTAL.exec(BARE_IPV6.test(said) ? `[${said}]` : said) ?? [];
     if (host === undefined) {
       return refuse(`the portal ${JSON.stringify(said)} must be HOST or HOST:PORT`);
@@ -56,7 +56,7 @@ export function diskOf(asked: AskedVolume, source: Source): Result<IscsiDisk> {
 }
 
 /** A file system on a disk supports one machine that writes, or many that read. */
-function readsOnly({ volume, isReadOnly }: AskedVolume, { readOnly }: Source): Result<boolean> {
+function readsOnly({ volume, isReadOnly }: RequestedVolume, { readOnly }: Source): Result<boolean> {
   if (readOnly === true) return ok(true);
   if (volume === undefined || !isForManyNodes(volume)) return ok(false);
   const { accessModes = [], volumeMode } = volume.spec ?? {};
@@ -71,7 +71,7 @@ function readsOnly({ volume, isReadOnly }: AskedVolume, { readOnly }: Source): R
 
 /** The CHAP Secret, if the session needs one. A pod can name only Secrets of its own namespace. */
 export function secretOf(
-  { pod, volume }: AskedVolume,
+  { pod, volume }: RequestedVolume,
   { chapAuthSession, secretRef }: Source,
 ): { readonly namespace: string; readonly name: string } | undefined {
   if (chapAuthSession !== true) return undefined;

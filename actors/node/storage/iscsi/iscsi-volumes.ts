@@ -7,7 +7,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { AskedVolume, VolumeBringer } from '../../../objects/storage/volume-attacher.ts';
+import type { RequestedVolume, VolumeAttacher } from '../../../objects/storage/volume-attacher.ts';
 import { isForManyNodes } from '../../../objects/storage/volume-holders.ts';
 import type { IscsiDisk, IscsiDisks } from './iscsi-disk.ts';
 import { chapOf, diskId, diskOf, secretOf } from './iscsi-request.ts';
@@ -21,18 +21,18 @@ export interface IscsiVolumesOptions {
   readonly holding: VolumeHolding;
 }
 
-const USUAL_FILE_SYSTEM = 'ext4';
+const DEFAULT_FILE_SYSTEM = 'ext4';
 
-export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeBringer {
+export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher {
   const { view, disks, mounts, holding } = options;
 
   const mount = async (
     { id, isReadOnly }: IscsiDisk,
     device: string,
-    { source, volume }: AskedVolume,
+    { source, volume }: RequestedVolume,
   ): Promise<Result<string>> => {
     const wanted = source.iscsi?.fsType || undefined;
-    const forEmpty = isReadOnly ? undefined : (wanted ?? USUAL_FILE_SYSTEM);
+    const forEmpty = isReadOnly ? undefined : (wanted ?? DEFAULT_FILE_SYSTEM);
     const found = await disks.fileSystem(device, forEmpty);
     if (!found.ok) return found;
     const type = found.value;
@@ -96,7 +96,7 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeBringer 
  */
 function withoutRival(
   view: Pick<ObjectView, 'list'>,
-  { pod, source, volume }: AskedVolume,
+  { pod, source, volume }: RequestedVolume,
 ): Result<void> {
   if (volume !== undefined || pod.status?.phase === 'Running') return ok(undefined);
   const own = source.iscsi!;

@@ -10,7 +10,7 @@ import { fileSystemOn } from '../../containers/volumes/disk/device-format.ts';
 import {
   doneIfGone,
   interfaceOf,
-  recordWords,
+  recordArguments,
   removeRecords,
   writeRecords,
 } from './iscsi-records.ts';
@@ -19,11 +19,11 @@ import type { Session } from './iscsi-sessions.ts';
 import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
 import { refusalOf } from '../../containers/volumes/disk/volume-programs.ts';
 
-const LOGIN_LIMIT_MS = 25_000;
-const DEVICE_LIMIT_MS = 15_000;
+const LOGIN_TIMEOUT_MS = 25_000;
+const DEVICE_TIMEOUT_MS = 15_000;
 
 const within = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
-  runWithin(DEVICE_LIMIT_MS, program, words);
+  runWithin(DEVICE_TIMEOUT_MS, program, words);
 
 const devicesOf = (sessions: readonly Session[]): readonly string[] =>
   sessions.flatMap(({ devices }) => devices);
@@ -75,8 +75,8 @@ async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
   if (!written.ok) return written;
   const troubles = await Promise.all(
     disk.portals.map(async (portal) => {
-      const words = [...recordWords(disk), `--portal=${portal}`, '--login'];
-      const done = await runWithin(LOGIN_LIMIT_MS, 'iscsiadm', words);
+      const words = [...recordArguments(disk), `--portal=${portal}`, '--login'];
+      const done = await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', words);
       return done.ok ? [] : [`${portal}: ${reasonIn(done.error.message)}`];
     }),
   );
@@ -95,14 +95,14 @@ function reasonIn(said: string): string {
   return /reported error \(\d+ - ([^)]+)\)/.exec(said)?.[1] ?? said;
 }
 
-const LOOKS = 50;
-const LOOK_MS = 100;
+const POLLS_LIMIT = 50;
+const POLL_INTERVAL_MS = 100;
 
 /** The kernel makes the device of a disk a moment after it has found it. */
 async function untilFound(sessions: () => readonly Session[]): Promise<readonly string[]> {
-  for (let left = LOOKS; left > 0; left--) {
+  for (let left = POLLS_LIMIT; left > 0; left--) {
     if (sessions().every(({ devices }) => devices.length > 0)) break;
-    await delay(LOOK_MS);
+    await delay(POLL_INTERVAL_MS);
   }
   return devicesOf(sessions());
 }
@@ -127,7 +127,7 @@ async function disconnect(
   const ended = await Promise.all(
     sessions().map(async ({ number }) => {
       const words = ['--mode=session', `--sid=${number}`, '--logout'];
-      return doneIfGone(await runWithin(LOGIN_LIMIT_MS, 'iscsiadm', words));
+      return doneIfGone(await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', words));
     }),
   );
   if (sessions().length > 0) {

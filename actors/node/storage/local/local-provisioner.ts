@@ -16,7 +16,7 @@ import {
   SELECTED_NODE,
   withoutDirectory,
 } from '../../../objects/storage/volume-claims.ts';
-import { madeVolume, stepForClaim, stepForVolume } from './local-provisioning.ts';
+import { provisionedVolume, stepForClaim, stepForVolume } from './local-provisioning.ts';
 import type { LocalStep } from './local-provisioning.ts';
 import type { NodeVolumes } from '../../containers/volumes/node-volumes.ts';
 import type { VolumeDisk } from '../../containers/volumes/volume-disk.ts';
@@ -51,7 +51,7 @@ type Doing = Context<LocalProvisionerMessage>;
 const COMPONENT = 'skein.dev/local';
 /** A failed step, or a directory that a pod still uses, is tried again after this time. */
 const RETRY_MS = 2_000;
-const BARRIER_MS = 5_000;
+const BARRIER_TIMEOUT_MS = 5_000;
 
 const keyOf = (kind: KindId, namespace = '', name = ''): Key => `${kind}/${namespace}/${name}`;
 
@@ -166,7 +166,7 @@ async function make(
   const path = await disk.makeClaim(name);
   if (!path.ok) return refuse(path.error.message);
   const made = { node: nodeName, path: path.value, nowMs, uid: randomUuid(random) };
-  const volume = madeVolume(objects.view, claim, made);
+  const volume = provisionedVolume(objects.view, claim, made);
   if ('refusal' in volume) return refuse(volume.refusal);
   const message = `Successfully provisioned volume ${name}`;
   const writes: readonly ObjectWrite[] = [
@@ -202,7 +202,7 @@ async function remove(
 
 /** Removes empty directories whose claims were deleted, or went to another node, before they got their volume. */
 async function sweep({ disk, objects, store, nodeName }: State): Promise<Result<unknown>> {
-  const current = await store.barrier(BARRIER_MS);
+  const current = await store.barrier(BARRIER_TIMEOUT_MS);
   if (!current.ok) return current;
   const { view } = objects;
   const wanted = [

@@ -69,7 +69,7 @@ export function stepForVolume(
 }
 
 /** The volume for `path`, reserved for its claim, or the reason why there is none. */
-export function madeVolume(
+export function provisionedVolume(
   view: Objects,
   claim: Claim,
   made: {

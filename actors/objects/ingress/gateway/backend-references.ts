@@ -3,7 +3,7 @@
 import type { ObjectView } from '../../objects.ts';
 import type { HttpBackend } from '../http-routes.ts';
 import type { BackendReference, RouteKind } from './gateway-kinds.ts';
-import type { Reason } from './gateway-listeners.ts';
+import type { ConditionReason } from './gateway-listeners.ts';
 import { mayRefer } from './reference-grants.ts';
 
 export interface FoundBackend {
@@ -17,7 +17,7 @@ export function backendOf(
   from: RouteKind,
   own: string,
   view: Pick<ObjectView, 'get' | 'list'>,
-): FoundBackend | Reason {
+): FoundBackend | ConditionReason {
   if (group !== '' || kind !== 'Service') {
     return { reason: 'InvalidKind', message: `${kind} ${name} is no Service` };
   }

@@ -30,7 +30,10 @@ export function serviceOf(
 }
 
 /** The port on which machines listen for a Gateway's port; undefined while its Service lacks that port. */
-export const placeOf = (service: Readonly<Service> | undefined, port: number): number | undefined =>
+export const listenPortOf = (
+  service: Readonly<Service> | undefined,
+  port: number,
+): number | undefined =>
   service === undefined ? port : service.spec?.ports?.find((one) => one.port === port)?.nodePort;
 
 /**

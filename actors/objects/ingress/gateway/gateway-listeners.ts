@@ -5,9 +5,9 @@ import type { ObjectView } from '../../objects.ts';
 import { pemOf } from '../certificates.ts';
 import { compareTickets } from '../claims.ts';
 import type { Claim, Claims } from '../claims.ts';
-import { USUAL_DOORS } from '../http-routes.ts';
-import type { Certificate, Door } from '../http-routes.ts';
-import { placeOf, serviceOf } from './gateway-address.ts';
+import { DEFAULT_LISTEN_PORTS } from '../http-routes.ts';
+import type { Certificate, ListenPort } from '../http-routes.ts';
+import { listenPortOf, serviceOf } from './gateway-address.ts';
 import {
   byAge,
   GATEWAY_CONTROLLER,
@@ -21,25 +21,25 @@ import { mayRefer } from './reference-grants.ts';
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /** A Gateway API condition reason, with a message. */
-export interface Reason {
+export interface ConditionReason {
   readonly reason: string;
   readonly message: string;
 }
 
-export interface JudgedListener {
+export interface EvaluatedListener {
   readonly listener: Listener;
   /** The port on which machines listen for this listener. */
-  readonly door: Door;
+  readonly door: ListenPort;
   /** The route kinds that the listener accepts. */
   readonly kinds: readonly RouteKind[];
   /** Why the listener is not accepted, is conflicted, or has unresolved references; each is absent if all is well. */
-  readonly refusal?: Reason;
-  readonly conflict?: Reason;
-  readonly unresolved?: Reason;
+  readonly refusal?: ConditionReason;
+  readonly conflict?: ConditionReason;
+  readonly unresolved?: ConditionReason;
   readonly certificates: readonly Certificate[];
 }
 
-export const isServed = ({ refusal, conflict, unresolved }: JudgedListener): boolean =>
+export const isServed = ({ refusal, conflict, unresolved }: EvaluatedListener): boolean =>
   refusal === undefined && conflict === undefined && unresolved === undefined;
 
 /** Whether this cluster serves a Gateway itself. */
@@ -50,7 +50,7 @@ export function isOurs({ spec }: Gateway, view: Pick<ObjectView, 'get'>): boolea
 
 /** For each protocol, the type of port and the route kinds that it accepts. */
 const PROTOCOLS: Readonly<
-  Record<string, { readonly type: Door['type']; readonly kinds: readonly RouteKind[] }>
+  Record<string, { readonly type: ListenPort['type']; readonly kinds: readonly RouteKind[] }>
 > = {
   HTTP: { type: 'http', kinds: ['HTTPRoute', 'GRPCRoute'] },
   HTTPS: { type: 'https', kinds: ['HTTPRoute', 'GRPCRoute'] },
@@ -62,7 +62,7 @@ export const isProtocolServed = ({ protocol }: Listener): boolean =>
   Object.hasOwn(PROTOCOLS, protocol);
 
 /** HTTPS and TLS listeners can share a port, because SNI names the host before anything else is sent. */
-const KINDRED: Readonly<Record<Door['type'], string>> = {
+const PORT_SHARING_GROUPS: Readonly<Record<ListenPort['type'], string>> = {
   http: 'HTTP',
   https: 'TLS',
   tls: 'TLS',
@@ -73,15 +73,15 @@ const KINDRED: Readonly<Record<Door['type'], string>> = {
 export function listenersOf(
   gateway: Gateway,
   view: View,
-  shared: ReadonlyMap<number, Taken>,
-): readonly JudgedListener[] {
+  shared: ReadonlyMap<number, PortOwner>,
+): readonly EvaluatedListener[] {
   const service = serviceOf(gateway, view);
-  const taken = service === undefined ? shared : new Map<number, Taken>();
+  const taken = service === undefined ? shared : new Map<number, PortOwner>();
   return gateway.spec.listeners.map((listener) => {
     const { type = 'tcp' } = PROTOCOLS[listener.protocol] ?? {};
-    const port = placeOf(service, listener.port);
+    const port = listenPortOf(service, listener.port);
     const door = { port: port ?? listener.port, shown: listener.port, type };
-    const judged = judge(gateway, listener, door, taken, view);
+    const judged = evaluateListener(gateway, listener, door, taken, view);
     if (port !== undefined || judged.refusal !== undefined) return judged;
     // The machines' port of that number belongs to something else.
     const message = `Service ${service?.metadata?.name} does not have port ${listener.port} yet`;
@@ -90,8 +90,8 @@ export function listenersOf(
 }
 
 /** A port's protocol and owner. */
-interface Taken {
-  readonly type: Door['type'];
+interface PortOwner {
+  readonly type: ListenPort['type'];
   readonly owner: string;
 }
 
@@ -104,7 +104,7 @@ export const portClaim = (
   claims.declare(metadata?.namespace ?? '', `Gateway ${metadata?.name} port ${port} ${protocol}`);
 
 /** Gateways without addresses of their own share the ports of machines, and the first claim decides what each is for. */
-export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, Taken> {
+export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, PortOwner> {
   const listeners = listGateway(view, 'Gateway')
     .filter((one) => isOurs(one, view) && serviceOf(one, view) === undefined)
     .toSorted(byAge)
@@ -117,20 +117,20 @@ export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, Tak
       })),
     )
     .sort((a, b) => compareTickets(a.ticket, b.ticket));
-  const usual = USUAL_DOORS.map(({ port, type }) => ({ port, type, owner: 'Ingresses' }));
+  const usual = DEFAULT_LISTEN_PORTS.map(({ port, type }) => ({ port, type, owner: 'Ingresses' }));
   // The first entry for a port wins.
   return new Map([...usual, ...listeners].toReversed().map((one) => [one.port, one]));
 }
 
-function judge(
+function evaluateListener(
   gateway: Gateway,
   listener: Listener,
-  door: Door,
-  taken: ReadonlyMap<number, Taken>,
+  door: ListenPort,
+  taken: ReadonlyMap<number, PortOwner>,
   view: View,
-): JudgedListener {
+): EvaluatedListener {
   const { port, protocol, allowedRoutes, tls } = listener;
-  const refused = (reason: string, message: string): JudgedListener => {
+  const refused = (reason: string, message: string): EvaluatedListener => {
     return { listener, door, kinds: [], refusal: { reason, message }, certificates: [] };
   };
   if (door.port === SSH_PORT) {
@@ -150,7 +150,7 @@ function judge(
     asked.some(({ group = GATEWAY_GROUP, kind }) => group === GATEWAY_GROUP && kind === known),
   );
   const certificates = isOpened ? certificatesOf(gateway, listener, door, view) : [];
-  const wrong = certificates.find((one): one is Reason => 'reason' in one);
+  const wrong = certificates.find((one): one is ConditionReason => 'reason' in one);
   const unresolved =
     kinds.length < asked.length
       ? { reason: 'InvalidRouteKinds', message: `it takes ${served.join('s and ')}s` }
@@ -169,12 +169,12 @@ function judge(
 function conflictOf(
   { metadata, spec }: Gateway,
   listener: Listener,
-  { type }: Door,
-  taken: ReadonlyMap<number, Taken>,
-): Reason | undefined {
+  { type }: ListenPort,
+  taken: ReadonlyMap<number, PortOwner>,
+): ConditionReason | undefined {
   const { name, port, hostname = '' } = listener;
-  const isKindred = (other: Door['type'] | undefined): boolean =>
-    other === undefined || KINDRED[other] === KINDRED[type];
+  const isKindred = (other: ListenPort['type'] | undefined): boolean =>
+    other === undefined || PORT_SHARING_GROUPS[other] === PORT_SHARING_GROUPS[type];
   // A listener that is not served conflicts with no other: DNS uses the same port for UDP and TCP.
   const others = spec.listeners.filter(
     (one) => one.port === port && one.name !== name && isProtocolServed(one),
@@ -189,20 +189,23 @@ function conflictOf(
   const before = taken.get(port);
   if (before?.owner === `Gateway ${metadata?.namespace}/${metadata?.name}`) return undefined;
   if (before === undefined || (isKindred(before.type) && type !== 'tcp')) return undefined;
-  const message = `port ${port} is for ${KINDRED[before.type]} of ${before.owner}: take another port, or give Gateways addresses of their own with skein network set --pool`;
+  const message = `port ${port} is for ${PORT_SHARING_GROUPS[before.type]} of ${before.owner}: take another port, or give Gateways addresses of their own with skein network set --pool`;
   return { reason: 'ProtocolConflict', message };
 }
 
 function certificatesOf(
   { metadata }: Gateway,
   { tls, hostname = '' }: Listener,
-  { port }: Door,
+  { port }: ListenPort,
   view: View,
-): readonly (Certificate | Reason)[] {
+): readonly (Certificate | ConditionReason)[] {
   const own = metadata?.namespace ?? '';
   const owner = { kind: 'Gateway', namespace: own, name: metadata?.name ?? '' } as const;
   const { mode = 'Terminate', certificateRefs = [] } = tls ?? {};
-  const invalid = (message: string): Reason => ({ reason: 'InvalidCertificateRef', message });
+  const invalid = (message: string): ConditionReason => ({
+    reason: 'InvalidCertificateRef',
+    message,
+  });
   if (mode !== 'Terminate')
     return [{ reason: 'UnsupportedValue', message: `mode ${mode} is not served` }];
   if (certificateRefs.length === 0) return [invalid('it names no certificate')];

@@ -5,12 +5,12 @@ import type { ObjectView } from '../../objects.ts';
 import { certificateEntries, LISTENER_ENTRIES } from '../budget.ts';
 import type { Expense } from '../budget.ts';
 import type { Claims } from '../claims.ts';
-import type { HostPlace } from '../http-routes.ts';
+import type { HostPort } from '../http-routes.ts';
 import { isServedAt } from './gateway-address.ts';
 import { listGateway, ROUTE_KINDS, sortByAge } from './gateway-kinds.ts';
 import type { Gateway, GatewayRoute, RouteKind } from './gateway-kinds.ts';
 import { isOurs, listenersOf, sharedPorts } from './gateway-listeners.ts';
-import type { JudgedListener } from './gateway-listeners.ts';
+import type { EvaluatedListener } from './gateway-listeners.ts';
 import { isBelow, join, parentKey } from './route-parents.ts';
 import { ruleEntries } from './route-rules.ts';
 
@@ -18,16 +18,16 @@ type View = Pick<ObjectView, 'get' | 'list'>;
 
 export interface ReadGateway extends Expense {
   readonly gateway: Gateway;
-  readonly listeners: readonly JudgedListener[];
+  readonly listeners: readonly EvaluatedListener[];
   /** False where it asks for addresses of other machines. It still has its claims. */
   readonly isHere: boolean;
   /** The number of routes of each listener. */
-  readonly attachedRoutes: Map<JudgedListener, number>;
+  readonly attachedRoutes: Map<EvaluatedListener, number>;
 }
 
 export interface RouteAttachment {
   readonly gateway: ReadGateway;
-  readonly listener: JudgedListener;
+  readonly listener: EvaluatedListener;
   readonly hosts: readonly string[];
 }
 
@@ -59,7 +59,7 @@ export function readGateways(view: View, claims: Claims, node?: string): ReadGat
       );
       const isHere = here === undefined || isServedAt(gateway, view, here);
       const owner = { kind: 'Gateway', namespace, name } as const;
-      const attachedRoutes = new Map<JudgedListener, number>();
+      const attachedRoutes = new Map<EvaluatedListener, number>();
       return [
         `${namespace}/${name}`,
         { owner, entries, gateway, listeners, isHere, attachedRoutes },
@@ -90,7 +90,7 @@ function attach(
   gateways: ReadonlyMap<string, ReadGateway>,
   view: View,
 ): readonly RouteAttachment[] {
-  const attachments = new Map<JudgedListener, RouteAttachment>();
+  const attachments = new Map<EvaluatedListener, RouteAttachment>();
   for (const parent of route.spec.parentRefs ?? []) {
     const gateway = gateways.get(parentKey(parent, route));
     if (gateway === undefined) continue;
@@ -106,7 +106,7 @@ function attach(
 export const deepWildcard = (host: string): string => host.replace(/^\*\./, '**.');
 
 /** Where a route is served: at the hosts of its listener that no more specific listener takes. */
-export function placesOf({ gateway, listener, hosts }: RouteAttachment): readonly HostPlace[] {
+export function hostPortsOf({ gateway, listener, hosts }: RouteAttachment): readonly HostPort[] {
   const narrower = gateway.listeners.filter((other) => isNarrower(other, listener));
   return hosts
     .filter((host) => !narrower.some((other) => covers(other.listener.hostname!, host)))
@@ -116,7 +116,7 @@ export function placesOf({ gateway, listener, hosts }: RouteAttachment): readonl
 const covers = (wide: string, host: string): boolean => wide === host || isBelow(host, wide);
 
 /** Whether a listener takes some of the hosts of another listener on the same port. */
-export const isNarrower = (one: JudgedListener, other: JudgedListener): boolean => {
+export const isNarrower = (one: EvaluatedListener, other: EvaluatedListener): boolean => {
   if (one.door.port !== other.door.port) return false;
   const [own = '', wide = ''] = [one.listener.hostname, other.listener.hostname];
   return own !== '' && own !== wide && (wide === '' || isBelow(own, wide));

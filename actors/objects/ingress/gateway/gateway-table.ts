@@ -4,11 +4,11 @@ import type { ObjectView } from '../../objects.ts';
 import { certificateClaim } from '../certificate-choice.ts';
 import type { Claims } from '../claims.ts';
 import type { HostOwners, HostRefusal } from '../host-owners.ts';
-import { ownerKey, placeKey } from '../http-routes.ts';
+import { ownerKey, hostPortKey } from '../http-routes.ts';
 import type {
   Certificate,
-  Door,
-  HostPlace,
+  ListenPort,
+  HostPort,
   HttpRoute,
   RouteProblem,
   StreamRoute,
@@ -17,33 +17,33 @@ import { pathClaim } from '../route-order.ts';
 import { backendOf } from './backend-references.ts';
 import type { RouteKind } from './gateway-kinds.ts';
 import { isServed, portClaim } from './gateway-listeners.ts';
-import type { JudgedListener } from './gateway-listeners.ts';
-import { deepWildcard, isNarrower, placesOf } from './gateway-routes.ts';
+import type { EvaluatedListener } from './gateway-listeners.ts';
+import { deepWildcard, isNarrower, hostPortsOf } from './gateway-routes.ts';
 import type { ReadGateway, ReadRoute } from './gateway-routes.ts';
 import { readRules } from './route-rules.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-interface RoutePlace extends HostPlace {
+interface RouteHostPort extends HostPort {
   readonly gateway: ReadGateway;
-  readonly listener: JudgedListener;
+  readonly listener: EvaluatedListener;
 }
 
 export interface ClaimedGateways {
   readonly gateways: readonly ReadGateway[];
-  readonly routes: readonly (ReadRoute & { readonly places: readonly RoutePlace[] })[];
+  readonly routes: readonly (ReadRoute & { readonly places: readonly RouteHostPort[] })[];
 }
 
 export interface GatewayTable {
   readonly routes: readonly HttpRoute[];
   readonly streams: readonly StreamRoute[];
   /** Hosts that have listeners of their own, with routes or without. */
-  readonly places: readonly HostPlace[];
+  readonly places: readonly HostPort[];
   readonly certificates: readonly Certificate[];
-  readonly doors: readonly Door[];
+  readonly doors: readonly ListenPort[];
 }
 
-const listenerPlace = ({ door, listener }: JudgedListener): HostPlace => ({
+const listenerHostPort = ({ door, listener }: EvaluatedListener): HostPort => ({
   port: door.port,
   host: listener.hostname ?? '',
 });
@@ -58,11 +58,11 @@ export function claimGatewayHosts(
   // A Gateway with parameters is not accepted, and they may restrict it.
   const gateways = given.filter(({ gateway }) => !gateway.spec.infrastructure?.parametersRef);
   const accepted = new Set(gateways);
-  const isOpen = ({ refusal, conflict }: JudgedListener): boolean => !refusal && !conflict;
+  const isOpen = ({ refusal, conflict }: EvaluatedListener): boolean => !refusal && !conflict;
   for (const { owner, gateway, listeners } of gateways) {
     for (const one of listeners.filter(isOpen)) {
       portClaim(claims, gateway, one.listener).take();
-      owners.claim(owner.namespace, listenerPlace(one));
+      owners.claim(owner.namespace, listenerHostPort(one));
     }
   }
   const placed = routes.map((route) => {
@@ -70,7 +70,11 @@ export function claimGatewayHosts(
       .attachments()
       .filter(({ gateway, listener }) => accepted.has(gateway) && isOpen(listener))
       .flatMap((one) =>
-        placesOf(one).map((place) => ({ ...place, gateway: one.gateway, listener: one.listener })),
+        hostPortsOf(one).map((place) => ({
+          ...place,
+          gateway: one.gateway,
+          listener: one.listener,
+        })),
       );
     for (const place of places) owners.claim(place.gateway.owner.namespace, place);
     return { ...route, places };
@@ -78,7 +82,7 @@ export function claimGatewayHosts(
   return { gateways, routes: placed };
 }
 
-const isLive = ({ gateway, listener }: Pick<RoutePlace, 'gateway' | 'listener'>): boolean =>
+const isLive = ({ gateway, listener }: Pick<RouteHostPort, 'gateway' | 'listener'>): boolean =>
   gateway.isHere && isServed(listener);
 
 export function gatewayTable(
@@ -90,21 +94,21 @@ export function gatewayTable(
 ): GatewayTable {
   const placed = claimed.routes.map((route) => ({
     ...route,
-    places: allowedPlaces(route, owners, problems),
+    places: allowedHostPorts(route, owners, problems),
   }));
   // The owner of a host lends it to a listener by attaching a route for it.
   const routed = new Set(
     placed.flatMap(({ places }) =>
-      places.map(({ gateway, ...place }) => `${ownerKey(gateway.owner)} ${placeKey(place)}`),
+      places.map(({ gateway, ...place }) => `${ownerKey(gateway.owner)} ${hostPortKey(place)}`),
     ),
   );
   const live = claimed.gateways.flatMap((gateway) =>
     gateway.listeners.flatMap((listener) => {
-      const [{ owner }, place] = [gateway, listenerPlace(listener)];
+      const [{ owner }, place] = [gateway, listenerHostPort(listener)];
       certificateClaim(claims, owner, place);
       if (!isLive({ gateway, listener })) return [];
       const own = { ...place, host: deepWildcard(place.host) };
-      const refusal = routed.has(`${ownerKey(owner)} ${placeKey(own)}`)
+      const refusal = routed.has(`${ownerKey(owner)} ${hostPortKey(own)}`)
         ? undefined
         : owners.refuseGateway(owner.namespace, owner.namespace, place);
       if (refusal !== undefined) problems.push({ owner, ...refusal });
@@ -136,11 +140,11 @@ export function gatewayTable(
   };
 }
 
-function allowedPlaces(
+function allowedHostPorts(
   { owner, places }: ClaimedGateways['routes'][number],
   owners: HostOwners,
   problems: RouteProblem[],
-): readonly RoutePlace[] {
+): readonly RouteHostPort[] {
   const refusals = new Map<ReadGateway, HostRefusal>();
   const allowed = places.filter((place) => {
     const refusal = owners.refuseGateway(place.gateway.owner.namespace, owner.namespace, place);
@@ -163,10 +167,10 @@ function streamsOf(
   view: View,
   claims: Claims,
 ): readonly StreamRoute[] {
-  const firsts = new Map<string, { route: ReadRoute; place: RoutePlace; ticket: number }>();
+  const firsts = new Map<string, { route: ReadRoute; place: RouteHostPort; ticket: number }>();
   for (const route of routes) {
     for (const place of route.places) {
-      const key = placeKey(place);
+      const key = hostPortKey(place);
       const ticket = claims
         .declare(route.owner.namespace, `${ownerKey(route.owner)} ${key}`)
         .take();

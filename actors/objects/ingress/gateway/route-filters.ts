@@ -3,7 +3,7 @@
 import type { PathMatch } from '../http-routes.ts';
 import type { HeaderChange, PathChange, RouteSettings } from '../route-settings.ts';
 import type { PathFilter, RouteFilter } from './gateway-kinds.ts';
-import type { Reason } from './gateway-listeners.ts';
+import type { ConditionReason } from './gateway-listeners.ts';
 
 const HEADERS = {
   RequestHeaderModifier: 'requestHeaders',
@@ -13,7 +13,7 @@ const HEADERS = {
 export function filterSettings(
   filters: readonly RouteFilter[],
   path: PathMatch,
-): { readonly settings: RouteSettings; readonly problem?: Reason } {
+): { readonly settings: RouteSettings; readonly problem?: ConditionReason } {
   const stray = filters.find(({ type }) => !(type in HEADERS) && !(type in OTHERS));
   if (stray !== undefined) {
     const message = `the filter ${stray.type} is not served`;

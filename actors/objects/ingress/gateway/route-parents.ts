@@ -2,7 +2,7 @@
 
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView } from '../../objects.ts';
-import type { JudgedListener, Reason } from './gateway-listeners.ts';
+import type { EvaluatedListener, ConditionReason } from './gateway-listeners.ts';
 import { GATEWAY_GROUP } from './gateway-kinds.ts';
 import type {
   Gateway,
@@ -13,12 +13,12 @@ import type {
 } from './gateway-kinds.ts';
 
 export interface Attachment {
-  readonly listener: JudgedListener;
+  readonly listener: EvaluatedListener;
   /** Empty for all hosts; `*.example.com` for any subdomain. */
   readonly hosts: readonly string[];
 }
 
-type Joined = { readonly attachments: readonly Attachment[] } | Reason;
+type Joined = { readonly attachments: readonly Attachment[] } | ConditionReason;
 
 /** NAMESPACE/NAME of the Gateway that a route refers to; empty if its parent is of another kind. */
 export const parentKey = (
@@ -34,7 +34,7 @@ export function join(
   route: GatewayRoute,
   kind: RouteKind,
   gateway: Gateway,
-  listeners: readonly JudgedListener[],
+  listeners: readonly EvaluatedListener[],
   view: Pick<ObjectView, 'get'>,
 ): Joined {
   const named = listeners.filter(

@@ -17,7 +17,7 @@ import type {
   RouteMatch,
   RouteRule,
 } from './gateway-kinds.ts';
-import type { Reason } from './gateway-listeners.ts';
+import type { ConditionReason } from './gateway-listeners.ts';
 import { filterSettings, hasLineBreak, withoutEndBreak } from './route-filters.ts';
 
 /** An HTTP route of a Gateway, before its ports and hosts are known. */
@@ -80,7 +80,10 @@ export function ruleEntries(
 }
 
 /** Why some rule of a route cannot be served as it is written. */
-export function unsupportedIn({ spec }: GatewayRoute, kind: RouteKind): Reason | undefined {
+export function unsupportedIn(
+  { spec }: GatewayRoute,
+  kind: RouteKind,
+): ConditionReason | undefined {
   for (const { matches = [], filters = [], backendRefs = [] } of spec.rules ?? []) {
     if (matches.some((match) => !readMatch(match, kind).isUsable)) {
       const message = `a match has an empty value, a line break or NUL, or a path with spaces or more than ${PATH_LIMIT} characters`;

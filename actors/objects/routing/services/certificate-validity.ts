@@ -2,14 +2,14 @@
 
 import type { TLSSocket } from 'node:tls';
 
-export interface CertificateLife {
+export interface CertificateValidity {
   /** Milliseconds since the Unix epoch. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
 
 /** `server` is `HOST:PORT`. The validity period is undefined for an expired certificate. */
-export type SawCertificate = (server: string, life: CertificateLife | undefined) => void;
+export type CertificateObserver = (server: string, life: CertificateValidity | undefined) => void;
 
 /** The server of a URL as `HOST:PORT`. */
 export const serverAt = ({ hostname, port }: URL): string => `${hostname}:${port || 443}`;
@@ -20,7 +20,7 @@ const ENDED = 'CERT_HAS_EXPIRED';
 export function watchCertificate(
   connection: TLSSocket,
   server: string,
-  saw: SawCertificate | undefined,
+  saw: CertificateObserver | undefined,
 ): void {
   if (saw === undefined) return;
   connection.once('error', ({ code }: NodeJS.ErrnoException) => {

@@ -4,14 +4,14 @@ import type { APIService } from '../../../kinds/apiregistration/api-service-fiel
 import type { Requester } from '../../../kinds/kind-definition.ts';
 import type { ObjectView } from '../../objects.ts';
 import { frontProxyClient } from './front-proxy.ts';
-import type { ServicePlace } from './service-backend.ts';
+import type { ServicePortRef } from './service-backend.ts';
 import { serviceHost } from './service-client.ts';
-import type { ServiceQuestion, ServiceTls } from './service-client.ts';
+import type { ServiceRequest, ServiceTls } from './service-client.ts';
 
-const ANSWER_LIMIT_BYTES = 4 * 1024 * 1024;
+const RESPONSE_LIMIT_BYTES = 4 * 1024 * 1024;
 
 /** Undefined for a group and version that are served here. */
-export function placeOfServer({ spec }: Readonly<APIService>): ServicePlace | undefined {
+export function serviceOfServer({ spec }: Readonly<APIService>): ServicePortRef | undefined {
   if (spec?.service === undefined) return undefined;
   const { namespace = '', name = '', port = 443 } = spec.service;
   return { namespace, name, port };
@@ -26,7 +26,7 @@ export const discoveryPath = ({ spec }: Readonly<APIService>): string => {
 export function tlsOfServer(
   view: Pick<ObjectView, 'get'>,
   { spec }: Readonly<APIService>,
-  place: ServicePlace,
+  place: ServicePortRef,
 ): ServiceTls {
   const { caBundle = '', insecureSkipTLSVerify = false } = spec ?? {};
   return {
@@ -74,13 +74,13 @@ export const AGGREGATOR: Requester = {
 /**
  * A GET request for JSON that a peer makes on its own behalf. Undefined for a group and version that are served here.
  */
-export function questionToServer(
+export function requestToServer(
   view: Pick<ObjectView, 'get'>,
   server: Readonly<APIService>,
   path: string,
   timeoutMs: number,
-): ServiceQuestion | undefined {
-  const service = placeOfServer(server);
+): ServiceRequest | undefined {
+  const service = serviceOfServer(server);
   if (service === undefined) return undefined;
   return {
     service,
@@ -88,6 +88,6 @@ export function questionToServer(
     path,
     headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
     timeoutMs,
-    answerLimitBytes: ANSWER_LIMIT_BYTES,
+    answerLimitBytes: RESPONSE_LIMIT_BYTES,
   };
 }

@@ -6,7 +6,7 @@ import type { ObjectView } from '../../objects.ts';
 import type { PodTarget } from '../../containers/pod-streams.ts';
 import { slicesOfService } from '../service-slices.ts';
 
-export interface ServicePlace {
+export interface ServicePortRef {
   readonly namespace: string;
   readonly name: string;
   readonly port: number;
@@ -45,7 +45,7 @@ export const readyBackends = (
 /** All ready pods behind the port. */
 export function backendsOf(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
-  { namespace, name, port: number }: ServicePlace,
+  { namespace, name, port: number }: ServicePortRef,
 ): readonly Backend[] | BackendProblem {
   const service = view.get('Service', namespace, name);
   const which = `service/${name} in ${JSON.stringify(namespace)}`;
@@ -70,7 +70,7 @@ export function backendsOf(
 /** Chooses a ready backend at random. */
 export function chooseBackend(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
-  place: ServicePlace,
+  place: ServicePortRef,
   random: Random,
 ): Backend | BackendProblem {
   const found = backendsOf(view, place);

@@ -10,9 +10,9 @@ import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { PodStreams } from '../../containers/pod-streams.ts';
 import { watchCertificate } from './certificate-validity.ts';
-import type { SawCertificate } from './certificate-validity.ts';
+import type { CertificateObserver } from './certificate-validity.ts';
 import { chooseBackend } from './service-backend.ts';
-import type { ServicePlace } from './service-backend.ts';
+import type { ServicePortRef } from './service-backend.ts';
 
 /** The TLS options that authenticate the server and the client. */
 export interface ServiceTls {
@@ -29,19 +29,19 @@ export interface ServiceTls {
   readonly key?: string | undefined;
 }
 
-export const serviceHost = ({ namespace, name }: Pick<ServicePlace, 'namespace' | 'name'>) =>
+export const serviceHost = ({ namespace, name }: Pick<ServicePortRef, 'namespace' | 'name'>) =>
   `${name}.${namespace}.svc`;
 
 /** Starts TLS over an open connection. Closing either closes the other. */
-export function secured(plain: Duplex, tls: ServiceTls): TLSSocket {
+export function startTls(plain: Duplex, tls: ServiceTls): TLSSocket {
   const connection = connectTls({ socket: plain, ...tls, ...trusting(tls.ca) });
   connection.on('error', () => undefined);
   connection.once('close', () => plain.destroy());
   return connection;
 }
 
-export interface ServiceQuestion {
-  readonly service: ServicePlace;
+export interface ServiceRequest {
+  readonly service: ServicePortRef;
   readonly tls: ServiceTls;
   readonly method?: 'GET' | 'POST';
   /** Includes the query string. */
@@ -53,25 +53,25 @@ export interface ServiceQuestion {
   readonly answerLimitBytes: number;
 }
 
-export interface ServiceAnswer {
+export interface ServiceResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: Buffer;
 }
 
 /** Errors: unavailable (with the reason), timeout, too-large. Redirects are not followed. */
-export type AskService = (question: ServiceQuestion) => Promise<Result<ServiceAnswer>>;
+export type CallService = (question: ServiceRequest) => Promise<Result<ServiceResponse>>;
 
 export interface ServiceClientOptions {
   readonly view: Pick<ObjectView, 'get' | 'listSelected'>;
   readonly streams: Pick<PodStreams, 'connect'>;
   readonly clock: Clock;
   readonly random: Random;
-  readonly sawCertificate?: SawCertificate;
+  readonly sawCertificate?: CertificateObserver;
 }
 
 export const createServiceClient =
-  ({ view, streams, clock, random, sawCertificate }: ServiceClientOptions): AskService =>
+  ({ view, streams, clock, random, sawCertificate }: ServiceClientOptions): CallService =>
   async (question) => {
     const backend = chooseBackend(view, question.service, random);
     if ('reason' in backend) {
@@ -80,7 +80,7 @@ export const createServiceClient =
     const { timeoutMs } = question;
     let plain: Duplex | undefined;
     let isOver = false;
-    const answered = async (): Promise<Result<ServiceAnswer>> => {
+    const answered = async (): Promise<Result<ServiceResponse>> => {
       const dialled = await streams.connect(backend.target, backend.port);
       if (!dialled.ok) return dialled;
       plain = dialled.value;
@@ -106,11 +106,11 @@ export const createServiceClient =
 
 const exchange = (
   plain: Duplex,
-  { service, tls, method = 'GET', path, headers, body, answerLimitBytes }: ServiceQuestion,
-  sawCertificate: SawCertificate | undefined,
-): Promise<ServiceAnswer> =>
+  { service, tls, method = 'GET', path, headers, body, answerLimitBytes }: ServiceRequest,
+  sawCertificate: CertificateObserver | undefined,
+): Promise<ServiceResponse> =>
   new Promise((resolve, reject) => {
-    const connection = secured(plain, tls);
+    const connection = startTls(plain, tls);
     watchCertificate(connection, `${tls.servername}:${service.port}`, sawCertificate);
     const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
     const asked = askHttp({

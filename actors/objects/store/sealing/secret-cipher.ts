@@ -25,9 +25,9 @@ const TAG_BYTES = 16;
 /**
  * Longer texts are compressed. Their data is base64 already, and would not fit into the Raft log if encoded once more.
  */
-const PACKED_FROM_LENGTH = 4_096;
+const COMPRESSED_FROM_LENGTH = 4_096;
 const PLAIN = Buffer.of(0);
-const PACKED = Buffer.of(1);
+const COMPRESSED = Buffer.of(1);
 const INFO = 'skein secret 1';
 const MARK = ',"sealed":"';
 
@@ -48,9 +48,9 @@ export function sealSecret(text: string, at: string, secretKey: SecretKey): stri
   const salt = randomBytes(SALT_BYTES);
   const { key, nonce } = derived(secretKey, salt);
   const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(aboutOf(at, secretKey));
-  const isPacked = text.length >= PACKED_FROM_LENGTH;
+  const isPacked = text.length >= COMPRESSED_FROM_LENGTH;
   const bare = isPacked ? deflateRawSync(text, { level: 1 }) : Buffer.from(text);
-  const packing = cipher.update(isPacked ? PACKED : PLAIN);
+  const packing = cipher.update(isPacked ? COMPRESSED : PLAIN);
   const sealed = [salt, packing, cipher.update(bare), cipher.final()];
   const bytes = Buffer.concat([...sealed, cipher.getAuthTag()]);
   const start = JSON.stringify(shownOf(JSON.parse(text) as Secret));
@@ -85,5 +85,5 @@ export function openSecret(text: string, at: string, secretKey: SecretKey): stri
   const sealed = decipher.update(bytes.subarray(SALT_BYTES, end));
   const plain = Buffer.concat([sealed, decipher.final()]);
   const bare = plain.subarray(1);
-  return (plain[0] === PACKED[0] ? inflateRawSync(bare) : bare).toString();
+  return (plain[0] === COMPRESSED[0] ? inflateRawSync(bare) : bare).toString();
 }

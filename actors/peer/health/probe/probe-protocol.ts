@@ -7,7 +7,7 @@ import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { probeResultSchema } from '../../../node/health/probe-result.ts';
-import { spokenLevel } from '../../upgrade/supported-level.ts';
+import { supportedLevel } from '../../upgrade/supported-level.ts';
 
 export const PROBE_PROTOCOL = '/skein/probe/1';
 /** No stream, and so no probe pod, outlives this time. */
@@ -31,7 +31,7 @@ export type ProbeResponse<R extends ProbeRequest> = z.infer<(typeof responses)[R
 
 /** Peers of 0.2.0 and earlier do not know the protocol, and are sent nothing. */
 export const canProbe = ({ facts }: Member): boolean =>
-  (spokenLevel(facts) ?? 0) >= levelWith('volume-schedules');
+  (supportedLevel(facts) ?? 0) >= levelWith('volume-schedules');
 
 export const writeResponse = (stream: Duplex, response: ProbeResponse<ProbeRequest>): void =>
   void stream.write(`${JSON.stringify(response)}\n`);

@@ -8,7 +8,7 @@ import type { ExtraResource } from '../../../api/extra-resources.ts';
 import { hasPassed } from '../../../node/health/probe-result.ts';
 import type { ProbeResult, ProbeStep } from '../../../node/health/probe-result.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Work } from '../../peer-parts.ts';
+import type { NodeParts } from '../../peer-parts.ts';
 import { apiVersion, refuse, reply } from '../../resources/extra-replies.ts';
 import { canProbe, withResponse } from './probe-protocol.ts';
 import { step } from './probe-steps.ts';
@@ -22,7 +22,7 @@ export interface ProbeResourceParts {
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed' | 'openStream'>;
   readonly objects: { readonly view: Pick<ObjectView, 'list'> };
   /** Undefined at a witness. */
-  readonly work: Pick<Work, 'probe'> | undefined;
+  readonly work: Pick<NodeParts, 'probe'> | undefined;
   readonly clock: Clock;
 }
 

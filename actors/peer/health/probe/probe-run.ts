@@ -7,9 +7,9 @@ import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { ContainerDriver } from '../../../node/containers/driver/container-driver.ts';
 import { runCommand } from '../../../node/containers/driver/run-command.ts';
 import type { ProbeResult, ProbeStep } from '../../../node/health/probe-result.ts';
-import type { PolicyJudge } from '../../../node/routing/policies/policy-evaluator.ts';
+import type { PolicyEvaluator } from '../../../node/routing/policies/policy-evaluator.ts';
 import { API_SERVICE, CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
-import { answersAt } from '../../../objects/ingress/ingress-readiness.ts';
+import { servingAddressesOf } from '../../../objects/ingress/ingress-readiness.ts';
 import { apiAddressOf, dnsAddressOf } from '../../../objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -32,7 +32,7 @@ export interface ProbeContext {
   readonly machine: ProbeMachine;
   readonly pods: ProbePods;
   readonly driver: ContainerDriver;
-  readonly judge: PolicyJudge;
+  readonly judge: PolicyEvaluator;
   readonly mesh: Pick<Mesh, 'members' | 'openStream'>;
   readonly view: Pick<ObjectView, 'get'>;
   readonly network: () => ZoneNetwork;
@@ -157,7 +157,7 @@ async function checkIngress(context: ProbeContext, partner: Result<Member>): Pro
     step('ingress', 'skipped', `the Ingress ports were not tried from another machine: ${why}`);
   if (!partner.ok) return skipped(partner.error.message);
   const { peer, facts } = partner.value;
-  const isServing = answersAt(view.get('Node', '', node)).length > 0;
+  const isServing = servingAddressesOf(view.get('Node', '', node)).length > 0;
   const closers = await Promise.all(
     isServing ? [] : INGRESS_PORTS.map((port) => machine.listen(nodeAddress, port)),
   );

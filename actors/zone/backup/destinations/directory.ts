@@ -5,9 +5,9 @@ import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { volumeFolder } from '../backup-file.ts';
-import type { BackupPlace } from '../backup-destination.ts';
+import type { BackupDestination } from '../backup-destination.ts';
 
-export function folderPlace(directory: string, signal: AbortSignal): BackupPlace {
+export function directoryDestination(directory: string, signal: AbortSignal): BackupDestination {
   /** The directory is never created here: a missing one may be a disk that is not mounted. */
   const assertThere = async (): Promise<void> => {
     const found = await stat(directory).catch(() => undefined);

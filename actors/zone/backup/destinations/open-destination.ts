@@ -1,8 +1,8 @@
 // Opens the backup destination that a schedule names.
 
-import type { OpenBackupPlace } from '../backup-destination.ts';
-import { bucketPlace } from './s3-bucket.ts';
-import { folderPlace } from './directory.ts';
+import type { OpenBackupDestination } from '../backup-destination.ts';
+import { bucketDestination } from './s3-bucket.ts';
+import { directoryDestination } from './directory.ts';
 
-export const openBackupPlace: OpenBackupPlace = (to, access, signal) =>
-  to.startsWith('s3://') ? bucketPlace(to, access, signal) : folderPlace(to, signal);
+export const openBackupDestination: OpenBackupDestination = (to, access, signal) =>
+  to.startsWith('s3://') ? bucketDestination(to, access, signal) : directoryDestination(to, signal);

@@ -5,14 +5,14 @@
 
 import { AwsClient } from 'aws4fetch';
 import { volumeFolder } from '../backup-file.ts';
-import type { BackupPlace, BucketAccess } from '../backup-destination.ts';
+import type { BackupDestination, BucketAccess } from '../backup-destination.ts';
 
 /** S3 accepts no smaller part, except for the last. */
 const PART_BYTES = 8 << 20;
 const TRIES_LIMIT = 3;
 const DEFAULT_REGION = 'us-east-1';
 
-type Ask = (
+type S3Request = (
   method: string,
   name: string,
   query?: Readonly<Record<string, string>>,
@@ -20,12 +20,16 @@ type Ask = (
 ) => Promise<{ readonly text: string; readonly etag: string }>;
 
 /** `to` is `s3://BUCKET/PREFIX`. */
-export function bucketPlace(to: string, access: BucketAccess, signal: AbortSignal): BackupPlace {
+export function bucketDestination(
+  to: string,
+  access: BucketAccess,
+  signal: AbortSignal,
+): BackupDestination {
   const { host: bucket, pathname } = new URL(to);
   const folder = pathname.replace(/^\/|\/$/g, '');
   const prefix = folder === '' ? '' : `${folder}/`;
-  const ask = createAsk(bucket, access, signal);
-  const list: BackupPlace['list'] = async (inside) => {
+  const ask = createS3Request(bucket, access, signal);
+  const list: BackupDestination['list'] = async (inside) => {
     const start = inside === undefined ? prefix : `${prefix}${inside}/`;
     const names: string[] = [];
     // S3 lists a thousand keys at a time.
@@ -59,7 +63,7 @@ export function bucketPlace(to: string, access: BucketAccess, signal: AbortSigna
   };
 }
 
-function createAsk(bucket: string, access: BucketAccess, signal: AbortSignal): Ask {
+function createS3Request(bucket: string, access: BucketAccess, signal: AbortSignal): S3Request {
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = access;
   if (accessKeyId === undefined || secretAccessKey === undefined) {
     throw new Error('the Secret lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY');
@@ -109,7 +113,11 @@ const ENTITIES = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" } as const;
 const plain = (xml: string): string =>
   xml.replace(/&(amp|lt|gt|quot|apos);/g, (_all, name: keyof typeof ENTITIES) => ENTITIES[name]);
 
-async function upload(ask: Ask, key: string, bytes: AsyncIterable<Uint8Array>): Promise<void> {
+async function upload(
+  ask: S3Request,
+  key: string,
+  bytes: AsyncIterable<Uint8Array>,
+): Promise<void> {
   let uploadId = '';
   const etags: string[] = [];
   try {

@@ -11,7 +11,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { givenAway } from './home-handover.ts';
+import { handedOverNamespaces } from './home-handover.ts';
 import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';
@@ -19,7 +19,7 @@ import type { Electorate } from './quorum.ts';
 import { isAfter } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 
-export interface Round {
+export interface CharterRound {
   /** The proposing zone. */
   readonly self: string;
   readonly ballot: Ballot;
@@ -32,7 +32,7 @@ export interface Round {
   readonly answers: ReadonlyMap<string, VoteAnswer>;
 }
 
-export type Step =
+export type RoundStep =
   | { readonly type: 'wait' }
   /**
    * Send the request to all zones. First this zone stops acting as the home zone of the namespaces in `gives`, whatever
@@ -44,11 +44,11 @@ export type Step =
   | { readonly type: 'again'; readonly known?: Charter; readonly above: number }
   | { readonly type: 'refused'; readonly error: SkeinError };
 
-type Heard = readonly [Round, Step];
+type RoundTransition = readonly [CharterRound, RoundStep];
 
-const WAIT: Step = { type: 'wait' };
+const WAIT: RoundStep = { type: 'wait' };
 
-export function beginRound(parts: Omit<Round, 'answers' | 'proposal'>): Heard {
+export function beginRound(parts: Omit<CharterRound, 'answers' | 'proposal'>): RoundTransition {
   const { ballot, base } = parts;
   const request = { type: 'prepare', ballot, base: stampOf(base) } as const;
   return [
@@ -58,30 +58,36 @@ export function beginRound(parts: Omit<Round, 'answers' | 'proposal'>): Heard {
 }
 
 /** Handles a response to the current phase's request. The caller must drop late responses to an earlier phase. */
-export function hear(round: Round, zone: string, answer: VoteAnswer): Heard {
+export function handleVoteAnswer(
+  round: CharterRound,
+  zone: string,
+  answer: VoteAnswer,
+): RoundTransition {
   const above = round.ballot.counter;
   if (answer.type === 'outbid') {
     return [round, { type: 'again', above: Math.max(above, answer.promised.counter) }];
   }
-  if (answer.type === 'behind') return [round, caughtUp(round, answer.known)];
+  if (answer.type === 'behind') return [round, handleNewerCharter(round, answer.known)];
   const heard = { ...round, answers: new Map(round.answers).set(zone, answer) };
-  return round.proposal === undefined ? promised(heard) : accepted(heard, round.proposal);
+  return round.proposal === undefined
+    ? handlePromises(heard)
+    : handleAcceptances(heard, round.proposal);
 }
 
 /** Handles a newer decided charter, which may be this very proposal, completed by another zone. */
-function caughtUp({ proposal, ballot }: Round, known: Charter): Step {
+function handleNewerCharter({ proposal, ballot }: CharterRound, known: Charter): RoundStep {
   return proposal !== undefined && isDeepStrictEqual(proposal.charter, known)
     ? { type: 'decided', charter: known, isWish: proposal.isWish }
     : { type: 'again', known, above: ballot.counter };
 }
 
-const whoSaid = ({ answers }: Round, ...types: readonly VoteAnswer['type'][]) =>
+const zonesAnswering = ({ answers }: CharterRound, ...types: readonly VoteAnswer['type'][]) =>
   new Set([...answers].filter(([, { type }]) => types.includes(type)).map(([zone]) => zone));
 
-function promised(round: Round): Heard {
+function handlePromises(round: CharterRound): RoundTransition {
   const { base, self, answers } = round;
-  const said = whoSaid(round, 'promised');
-  const found = leftOver(base, [...answers.values()]);
+  const said = zonesAnswering(round, 'promised');
+  const found = undecidedProposal(base, [...answers.values()]);
   // A proposal that a minority accepted may be refused forever, such as a failover from a zone that is reachable again.
   // Only the responses of all voters show that.
   if (found !== undefined && !votersOf(found.charter).every((zone) => answers.has(zone))) {
@@ -90,16 +96,16 @@ function promised(round: Round): Heard {
   const left = found !== undefined && mayBeDecided(found.charter, answers) ? found : undefined;
   const electorate = electorateAfter(base);
   if (!isQuorum(electorate, said) || (left !== undefined && !isQuorum(left.charter, said))) {
-    return [round, stuck(round, left?.charter ?? electorate)];
+    return [round, waitOrRefuse(round, left?.charter ?? electorate)];
   }
   const next = left === undefined ? round.next(base) : ok({ charter: left.charter, isWish: false });
   if (!next.ok) return [round, { type: 'refused', error: next.error }];
   // If only a minority accepted the proposal, it would block every later change until its voters respond.
-  if (!isQuorum(next.value.charter, said)) return [round, stuck(round, next.value.charter)];
+  if (!isQuorum(next.value.charter, said)) return [round, waitOrRefuse(round, next.value.charter)];
   const proposal = { by: left?.by ?? self, ...next.value };
   const { by, charter } = proposal;
   const request = { type: 'accept', ballot: round.ballot, base, by, charter } as const;
-  const gives = by === self ? givenAway(base, charter, self) : [];
+  const gives = by === self ? handedOverNamespaces(base, charter, self) : [];
   return [
     { ...round, proposal, answers: new Map() },
     { type: 'ask', request, gives },
@@ -107,7 +113,7 @@ function promised(round: Round): Heard {
 }
 
 /** The latest charter that some zone has accepted and that is not known to be decided. */
-function leftOver(base: Charter, answers: readonly VoteAnswer[]): Accepted | undefined {
+function undecidedProposal(base: Charter, answers: readonly VoteAnswer[]): Accepted | undefined {
   let newest: Accepted | undefined;
   for (const answer of answers) {
     const one = answer.type === 'promised' ? answer.accepted : undefined;
@@ -122,7 +128,7 @@ const votersOf = ({ voters, votersBefore = [] }: Electorate): readonly string[] 
 ];
 
 /** A zone that has promised a higher ballot without accepting this charter will never accept it. */
-function mayBeDecided(charter: Charter, answers: Round['answers']): boolean {
+function mayBeDecided(charter: Charter, answers: CharterRound['answers']): boolean {
   const possible = votersOf(charter).filter((zone) => {
     const answer = answers.get(zone);
     return answer?.type !== 'promised' || isDeepStrictEqual(answer.accepted?.charter, charter);
@@ -130,20 +136,20 @@ function mayBeDecided(charter: Charter, answers: Round['answers']): boolean {
   return isQuorum(charter, new Set(possible));
 }
 
-function accepted(round: Round, { charter, isWish }: NextCharter): Heard {
-  const isDecided = isQuorum(charter, whoSaid(round, 'accepted'));
-  return [round, isDecided ? { type: 'decided', charter, isWish } : stuck(round, charter)];
+function handleAcceptances(round: CharterRound, { charter, isWish }: NextCharter): RoundTransition {
+  const isDecided = isQuorum(charter, zonesAnswering(round, 'accepted'));
+  return [round, isDecided ? { type: 'decided', charter, isWish } : waitOrRefuse(round, charter)];
 }
 
 /** Keeps waiting while a quorum is still possible. */
-function stuck(round: Round, electorate: Electorate): Step {
-  const no = whoSaid(round, 'unable', 'heard');
+function waitOrRefuse(round: CharterRound, electorate: Electorate): RoundStep {
+  const no = zonesAnswering(round, 'unable', 'heard');
   const voters = votersOf(electorate);
   if (isQuorum(electorate, new Set(voters.filter((zone) => !no.has(zone))))) return WAIT;
   return { type: 'refused', error: refusalOf(round, voters) };
 }
 
-function refusalOf({ answers }: Round, voters: readonly string[]): SkeinError {
+function refusalOf({ answers }: CharterRound, voters: readonly string[]): SkeinError {
   const heard = new Set(
     [...answers.values()].flatMap((one) => (one.type === 'heard' ? one.zones : [])),
   );

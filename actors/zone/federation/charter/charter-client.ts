@@ -4,43 +4,43 @@
 import { isDeepStrictEqual } from 'node:util';
 import { speaks } from '../../../../consensus/index.ts';
 import type { Compare, Operation, Store } from '../../../../consensus/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
-import type { Charter, CharterDesk, ZoneEntry } from '../../../objects/federation/charter.ts';
-import { confirmedKey, givenKey } from '../../../objects/federation/home-zone.ts';
-import { createCharterAnswers } from './charter-server.ts';
-import { beginRound, hear } from './charter-change.ts';
-import type { Round, Step } from './charter-change.ts';
-import { answerOthers, createCharterTalk } from './charter-protocol.ts';
-import { giving } from './home-handover.ts';
+import type { Charter, CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
+import { confirmedKey, handoverKey } from '../../../objects/federation/home-zone.ts';
+import { createCharterServer } from './charter-server.ts';
+import { beginRound, handleVoteAnswer } from './charter-change.ts';
+import type { CharterRound, RoundStep } from './charter-change.ts';
+import { serveCharterRequests, createCharterRpc } from './charter-protocol.ts';
+import { handoverTransaction } from './home-handover.ts';
 import { withoutZone } from './home-failover.ts';
-import type { Followed } from './home-failover.ts';
-import { lawful } from './charter-validation.ts';
+import type { MirrorProgressByHome } from './home-failover.ts';
+import { validateCharter } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
 import { nextCharter } from './next-charter.ts';
-import type { Wish } from './next-charter.ts';
-import { recovering } from './recovery.ts';
+import type { CharterEdit } from './next-charter.ts';
+import { recoverCharter } from './recovery.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 
 /** If this zone's store does not respond within this time, the zone has no quorum. */
-const LOG_MS = 3_500;
+const STORE_TIMEOUT_MS = 3_500;
 /**
  * Other zones may change the charter concurrently. A change is retried this many times, with a growing random backoff.
  */
 const TRIES_LIMIT = 30;
-const PAUSE_MS = 50;
-const PAUSE_LIMIT_MS = 2_000;
+const BACKOFF_MS = 50;
+const BACKOFF_LIMIT_MS = 2_000;
 /** How long a namespace's next home zone gets to catch up after the old home zone has stopped accepting writes. */
 const LAST_WRITES_MS = 1_000;
 /** The maximum number of changes queued at this peer. */
 const WAITING_LIMIT = 1_000;
 
-export interface DeskParts {
+export interface CharterClientDependencies {
   readonly store: Store;
-  readonly ties: Pick<Ties, 'open' | 'handle'>;
+  readonly ties: Pick<FederationLinks, 'open' | 'handle'>;
   readonly clock: Clock;
   readonly random: Random;
   /** This zone's name in a charter that it creates. */
@@ -49,12 +49,12 @@ export interface DeskParts {
 }
 
 /** Every peer has a charter client, which also answers the requests of other zones. */
-export function createCharterDesk(parts: DeskParts): CharterDesk {
+export function createCharterClient(parts: CharterClientDependencies): CharterClient {
   const { store, ties, clock, random } = parts;
   const { view } = store;
-  const answers = createCharterAnswers(store, clock);
-  const talk = createCharterTalk(ties, clock);
-  answerOthers(ties, answers);
+  const answers = createCharterServer(store, clock);
+  const talk = createCharterRpc(ties, clock);
+  serveCharterRequests(ties, answers);
 
   const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
     zone === ownZone(view) ? answers.vote(request) : talk.vote(zone, request);
@@ -70,7 +70,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     const entry = parts.entry();
     if (!entry.ok) return entry;
     const zones = { [name]: entry.value };
-    const first = lawful({ epoch: 1, version: 1, voters: [name], zones, namespaces: {} });
+    const first = validateCharter({ epoch: 1, version: 1, voters: [name], zones, namespaces: {} });
     if (!first.ok) return first;
     return write(
       [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
@@ -83,24 +83,26 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
   };
 
   /** Runs one round with all zones. Resolves with the round's final state and the step that ended it. */
-  const runRound = (parts: Parameters<typeof beginRound>[0]): Promise<readonly [Round, Step]> =>
+  const runRound = (
+    parts: Parameters<typeof beginRound>[0],
+  ): Promise<readonly [CharterRound, RoundStep]> =>
     new Promise((settle) => {
-      let current: Round;
-      const askAll = (round: Round, request: VoteRequest): void => {
+      let current: CharterRound;
+      const askAll = (round: CharterRound, request: VoteRequest): void => {
         const { proposal } = round;
         for (const zone of Object.keys(round.base.zones)) {
           void ask(zone, request).then((answer) => {
             // Ignore late responses to an earlier phase.
-            if (current.proposal === proposal) take(hear(current, zone, answer));
+            if (current.proposal === proposal) take(handleVoteAnswer(current, zone, answer));
           });
         }
       };
-      const take = ([round, step]: readonly [Round, Step]): void => {
+      const take = ([round, step]: readonly [CharterRound, RoundStep]): void => {
         current = round;
         if (step.type === 'wait') return;
         if (step.type !== 'ask') return settle([round, step]);
         if (step.gives.length === 0) return askAll(round, step.request);
-        const { compare, success } = giving(view, round.base, step.gives);
+        const { compare, success } = handoverTransaction(view, round.base, step.gives);
         const giveUp = async (): Promise<Result<boolean>> => {
           const written = await write(compare, success);
           // The namespaces accept no more writes here. Let the next home zone mirror the last ones.
@@ -130,7 +132,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     }
   };
 
-  const changeNow = async (wish: Wish): Promise<Result<Charter>> => {
+  const changeNow = async (wish: CharterEdit): Promise<Result<Charter>> => {
     let above = 0;
     /** The proposed charter, which another zone may have completed. */
     let ours: Charter | undefined;
@@ -161,14 +163,14 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
       const learnt = step.known === undefined ? ok(undefined) : await learn(step.known);
       if (!learnt.ok) return learnt;
       if (step.known !== undefined && isDeepStrictEqual(step.known, ours)) return ok(step.known);
-      await wait(clock, random.integer(Math.min(PAUSE_LIMIT_MS, PAUSE_MS * 2 ** tries)));
+      await wait(clock, random.integer(Math.min(BACKOFF_LIMIT_MS, BACKOFF_MS * 2 ** tries)));
     }
     const sentence = 'other zones change the charter all the time: ask again';
     return failed(new SkeinError('conflict', sentence));
   };
 
   const isReady = async (): Promise<Result<unknown>> => {
-    if (speaks(view, 'zones')) return store.barrier(LOG_MS);
+    if (speaks(view, 'zones')) return store.barrier(STORE_TIMEOUT_MS);
     const sentence =
       'zones can be tied once all peers of this one run the new version: skein upgrade finish';
     return failed(new SkeinError('unsupported', sentence));
@@ -189,10 +191,10 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     last = turn.catch(() => undefined);
     return turn;
   };
-  const change: CharterDesk['change'] = (wish) => inTurn(() => changeNow(wish));
+  const change: CharterClient['change'] = (wish) => inTurn(() => changeNow(wish));
 
-  const adopt: CharterDesk['adopt'] = async (charter, self) => {
-    const read = lawful(charter);
+  const adopt: CharterClient['adopt'] = async (charter, self) => {
+    const read = validateCharter(charter);
     if (!read.ok) return read;
     // Other peers of this zone may vote meanwhile.
     for (let races = 0; races < TRIES_LIMIT; races++) {
@@ -203,7 +205,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
       if (name === self && isDeepStrictEqual(known, charter)) return ok(undefined);
       const why = refuseAdoption(known, name, charter, self);
       if (why !== undefined) return failed(why);
-      const stale = [givenKey, confirmedKey].filter((key) => view.get(key) !== undefined);
+      const stale = [handoverKey, confirmedKey].filter((key) => view.get(key) !== undefined);
       const written = await write(
         [charterKey, ownZoneKey, voteKey].map((key) => unchanged(view, key)),
         [
@@ -220,7 +222,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
     return failed(new SkeinError('conflict', sentence));
   };
 
-  const recover: CharterDesk['recover'] = () =>
+  const recover: CharterClient['recover'] = () =>
     inTurn(async () => {
       const ready = await isReady();
       if (!ready.ok) return ready;
@@ -241,7 +243,7 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
   const goOnAlone = async (self: string): Promise<Result<Charter>> => {
     for (let races = 0; races < TRIES_LIMIT; races++) {
       const known = charterOf(view)!;
-      const { charter, transaction } = recovering(view, known, self, clock.wallMs());
+      const { charter, transaction } = recoverCharter(view, known, self, clock.wallMs());
       const written = await write(transaction.compare, transaction.success);
       if (!written.ok) return written;
       if (written.value) {
@@ -249,15 +251,15 @@ export function createCharterDesk(parts: DeskParts): CharterDesk {
         return ok(charter);
       }
       // Wait until the vote that was just requested has been written too.
-      await wait(clock, PAUSE_MS);
+      await wait(clock, BACKOFF_MS);
     }
     return failed(new SkeinError('conflict', 'the charter was changed meanwhile: ask again'));
   };
 
-  const remove: CharterDesk['remove'] = async (zone) => {
+  const remove: CharterClient['remove'] = async (zone) => {
     const charter = charterOf(view);
     const others = Object.keys(charter?.zones ?? {}).filter((name) => name !== zone);
-    const followed = new Map<string, Followed>();
+    const followed = new Map<string, MirrorProgressByHome>();
     await Promise.all(
       others.map(async (name) => {
         const said = name === ownZone(view) ? ok(answers.followed()) : await talk.followed(name);

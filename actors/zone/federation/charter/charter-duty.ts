@@ -7,51 +7,51 @@
 
 import { speaks } from '../../../../consensus/index.ts';
 import type { Store, TransactionResult } from '../../../../consensus/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
-import type { Charter, CharterDesk } from '../../../objects/federation/charter.ts';
+import type { Charter, CharterClient } from '../../../objects/federation/charter.ts';
 import { confirmedKey } from '../../../objects/federation/home-zone.ts';
 import { inNameOf } from '../../../objects/store/object-store.ts';
 import { fenceCompare, workName, WORK_SUPERVISION } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
-import { createCharterAnswers } from './charter-server.ts';
-import type { CharterAnswers } from './charter-server.ts';
-import { createCharterTalk } from './charter-protocol.ts';
-import type { CharterTalk } from './charter-protocol.ts';
-import { bettered, hasLeavingHome, isUnfinished, sightsIn } from './repairs.ts';
+import { createCharterServer } from './charter-server.ts';
+import type { CharterServer } from './charter-server.ts';
+import { createCharterRpc } from './charter-protocol.ts';
+import type { CharterRpc } from './charter-protocol.ts';
+import { nextRepair, hasLeavingHome, isUnfinished, observationsIn } from './repairs.ts';
 import { stampOf } from './lineage.ts';
-import type { Followed } from './home-failover.ts';
+import type { MirrorProgressByHome } from './home-failover.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';
 import { CHARTER_DUTY } from './record-rules.ts';
 import { unchanged } from './vote.ts';
 import {
-  fallenSilent,
+  newlyUnreachable,
   leaseAnswer,
-  silencing,
+  markUnreachable,
   sureUntilMs,
   watchOn,
-  ZONE_RENEWAL_MS,
+  ZONE_RENEWAL_INTERVAL_MS,
 } from './zone-lease.ts';
-import type { LeaseAnswer, Watch } from './zone-lease.ts';
+import type { LeaseAnswer, LeaseWatch } from './zone-lease.ts';
 
-const LOOK_MS = 2_000;
-const LOG_MS = 3_500;
+const CHECK_INTERVAL_MS = 2_000;
+const STORE_TIMEOUT_MS = 3_500;
 /** How long a defect in the charter must last before this zone repairs it. Zones of later rank wait longer. */
-const CALM_MS = 4_000;
+const REPAIR_DELAY_MS = 4_000;
 const RANK_MS = 6_000;
 /** The backoff after a repair attempt. It doubles each time. */
-const REST_MS = 2_000;
-const REST_LIMIT_MS = 60_000;
+const REPAIR_RETRY_MS = 2_000;
+const REPAIR_RETRY_LIMIT_MS = 60_000;
 
-export interface CharterDutyParts {
+export interface CharterDutyDependencies {
   readonly store: Store;
-  readonly ties: Ties;
-  readonly charter: CharterDesk;
+  readonly ties: FederationLinks;
+  readonly charter: CharterClient;
 }
 
-interface CharterDutyArguments extends CharterDutyParts {
+interface CharterDutyArguments extends CharterDutyDependencies {
   readonly fence: Fence;
 }
 
@@ -68,11 +68,11 @@ type CharterMessage =
   | { readonly type: 'bettered'; readonly outcome: Result<Charter> };
 
 interface CharterState extends CharterDutyArguments {
-  readonly answers: CharterAnswers;
-  readonly talk: CharterTalk;
+  readonly answers: CharterServer;
+  readonly talk: CharterRpc;
   /** The time until which this zone's lease is guaranteed, by granting zone. */
   readonly held: ReadonlyMap<string, number>;
-  readonly watch: Watch | undefined;
+  readonly watch: LeaseWatch | undefined;
   readonly isWriting: boolean;
   /** The charter version at which this zone last asked for the newer charters that other zones reportedly know. */
   readonly aheadVersion: number;
@@ -89,10 +89,10 @@ type CharterContext = Context<CharterMessage>;
 const atRest = new SkeinError('not-found', 'the charter is as it should be');
 const NOTHING = failed(atRest);
 const TOO_FEW = failed(new SkeinError('unavailable', 'too few voting zones answer'));
-const LOOK: CharterMessage = { type: 'look' };
+const CHECK: CharterMessage = { type: 'look' };
 
 /** The charter that federates this zone; undefined if there are no other zones. */
-function tied({ view }: Pick<Store, 'view'>) {
+function federationCharter({ view }: Pick<Store, 'view'>) {
   const [charter, self] = [charterOf(view), ownZone(view)];
   if (charter === undefined || self === undefined || !speaks(view, 'zones')) return undefined;
   const isTied = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
@@ -101,7 +101,7 @@ function tied({ view }: Pick<Store, 'view'>) {
 
 /** This zone's own vote counts like any other: only after a quorum of its peers has confirmed the read. */
 async function ownLease({ view, barrier }: Store, known: Charter): Promise<Result<LeaseAnswer>> {
-  const current = await barrier(LOG_MS);
+  const current = await barrier(STORE_TIMEOUT_MS);
   if (!current.ok) return current;
   const answer = leaseAnswer(view, stampOf(known));
   return answer === undefined ? NOTHING : ok(answer);
@@ -109,7 +109,7 @@ async function ownLease({ view, barrier }: Store, known: Charter): Promise<Resul
 
 function renewAt(state: CharterState, zones: readonly string[], ctx: CharterContext): void {
   const { store, talk } = state;
-  const at = tied(store);
+  const at = federationCharter(store);
   if (at === undefined) return;
   for (const zone of zones) {
     const askedAtMs = ctx.clock.monotonicMs();
@@ -129,7 +129,7 @@ function renewed(
   const { zone, askedAtMs, outcome } = message;
   const { store, talk, answers } = state;
   const charter = charterOf(store.view);
-  if (!outcome.ok || charter === undefined) return look(state, ctx);
+  if (!outcome.ok || charter === undefined) return runCheck(state, ctx);
   const { known, newest } = outcome.value;
   if (known !== undefined) {
     // The lease counts only once this zone has learned the other zone's charter.
@@ -142,16 +142,16 @@ function renewed(
   if (newest < charter.version) {
     ctx.run(
       () => talk.vote(zone, { type: 'learn', charter }),
-      () => LOOK,
+      () => CHECK,
     );
   }
   const untilMs = sureUntilMs(askedAtMs, outcome.value, charter) ?? 0;
   const held = new Map(state.held).set(zone, Math.max(untilMs, state.held.get(zone) ?? 0));
-  return look({ ...state, held }, ctx);
+  return runCheck({ ...state, held }, ctx);
 }
 
 /** The next transaction that this zone has to write. They are written one at a time. */
-function dueNote(state: CharterState, watch: Watch, { clock }: CharterContext) {
+function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: CharterContext) {
   const { view } = state.store;
   const put = { type: 'put', key: confirmedKey, value: '' } as const;
   const [charter, nowMs] = [watch.charter, clock.monotonicMs()];
@@ -165,25 +165,25 @@ function dueNote(state: CharterState, watch: Watch, { clock }: CharterContext) {
       : ({ type: 'delete', key: confirmedKey } as const);
     return { compare, success: [operation] };
   }
-  const [silent] = fallenSilent(view, watch, ownZone(view) ?? '', nowMs);
-  return silent === undefined ? undefined : silencing(view, silent, clock.wallMs());
+  const [silent] = newlyUnreachable(view, watch, ownZone(view) ?? '', nowMs);
+  return silent === undefined ? undefined : markUnreachable(view, silent, clock.wallMs());
 }
 
-function look(before: CharterState, ctx: CharterContext): CharterState {
+function runCheck(before: CharterState, ctx: CharterContext): CharterState {
   const { store, fence, ties } = before;
-  const at = tied(store);
+  const at = federationCharter(store);
   if (at === undefined) {
     // No peer takes the duty until there are other zones again.
     ctx.stop(ctx.self);
     return before;
   }
-  ctx.after('look', LOOK_MS, LOOK);
+  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   const { charter } = at;
   const watch = watchOn(before.watch, charter, ctx.clock.monotonicMs());
   const state = { ...before, watch };
   const ahead = ties.zones().filter(({ news }) => (news?.charter ?? 0) > charter.version);
   if (!state.isWriting) {
-    const note = dueNote(state, watch, ctx);
+    const note = dueTransaction(state, watch, ctx);
     if (note !== undefined) {
       const { compare, success } = note;
       const transaction = { compare: [fenceCompare(fence), ...compare], success };
@@ -191,7 +191,7 @@ function look(before: CharterState, ctx: CharterContext): CharterState {
         () => store.transact(transaction, inNameOf({ type: 'duty', duty: CHARTER_DUTY })),
         (outcome) => ({ type: 'written', outcome }),
       );
-      return better({ ...state, isWriting: true }, at, ctx);
+      return repairIfDue({ ...state, isWriting: true }, at, ctx);
     }
   }
   if (ahead.length > 0 && state.aheadVersion !== charter.version) {
@@ -201,43 +201,45 @@ function look(before: CharterState, ctx: CharterContext): CharterState {
       ctx,
     );
   }
-  return better({ ...state, aheadVersion: charter.version }, at, ctx);
+  return repairIfDue({ ...state, aheadVersion: charter.version }, at, ctx);
 }
 
 /** Zones take turns to repair the charter, so that they do not outbid each other. */
-function better(
+function repairIfDue(
   state: CharterState,
   { charter, self }: { readonly charter: Charter; readonly self: string },
   ctx: CharterContext,
 ): CharterState {
   const { view } = state.store;
-  const sights = sightsIn(view, ctx.clock.wallMs());
+  const sights = observationsIn(view, ctx.clock.wallMs());
   const isFlawed =
     isUnfinished(view) ||
     hasLeavingHome(charter, sights) ||
-    bettered(charter, sights, { followed: new Map() }) !== undefined;
+    nextRepair(charter, sights, { followed: new Map() }) !== undefined;
   if (!isFlawed) return { ...state, flawedSinceMs: undefined, failures: 0, restsUntilMs: 0 };
   const nowMs = ctx.clock.monotonicMs();
   const flawedSinceMs = state.flawedSinceMs ?? nowMs;
   const rank = Object.keys(charter.zones)
     .filter((zone) => zone === self || sights.heard.has(zone))
     .indexOf(self);
-  const dueMs = Math.max(flawedSinceMs + CALM_MS + rank * RANK_MS, state.restsUntilMs);
+  const dueMs = Math.max(flawedSinceMs + REPAIR_DELAY_MS + rank * RANK_MS, state.restsUntilMs);
   if (state.isChanging || nowMs < dueMs) return { ...state, flawedSinceMs };
   ctx.run(
-    () => changeForBetter(state, [...sights.heard], ctx),
+    () => repairCharter(state, [...sights.heard], ctx),
     (outcome) => ({ type: 'bettered', outcome }),
   );
   return { ...state, flawedSinceMs, isChanging: true };
 }
 
-async function changeForBetter(
+async function repairCharter(
   { store, talk, answers, charter: desk }: CharterState,
   heard: readonly string[],
   { clock }: CharterContext,
 ): Promise<Result<Charter>> {
   const { view } = store;
-  const followed = new Map<string, Followed>([[ownZone(view) ?? '', answers.followed()]]);
+  const followed = new Map<string, MirrorProgressByHome>([
+    [ownZone(view) ?? '', answers.followed()],
+  ]);
   await Promise.all(
     heard.map(async (zone) => {
       const said = await talk.followed(zone);
@@ -246,8 +248,8 @@ async function changeForBetter(
   );
   const wish = (charter: Charter): Result<Charter> => {
     // Only a zone that has just responded is given a vote.
-    const sights = { ...sightsIn(view, clock.wallMs()), heard: new Set(followed.keys()) };
-    const next = bettered(charter, sights, { followed });
+    const sights = { ...observationsIn(view, clock.wallMs()), heard: new Set(followed.keys()) };
+    const next = nextRepair(charter, sights, { followed });
     if (next !== undefined) return ok(next);
     // Proposing the unchanged charter clears a proposal that a minority accepted and no other zone will accept.
     return isUnfinished(view) ? ok(charter) : NOTHING;
@@ -268,10 +270,10 @@ function tried(state: CharterState, outcome: Result<Charter>, ctx: CharterContex
   } else if (outcome.error !== atRest && state.failures === 0) {
     ctx.log.info('the charter is not changed yet', { why: outcome.error.message });
   }
-  const restMs = Math.min(REST_LIMIT_MS, REST_MS * 2 ** state.failures);
+  const restMs = Math.min(REPAIR_RETRY_LIMIT_MS, REPAIR_RETRY_MS * 2 ** state.failures);
   const restsUntilMs = ctx.clock.monotonicMs() + restMs;
   const failures = outcome.ok ? 0 : state.failures + 1;
-  return look({ ...state, isChanging: false, failures, restsUntilMs }, ctx);
+  return runCheck({ ...state, isChanging: false, failures, restsUntilMs }, ctx);
 }
 
 const watchCharter = ({ watch, view }: Store, changed: () => void): (() => void) =>
@@ -279,13 +281,13 @@ const watchCharter = ({ watch, view }: Store, changed: () => void): (() => void)
 
 const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = {
   start: (args, ctx) => {
-    const wake = (): void => ctx.self.tell(LOOK);
+    const wake = (): void => ctx.self.tell(CHECK);
     const stops = [watchCharter(args.store, wake), args.ties.onZones(wake)];
     ctx.self.tell({ type: 'renew' });
     return {
       ...args,
-      answers: createCharterAnswers(args.store, ctx.clock),
-      talk: createCharterTalk(args.ties, ctx.clock),
+      answers: createCharterServer(args.store, ctx.clock),
+      talk: createCharterRpc(args.ties, ctx.clock),
       held: new Map(),
       watch: undefined,
       isWriting: false,
@@ -300,18 +302,18 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'renew':
-        ctx.after('renew', ZONE_RENEWAL_MS, { type: 'renew' });
+        ctx.after('renew', ZONE_RENEWAL_INTERVAL_MS, { type: 'renew' });
         renewAt(state, Object.keys(charterOf(state.store.view)?.zones ?? {}), ctx);
-        return look(state, ctx);
+        return runCheck(state, ctx);
       case 'look':
-        return look(state, ctx);
+        return runCheck(state, ctx);
       case 'renewed':
         return renewed(state, message, ctx);
       case 'written': {
         const { outcome } = message;
         const next = { ...state, isWriting: false };
         // Without a quorum, do not try another write before the next check.
-        return outcome.ok && outcome.value.succeeded ? look(next, ctx) : next;
+        return outcome.ok && outcome.value.succeeded ? runCheck(next, ctx) : next;
       }
       case 'bettered':
         return tried(state, message.outcome, ctx);
@@ -322,12 +324,12 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
   stopped: ({ stop }) => stop(),
 };
 
-export const charterDuty = (parts: CharterDutyParts): DutyDefinition => ({
+export const charterDuty = (parts: CharterDutyDependencies): DutyDefinition => ({
   name: CHARTER_DUTY,
   writes: {},
   isForWitnesses: true,
   need: {
-    exists: () => tied(parts.store) !== undefined,
+    exists: () => federationCharter(parts.store) !== undefined,
     watch: (changed) => watchCharter(parts.store, changed),
   },
   spawn: (spawn, fence) =>

@@ -1,18 +1,18 @@
 // The charter protocol between zones, carried by the `vote` service of their federation links.
 
 import { z } from 'zod';
-import { answerZone, askZone } from '../../../../mesh/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import { respondToZone, requestFromZone } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
-import type { CharterAnswers } from './charter-server.ts';
-import type { Followed } from './home-failover.ts';
+import type { CharterServer } from './charter-server.ts';
+import type { MirrorProgressByHome } from './home-failover.ts';
 import { charterSchema } from './charter-validation.ts';
-import type { Stamp } from './lineage.ts';
+import type { CharterStamp } from './lineage.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
 import type { LeaseAnswer } from './zone-lease.ts';
 
 /** A zone that does not respond within this time counts as unreachable. */
-const ANSWER_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 5_000;
 
 const ballot = z.object({ counter: z.number().int().min(0), id: z.string().max(100) });
 const stamp = z.object({
@@ -54,18 +54,24 @@ const followed = z.record(
 );
 
 /** Sends charter requests to other zones. */
-export interface CharterTalk {
+export interface CharterRpc {
   /** A zone that does not respond counts as `unable`. */
   readonly vote: (zone: string, request: VoteRequest) => Promise<VoteAnswer>;
-  readonly renew: (zone: string, holder: Stamp) => Promise<Result<LeaseAnswer>>;
-  readonly followed: (zone: string) => Promise<Result<Followed>>;
+  readonly renew: (zone: string, holder: CharterStamp) => Promise<Result<LeaseAnswer>>;
+  readonly followed: (zone: string) => Promise<Result<MirrorProgressByHome>>;
 }
 
-export function createCharterTalk(ties: Pick<Ties, 'open'>, clock: Clock): CharterTalk {
+export function createCharterRpc(ties: Pick<FederationLinks, 'open'>, clock: Clock): CharterRpc {
   const askFor =
     <T>(answer: z.ZodType<T>) =>
     (zone: string, ask: z.input<typeof question>): Promise<Result<T>> =>
-      askZone(ties, clock, { zone, service: 'vote', ask, answer, withinMs: ANSWER_MS });
+      requestFromZone(ties, clock, {
+        zone,
+        service: 'vote',
+        ask,
+        answer,
+        withinMs: RESPONSE_TIMEOUT_MS,
+      });
   const askVote = askFor(voteAnswer);
   return {
     vote: async (zone, request) => {
@@ -78,7 +84,10 @@ export function createCharterTalk(ties: Pick<Ties, 'open'>, clock: Clock): Chart
 }
 
 /** Registers this peer to answer charter requests on behalf of its zone. */
-export function answerOthers(ties: Pick<Ties, 'handle'>, answers: CharterAnswers): void {
+export function serveCharterRequests(
+  ties: Pick<FederationLinks, 'handle'>,
+  answers: CharterServer,
+): void {
   const answerTo = async (from: string, header: unknown): Promise<unknown> => {
     const read = question.safeParse(header);
     if (!read.success) return { type: 'unable', why: 'it does not know what it was asked' };
@@ -89,6 +98,6 @@ export function answerOthers(ties: Pick<Ties, 'handle'>, answers: CharterAnswers
     return renewed.ok ? renewed.value : { type: 'unable', why: renewed.error.message };
   };
   ties.handle('vote', (from, header, stream) => {
-    void answerTo(from, header).then((said) => answerZone(stream, said));
+    void answerTo(from, header).then((said) => respondToZone(stream, said));
   });
 }

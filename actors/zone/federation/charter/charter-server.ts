@@ -5,30 +5,34 @@ import type { Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
-import { coveredPrefix, followedPrefix, heardKey } from '../../../objects/federation/home-zone.ts';
-import type { Followed, Following } from './home-failover.ts';
-import type { Stamp } from './lineage.ts';
+import {
+  syncedNamespacesPrefix,
+  cursorsPrefix,
+  reachableKey,
+} from '../../../objects/federation/home-zone.ts';
+import type { MirrorProgressByHome, MirrorProgress } from './home-failover.ts';
+import type { CharterStamp } from './lineage.ts';
 import { decideVote } from './vote.ts';
 import type { VoteAnswer, VoteRequest } from './vote.ts';
-import { hearing, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
+import { markReachable, leaseAnswer, ZONE_LEASE_MS } from './zone-lease.ts';
 import type { LeaseAnswer } from './zone-lease.ts';
 
 /** If this zone's store does not respond within this time, the zone has no quorum. */
-const LOG_MS = 3_500;
+const STORE_TIMEOUT_MS = 3_500;
 /** The maximum number of attempts when other peers write the same key concurrently. */
 const RACES_LIMIT = 20;
 
-export interface CharterAnswers {
+export interface CharterServer {
   readonly vote: (request: VoteRequest) => Promise<VoteAnswer>;
   /** Resolves once a quorum of this zone has confirmed the holder's lease. */
-  readonly renew: (holder: string, stamp: Stamp) => Promise<Result<LeaseAnswer>>;
-  readonly followed: () => Followed;
+  readonly renew: (holder: string, stamp: CharterStamp) => Promise<Result<LeaseAnswer>>;
+  readonly followed: () => MirrorProgressByHome;
 }
 
-export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers {
+export function createCharterServer(store: Store, clock: Clock): CharterServer {
   const { view } = store;
 
-  const vote: CharterAnswers['vote'] = async (request) => {
+  const vote: CharterServer['vote'] = async (request) => {
     for (let races = 0; races < RACES_LIMIT; races++) {
       const { answer, transaction } = decideVote(view, request);
       if (transaction === undefined) return answer;
@@ -44,21 +48,21 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
     const lease = await store.grantLease(ZONE_LEASE_MS);
     if (!lease.ok) return lease;
     const { id } = lease.value;
-    const written = await store.transact(hearing(view, holder, id, clock.wallMs()));
+    const written = await store.transact(markReachable(view, holder, id, clock.wallMs()));
     if (!written.ok || !written.value.succeeded) await store.revokeLease(id);
     return written.ok ? ok(written.value.succeeded) : written;
   };
 
   const keep = async (holder: string): Promise<Result<boolean>> => {
-    const heard = view.get(heardKey(holder));
+    const heard = view.get(reachableKey(holder));
     if (heard === undefined) return grant(holder);
-    const kept = await store.keepLease(heard.lease, LOG_MS);
+    const kept = await store.keepLease(heard.lease, STORE_TIMEOUT_MS);
     if (kept.ok) return ok(true);
     // The lease has just expired: this peer will see that and grant a new one.
     return kept.error.code === 'not-found' ? ok(false) : kept;
   };
 
-  const renew: CharterAnswers['renew'] = async (holder, stamp) => {
+  const renew: CharterServer['renew'] = async (holder, stamp) => {
     for (let races = 0; races < RACES_LIMIT; races++) {
       const charter = charterOf(view);
       if (charter === undefined || !Object.hasOwn(charter.zones, holder)) {
@@ -67,7 +71,7 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
       const kept = await keep(holder);
       if (!kept.ok) return kept;
       // The response must reflect every charter that was accepted before the renewal.
-      const current = await store.barrier(LOG_MS);
+      const current = await store.barrier(STORE_TIMEOUT_MS);
       if (!current.ok) return current;
       if (!kept.value) continue;
       const answer = leaseAnswer(view, stamp);
@@ -82,11 +86,11 @@ export function createCharterAnswers(store: Store, clock: Clock): CharterAnswers
     vote,
     renew,
     followed: () => {
-      const places = view.range(followedPrefix, prefixEnd(followedPrefix)).kvs;
-      const all = places.map(({ key, value }): [string, Following] => {
-        const home = key.slice(followedPrefix.length);
-        const { epoch = 0, revision = 0 } = JSON.parse(value) as Partial<Following>;
-        const covered = view.get(`${coveredPrefix}${home}`)?.value ?? '{}';
+      const places = view.range(cursorsPrefix, prefixEnd(cursorsPrefix)).kvs;
+      const all = places.map(({ key, value }): [string, MirrorProgress] => {
+        const home = key.slice(cursorsPrefix.length);
+        const { epoch = 0, revision = 0 } = JSON.parse(value) as Partial<MirrorProgress>;
+        const covered = view.get(`${syncedNamespacesPrefix}${home}`)?.value ?? '{}';
         const namespaces = Object.keys(JSON.parse(covered) as object);
         return [home, { epoch, revision, namespaces }];
       });

@@ -49,7 +49,7 @@ const refuse = (code: ErrorCode, sentence: string): Result<never> =>
 /**
  * Validates the charter and returns it with its fields in canonical order, so that all zones serialise it identically.
  */
-export function lawful(charter: Charter): Result<Charter> {
+export function validateCharter(charter: Charter): Result<Charter> {
   const zones = Object.keys(charter.zones);
   if (zones.length > ZONES_LIMIT) {
     return refuse('too-large', `${zones.length} zones are more than can be tied: ${ZONES_LIMIT}`);

@@ -2,14 +2,14 @@
 
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
-import type { Mesh, Ties } from '../../../../mesh/index.ts';
+import type { Mesh, FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
-import type { CharterDesk, ZoneEntry } from '../../../objects/federation/charter.ts';
+import type { CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import { whileTied } from '../while-federated.ts';
+import { whileFederated } from '../while-federated.ts';
 import { correctedEntry } from './own-entry.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';
 
@@ -17,10 +17,10 @@ const NAME = 'zone-entry';
 /** Covers a change that other zones did not answer, and changes of voters and their addresses, which send no event. */
 const CHECK_INTERVAL_MS = 15_000;
 
-export interface EntryParts {
+export interface EntryDependencies {
   readonly store: Pick<Store, 'view' | 'watch'>;
-  readonly charter: Pick<CharterDesk, 'change'>;
-  readonly ties: Pick<Ties, 'zones'>;
+  readonly charter: Pick<CharterClient, 'change'>;
+  readonly ties: Pick<FederationLinks, 'zones'>;
   readonly mesh: Pick<Mesh, 'onMember'>;
   /** This zone's current entry. */
   readonly entry: () => Result<ZoneEntry>;
@@ -32,16 +32,16 @@ type EntryMessage =
   | { readonly type: 'look' }
   | { readonly type: 'changed'; readonly outcome: Result<unknown> };
 
-interface EntryState extends EntryParts {
+interface EntryState extends EntryDependencies {
   readonly isChanging: boolean;
   readonly stops: readonly (() => void)[];
 }
 
-const LOOK: EntryMessage = { type: 'look' };
+const CHECK: EntryMessage = { type: 'look' };
 
-function look(state: EntryState, ctx: Context<EntryMessage>): EntryState {
+function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   const { store, charter, entry, isChanging, ties } = state;
-  ctx.after('look', CHECK_INTERVAL_MS, LOOK);
+  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   const self = ownZone(store.view);
   const present = entry();
   const written = self === undefined ? undefined : charterOf(store.view)?.zones[self];
@@ -66,10 +66,10 @@ function look(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   return { ...state, isChanging: true };
 }
 
-const entryActor: Actor<EntryMessage, EntryState, EntryParts> = {
+const entryActor: Actor<EntryMessage, EntryState, EntryDependencies> = {
   start: (parts, ctx) => {
     const { store, from } = parts;
-    const wake = (): void => ctx.self.tell(LOOK);
+    const wake = (): void => ctx.self.tell(CHECK);
     const stops = [charterKey, ...from].map((prefix) =>
       store.watch(prefix, prefixEnd(prefix), store.view.revision(), { events: wake, ended: wake }),
     );
@@ -80,10 +80,10 @@ const entryActor: Actor<EntryMessage, EntryState, EntryParts> = {
     return { ...parts, isChanging: false, stops: [...stops, stopMembers] };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return look(state, ctx);
+    if (message.type === 'look') return checkEntry(state, ctx);
     const { outcome } = message;
     const rested = { ...state, isChanging: false };
-    if (outcome.ok) return look(rested, ctx);
+    if (outcome.ok) return checkEntry(rested, ctx);
     ctx.log.warn('other zones do not know the current keys or addresses of this zone yet', {
       why: outcome.error.message,
     });
@@ -92,9 +92,9 @@ const entryActor: Actor<EntryMessage, EntryState, EntryParts> = {
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
-export const entryDuty = (parts: EntryParts): DutyDefinition => ({
+export const entryDuty = (parts: EntryDependencies): DutyDefinition => ({
   name: NAME,
   writes: {},
-  need: whileTied(parts.store),
+  need: whileFederated(parts.store),
   spawn: (spawn, fence) => spawn(workName(NAME, fence), entryActor, parts, WORK_SUPERVISION),
 });

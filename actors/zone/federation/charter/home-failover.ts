@@ -5,7 +5,7 @@ import type { Charter, SharedNamespace } from '../../../objects/federation/chart
 import { votingZones } from './voting-zones.ts';
 
 /** How far a zone has mirrored another zone. */
-export interface Following {
+export interface MirrorProgress {
   /** The epoch of the home zone's Raft log. Revisions from before and after a recovery are not comparable. */
   readonly epoch: number;
   readonly revision: number;
@@ -14,14 +14,14 @@ export interface Following {
 }
 
 /** Keyed by home zone. */
-export type Followed = Readonly<Record<string, Following>>;
+export type MirrorProgressByHome = Readonly<Record<string, MirrorProgress>>;
 
-const isFurther = (one: Following, other: Following): boolean =>
+const isFurther = (one: MirrorProgress, other: MirrorProgress): boolean =>
   one.epoch === other.epoch ? one.revision > other.revision : one.epoch > other.epoch;
 
-export interface Followers {
+export interface MirroringZones {
   /** How far each responding zone has mirrored each home zone. */
-  readonly followed: ReadonlyMap<string, Followed>;
+  readonly followed: ReadonlyMap<string, MirrorProgressByHome>;
 }
 
 /** The namespace's next home zone. Undefined if no zone has a complete mirror: such a namespace does not fail over. */
@@ -29,9 +29,9 @@ function successorOf(
   { zones }: Charter,
   namespace: string,
   { home, zones: allowed }: SharedNamespace,
-  { followed }: Followers,
+  { followed }: MirroringZones,
 ): string | undefined {
-  let furthest: { readonly zone: string; readonly at: Following } | undefined;
+  let furthest: { readonly zone: string; readonly at: MirrorProgress } | undefined;
   for (const zone of allowed ?? Object.keys(zones)) {
     const { isWitness, isDrained } = zones[zone] ?? { isWitness: true };
     const at = new Map(Object.entries(followed.get(zone) ?? {})).get(home);
@@ -43,10 +43,10 @@ function successorOf(
 }
 
 /** The namespaces after their homes have moved away from these zones; the same object if nothing moves. */
-export function movedFrom(
+export function moveHomesFrom(
   lost: ReadonlySet<string>,
   charter: Charter,
-  followers: Followers,
+  followers: MirroringZones,
 ): Charter['namespaces'] {
   const moves = Object.entries(charter.namespaces).flatMap(([namespace, shared]) => {
     const home = lost.has(shared.home)
@@ -63,9 +63,9 @@ export function movedFrom(
  * The charter without a zone. Its namespaces that no other zone has are no longer shared. Zones that responded may
  * vote.
  */
-export function withoutZone(charter: Charter, zone: string, followers: Followers): Charter {
+export function withoutZone(charter: Charter, zone: string, followers: MirroringZones): Charter {
   const { [zone]: _gone, ...zones } = charter.zones;
-  const moved = Object.entries(movedFrom(new Set([zone]), charter, followers));
+  const moved = Object.entries(moveHomesFrom(new Set([zone]), charter, followers));
   const namespaces = moved
     .filter(([, { home }]) => home !== zone)
     .map(([namespace, { zones: allowed, ...shared }]): [string, SharedNamespace] => [

@@ -4,12 +4,16 @@
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { givenBy, givenKey } from '../../../objects/federation/home-zone.ts';
-import type { Given } from '../../../objects/federation/home-zone.ts';
+import { handoverOf, handoverKey } from '../../../objects/federation/home-zone.ts';
+import type { Handover } from '../../../objects/federation/home-zone.ts';
 import { unchanged } from './vote.ts';
 
 /** The namespaces whose home moves away from `self` in the next charter. */
-export const givenAway = (base: Charter, next: Charter, self: string): readonly string[] =>
+export const handedOverNamespaces = (
+  base: Charter,
+  next: Charter,
+  self: string,
+): readonly string[] =>
   Object.entries(base.namespaces)
     .filter(([, { home }]) => home === self)
     .map(([namespace]) => namespace)
@@ -19,16 +23,16 @@ export const givenAway = (base: Charter, next: Charter, self: string): readonly 
     );
 
 /** The transaction to write before asking other zones. It fails if this zone knows a newer charter by then. */
-export function giving(
+export function handoverTransaction(
   view: Pick<StoreView, 'get'>,
   { version }: Charter,
   namespaces: readonly string[],
 ): Transaction {
-  const before = givenBy(view);
+  const before = handoverOf(view);
   const known = before?.version === version ? before.namespaces : [];
-  const given: Given = { version, namespaces: [...new Set([...known, ...namespaces])] };
+  const given: Handover = { version, namespaces: [...new Set([...known, ...namespaces])] };
   return {
-    compare: [unchanged(view, charterKey), unchanged(view, givenKey)],
-    success: [{ type: 'put', key: givenKey, value: JSON.stringify(given) }],
+    compare: [unchanged(view, charterKey), unchanged(view, handoverKey)],
+    success: [{ type: 'put', key: handoverKey, value: JSON.stringify(given) }],
   };
 }

@@ -7,24 +7,27 @@
 // A zone that knows version 3 or less of epoch 1 adopts epoch 2. A zone that knows version 4 has diverged, and an
 // operator must join one side to the other.
 
-import type { Charter, Recovery } from '../../../objects/federation/charter.ts';
+import type { Charter, CharterRecovery } from '../../../objects/federation/charter.ts';
 
 /** Identifies a charter. */
-export interface Stamp {
+export interface CharterStamp {
   readonly version: number;
-  readonly recoveries?: readonly Recovery[] | undefined;
+  readonly recoveries?: readonly CharterRecovery[] | undefined;
 }
 
-export const stampOf = ({ version, recoveries }: Charter): Stamp => ({
+export const stampOf = ({ version, recoveries }: Charter): CharterStamp => ({
   version,
   ...(recoveries !== undefined && { recoveries }),
 });
 
-const isSame = (one: Recovery, other: Recovery | undefined): boolean =>
+const isSame = (one: CharterRecovery, other: CharterRecovery | undefined): boolean =>
   one.zone === other?.zone && one.after === other.after && one.atMs === other.atMs;
 
 /** How the received charter `said` relates to the local charter `known`. */
-export function compareCharters(known: Stamp, said: Stamp): 'same' | 'newer' | 'older' | 'parted' {
+export function compareCharters(
+  known: CharterStamp,
+  said: CharterStamp,
+): 'same' | 'newer' | 'older' | 'parted' {
   const [ours, theirs] = [known.recoveries ?? [], said.recoveries ?? []];
   const shared = Math.min(ours.length, theirs.length);
   if (!ours.slice(0, shared).every((one, at) => isSame(one, theirs[at]))) return 'parted';

@@ -6,11 +6,11 @@
 import type { Result } from '../../../../runtime/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import type { Charter, SharedNamespace } from '../../../objects/federation/charter.ts';
-import { lawful } from './charter-validation.ts';
+import { validateCharter } from './charter-validation.ts';
 import { votingZones } from './voting-zones.ts';
 
 /** A requested change: derives the next charter from the newest one, or returns an error. */
-export type Wish = (charter: Charter) => Result<Charter>;
+export type CharterEdit = (charter: Charter) => Result<Charter>;
 
 export interface NextCharter {
   readonly charter: Charter;
@@ -19,14 +19,14 @@ export interface NextCharter {
 }
 
 /** Errors: those of the requested change, invalid, too-large. */
-export function nextCharter(base: Charter, wish: Wish): Result<NextCharter> {
+export function nextCharter(base: Charter, wish: CharterEdit): Result<NextCharter> {
   const { votersBefore, ...settled } = base;
   if (votersBefore !== undefined) {
     return ok({ charter: { ...settled, version: base.version + 1 }, isWish: false });
   }
   const wanted = wish(base);
   if (!wanted.ok) return wanted;
-  const next = lawful(successorOf(base, wanted.value));
+  const next = validateCharter(successorOf(base, wanted.value));
   return next.ok ? ok({ charter: next.value, isWish: true }) : next;
 }
 

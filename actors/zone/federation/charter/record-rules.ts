@@ -6,9 +6,9 @@
 import { charterKey, ownZoneKey } from '../../../objects/federation/charter.ts';
 import {
   confirmedKey,
-  givenKey,
-  heardPrefix,
-  silentPrefix,
+  handoverKey,
+  reachablePrefix,
+  unreachablePrefix,
 } from '../../../objects/federation/home-zone.ts';
 import type { ProposedRecord, RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { voteKey } from './vote.ts';
@@ -53,10 +53,12 @@ export const charterRules: readonly RecordRule[] = [
   ofPeers(voteKey, ({ value }, records) =>
     value === undefined && !isJoining(records) ? 'a vote is never forgotten' : undefined,
   ),
-  ofPeers(givenKey, () => undefined),
-  ofPeers(heardPrefix, ({ value }) => (value === undefined ? 'it ends with its lease' : undefined)),
+  ofPeers(handoverKey, () => undefined),
+  ofPeers(reachablePrefix, ({ value }) =>
+    value === undefined ? 'it ends with its lease' : undefined,
+  ),
   {
-    prefix: silentPrefix,
+    prefix: unreachablePrefix,
     refuse: ({ value }, { behalf }) => {
       const isDuty = behalf?.type === 'duty' && behalf.duty === CHARTER_DUTY;
       // Any peer deletes this record when the zone is reachable again or the voters change.

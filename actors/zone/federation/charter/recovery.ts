@@ -5,7 +5,7 @@ import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { silentPrefix } from '../../../objects/federation/home-zone.ts';
+import { unreachablePrefix } from '../../../objects/federation/home-zone.ts';
 import { charterSchema } from './charter-validation.ts';
 import { compareCharters } from './lineage.ts';
 import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
@@ -14,7 +14,7 @@ import { blankVote, unchanged, voteKey, voteOf } from './vote.ts';
  * Starts a new epoch with `self` as the only voter. The lost zones may have decided the charter that this zone accepted
  * last, so that charter counts as decided.
  */
-export function recovering(
+export function recoverCharter(
   view: Pick<StoreView, 'get' | 'range' | 'revision'>,
   known: Charter,
   self: string,
@@ -30,19 +30,21 @@ export function recovering(
     voters: [self],
     recoveries: [...(base.recoveries ?? []), { zone: self, after: base.version, atMs: nowMs }],
   });
-  const end = prefixEnd(silentPrefix);
+  const end = prefixEnd(unreachablePrefix);
   return {
     charter,
     transaction: {
       compare: [
         unchanged(view, charterKey),
         unchanged(view, voteKey),
-        { target: 'mod', key: silentPrefix, end, is: '<', to: view.revision() + 1 },
+        { target: 'mod', key: unreachablePrefix, end, is: '<', to: view.revision() + 1 },
       ],
       success: [
         { type: 'put', key: charterKey, value: JSON.stringify(charter) },
         blankVote(view),
-        ...view.range(silentPrefix, end).kvs.map(({ key }) => ({ type: 'delete', key }) as const),
+        ...view
+          .range(unreachablePrefix, end)
+          .kvs.map(({ key }) => ({ type: 'delete', key }) as const),
       ],
     },
   };

@@ -9,24 +9,28 @@ import { prefixEnd } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { givenBy, heardPrefix, silentPrefix } from '../../../objects/federation/home-zone.ts';
-import type { Given } from '../../../objects/federation/home-zone.ts';
-import { movedFrom } from './home-failover.ts';
-import type { Followers } from './home-failover.ts';
+import {
+  handoverOf,
+  reachablePrefix,
+  unreachablePrefix,
+} from '../../../objects/federation/home-zone.ts';
+import type { Handover } from '../../../objects/federation/home-zone.ts';
+import { moveHomesFrom } from './home-failover.ts';
+import type { MirroringZones } from './home-failover.ts';
 import { compareCharters } from './lineage.ts';
-import { isForgetful, voteOf } from './vote.ts';
+import { mayHaveLostVotes, voteOf } from './vote.ts';
 import { votingZones } from './voting-zones.ts';
 
 /** After a zone has been unreachable for this long, another zone takes over its vote. */
 const LOST_MS = 3_600_000;
 
-export interface ZoneSights {
+export interface ZoneObservations {
   readonly heard: ReadonlySet<string>;
   /** The zones whose lease has expired here. */
   readonly silent: ReadonlySet<string>;
   /** The zones whose lease expired at least an hour ago. */
   readonly lost: ReadonlySet<string>;
-  readonly given: Given | undefined;
+  readonly given: Handover | undefined;
   /** This zone. */
   readonly self: string;
   /** Whether this zone may have lost its votes. If so, it gives up its vote and is granted a new one. */
@@ -35,29 +39,29 @@ export interface ZoneSights {
 
 type Records = Pick<StoreView, 'get' | 'range'>;
 
-export function sightsIn(view: Records, nowMs: number): ZoneSights {
+export function observationsIn(view: Records, nowMs: number): ZoneObservations {
   const under = (prefix: string) =>
     view.range(prefix, prefixEnd(prefix)).kvs.map(({ key, value }) => {
       const { sinceMs } = JSON.parse(value) as { readonly sinceMs: number };
       return { zone: key.slice(prefix.length), sinceMs };
     });
-  const silent = under(silentPrefix);
+  const silent = under(unreachablePrefix);
   const names = (all: readonly { readonly zone: string }[]) => new Set(all.map(({ zone }) => zone));
   return {
-    heard: names(under(heardPrefix)),
+    heard: names(under(reachablePrefix)),
     silent: names(silent),
     lost: names(silent.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
-    given: givenBy(view),
+    given: handoverOf(view),
     self: ownZone(view) ?? '',
-    isForgetful: isForgetful(view),
+    isForgetful: mayHaveLostVotes(view),
   };
 }
 
 /** The repaired charter. Undefined if nothing needs repair, given the known mirroring progress. */
-export function bettered(
+export function nextRepair(
   charter: Charter,
-  sights: ZoneSights,
-  followers: Followers,
+  sights: ZoneObservations,
+  followers: MirroringZones,
 ): Charter | undefined {
   const isAble = (zone: string): boolean => !sights.isForgetful || zone !== sights.self;
   const heard = new Set([...sights.heard].filter(isAble));
@@ -65,7 +69,7 @@ export function bettered(
     { ...charter, voters: charter.voters.filter(isAble) },
     { ...sights, heard },
   );
-  const namespaces = movedFrom(leavingHomes(charter, sights), charter, followers);
+  const namespaces = moveHomesFrom(leavingHomes(charter, sights), charter, followers);
   const isRevoted = String(voters) !== String(charter.voters);
   const isGiven = (sights.given?.version ?? 0) >= charter.version;
   if (!isRevoted && namespaces === charter.namespaces && !isGiven) return undefined;
@@ -82,11 +86,13 @@ export function isUnfinished(view: Records): boolean {
 }
 
 /** The zones that must give up their homes: unreachable zones, and this zone while it is being drained. */
-const leavingHomes = ({ zones }: Charter, { silent, self }: ZoneSights): ReadonlySet<string> =>
-  zones[self]?.isDrained === true ? new Set([...silent, self]) : silent;
+const leavingHomes = (
+  { zones }: Charter,
+  { silent, self }: ZoneObservations,
+): ReadonlySet<string> => (zones[self]?.isDrained === true ? new Set([...silent, self]) : silent);
 
 /** Whether any namespace needs a new home zone, provided that some zone has mirrored it. */
-export function hasLeavingHome(charter: Charter, sights: ZoneSights): boolean {
+export function hasLeavingHome(charter: Charter, sights: ZoneObservations): boolean {
   const leaving = leavingHomes(charter, sights);
   return Object.values(charter.namespaces).some(({ home }) => leaving.has(home));
 }

@@ -21,9 +21,13 @@ import {
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { givenKey, silentKey, silentPrefix } from '../../../objects/federation/home-zone.ts';
+import {
+  handoverKey,
+  unreachableKey,
+  unreachablePrefix,
+} from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
-import type { Stamp } from './lineage.ts';
+import type { CharterStamp } from './lineage.ts';
 
 export const voteKey = `${zonesPrefix}vote`;
 
@@ -55,7 +59,7 @@ interface Vote {
 }
 
 export type VoteRequest =
-  | { readonly type: 'prepare'; readonly ballot: Ballot; readonly base: Stamp }
+  | { readonly type: 'prepare'; readonly ballot: Ballot; readonly base: CharterStamp }
   | ({ readonly type: 'accept'; readonly ballot: Ballot; readonly base: Charter } & Proposal)
   | { readonly type: 'learn'; readonly charter: Charter };
 
@@ -98,7 +102,7 @@ export const blankVote = (view: Pick<StoreView, 'get'>): Operation =>
   } satisfies Vote);
 
 /** Whether this zone may have lost its votes. If so, neither its vote nor its lease responses count. */
-export function isForgetful(view: Pick<StoreView, 'get'>): boolean {
+export function mayHaveLostVotes(view: Pick<StoreView, 'get'>): boolean {
   const vote = voteOf(view);
   return vote !== undefined && vote.log !== epochOf(view);
 }
@@ -123,9 +127,9 @@ export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   if (request.type === 'learn') return learn(view, known, request.charter);
   const { base, ballot } = request;
   const relation = compareCharters(known, base);
-  if (relation === 'parted') return unable(PARTED);
+  if (relation === 'parted') return unable(DIVERGED);
   if (relation === 'older') return { answer: { type: 'behind', known } };
-  if (isForgetful(view)) return unable(FORGETFUL);
+  if (mayHaveLostVotes(view)) return unable(VOTES_LOST);
   const vote = voteOf(view);
   if (request.type === 'accept') {
     const { by, charter } = request;
@@ -142,33 +146,33 @@ export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   };
 }
 
-const FORGETFUL = 'its log was recovered, and may lack its last votes';
-const PARTED = 'it went on by itself while others did, too: join one side to the other';
+const VOTES_LOST = 'its log was recovered, and may lack its last votes';
+const DIVERGED = 'it went on by itself while others did, too: join one side to the other';
 const unable = (why: string): VoteDecision => ({ answer: { type: 'unable', why } });
 const outbid = ({ promised }: Vote): VoteDecision => ({ answer: { type: 'outbid', promised } });
 
 /** Whether the voters have changed, which invalidates what this zone observed of other zones under the old voters. */
-export const isRevoted = (known: Charter, next: Charter): boolean =>
+export const haveVotersChanged = (known: Charter, next: Charter): boolean =>
   next.version > known.version + 1 || String(next.voters) !== String(known.voters);
 
 function learn(view: Records, known: Charter, charter: Charter): VoteDecision {
   const relation = compareCharters(known, charter);
-  if (relation === 'parted') return unable(PARTED);
+  if (relation === 'parted') return unable(DIVERGED);
   if (relation === 'older') return { answer: { type: 'behind', known } };
   if (relation === 'same') return { answer: { type: 'learnt' } };
-  return { answer: { type: 'learnt' }, transaction: learning(view, known, charter) };
+  return { answer: { type: 'learnt' }, transaction: learnTransaction(view, known, charter) };
 }
 
 /** Records a decided charter. When the voters change, this zone forgets which zones it considered unreachable. */
-function learning(view: Records, known: Charter, charter: Charter): Transaction {
-  const end = prefixEnd(silentPrefix);
-  const silent = isRevoted(known, charter) ? view.range(silentPrefix, end).kvs : [];
-  const noneCame = { target: 'mod', key: silentPrefix, end, is: '<' } as const;
-  const doomed = [...silent.map(({ key }) => key), givenKey].filter(
+function learnTransaction(view: Records, known: Charter, charter: Charter): Transaction {
+  const end = prefixEnd(unreachablePrefix);
+  const silent = haveVotersChanged(known, charter) ? view.range(unreachablePrefix, end).kvs : [];
+  const noneCame = { target: 'mod', key: unreachablePrefix, end, is: '<' } as const;
+  const doomed = [...silent.map(({ key }) => key), handoverKey].filter(
     (key) => view.get(key) !== undefined,
   );
   const voting = [...charter.voters, ...(charter.votersBefore ?? [])];
-  const beginsAnew = isForgetful(view) && !voting.includes(ownZone(view) ?? '');
+  const beginsAnew = mayHaveLostVotes(view) && !voting.includes(ownZone(view) ?? '');
   return {
     compare: [
       unchanged(view, charterKey),
@@ -184,7 +188,7 @@ function learning(view: Records, known: Charter, charter: Charter): Transaction 
 }
 
 /** The zones that lose a home without having handed it over. */
-export function bereaved(base: Charter, { by, charter }: Proposal): readonly string[] {
+export function zonesLosingHomes(base: Charter, { by, charter }: Proposal): readonly string[] {
   const lost = Object.entries(base.namespaces).filter(([namespace, { home }]) => {
     const next = Object.hasOwn(charter.namespaces, namespace)
       ? charter.namespaces[namespace]
@@ -201,19 +205,20 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
     return unable('it was asked to accept a charter that does not follow the one before');
   }
   const isBehind = base.version !== known.version || base.epoch !== known.epoch;
-  const taken = bereaved(base, accepted);
+  const taken = zonesLosingHomes(base, accepted);
   const heard = taken.filter(
-    (zone) => (isBehind && isRevoted(known, base)) || view.get(silentKey(zone)) === undefined,
+    (zone) =>
+      (isBehind && haveVotersChanged(known, base)) || view.get(unreachableKey(zone)) === undefined,
   );
   if (heard.length > 0) return { answer: { type: 'heard', zones: heard } };
-  const also = isBehind ? learning(view, known, base) : undefined;
+  const also = isBehind ? learnTransaction(view, known, base) : undefined;
   return {
     answer: { type: 'accepted' },
     transaction: {
       compare: [
         unchanged(view, voteKey),
         ...(also?.compare ?? [unchanged(view, charterKey)]),
-        ...taken.map((zone) => unchanged(view, silentKey(zone))),
+        ...taken.map((zone) => unchanged(view, unreachableKey(zone))),
       ],
       success: [
         ...(also?.success ?? []),

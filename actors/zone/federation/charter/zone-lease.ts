@@ -7,15 +7,15 @@
 import type { StoreView, Transaction } from '../../../../consensus/index.ts';
 import { charterKey, charterOf } from '../../../objects/federation/charter.ts';
 import type { Charter } from '../../../objects/federation/charter.ts';
-import { heardKey, silentKey } from '../../../objects/federation/home-zone.ts';
+import { reachableKey, unreachableKey } from '../../../objects/federation/home-zone.ts';
 import { compareCharters } from './lineage.ts';
-import type { Stamp } from './lineage.ts';
-import { isForgetful, isRevoted, unchanged, voteOf } from './vote.ts';
+import type { CharterStamp } from './lineage.ts';
+import { mayHaveLostVotes, haveVotersChanged, unchanged, voteOf } from './vote.ts';
 
 export const ZONE_LEASE_MS = 30_000;
-export const ZONE_RENEWAL_MS = 8_000;
+export const ZONE_RENEWAL_INTERVAL_MS = 8_000;
 /** The fraction of the lease duration that the holder relies on, to allow for clock drift. */
-const SURE_PART = 0.9;
+const SAFE_LEASE_FRACTION = 0.9;
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -28,9 +28,9 @@ export interface LeaseAnswer {
 }
 
 /** Call this after the renewal. Undefined if this zone has diverged from the holder, or may have lost its votes. */
-export function leaseAnswer(view: Records, holder: Stamp): LeaseAnswer | undefined {
+export function leaseAnswer(view: Records, holder: CharterStamp): LeaseAnswer | undefined {
   const known = charterOf(view);
-  if (known === undefined || isForgetful(view)) return undefined;
+  if (known === undefined || mayHaveLostVotes(view)) return undefined;
   const relation = compareCharters(holder, known);
   if (relation === 'parted') return undefined;
   const accepted = voteOf(view)?.accepted?.charter;
@@ -44,39 +44,43 @@ export function leaseAnswer(view: Records, holder: Stamp): LeaseAnswer | undefin
  * that charter may name another home zone.
  */
 export const sureUntilMs = (askedAtMs: number, answer: LeaseAnswer, known: Charter) =>
-  answer.newest > known.version ? undefined : askedAtMs + ZONE_LEASE_MS * SURE_PART;
+  answer.newest > known.version ? undefined : askedAtMs + ZONE_LEASE_MS * SAFE_LEASE_FRACTION;
 
 /** The transaction to write when a zone becomes reachable, for the first time or again. */
-export const hearing = (
+export const markReachable = (
   view: Records,
   zone: string,
   lease: number,
   nowMs: number,
 ): Transaction => ({
-  compare: [unchanged(view, heardKey(zone)), unchanged(view, silentKey(zone))],
+  compare: [unchanged(view, reachableKey(zone)), unchanged(view, unreachableKey(zone))],
   success: [
-    { type: 'put', key: heardKey(zone), value: JSON.stringify({ sinceMs: nowMs }), lease },
-    ...(view.get(silentKey(zone)) === undefined
+    { type: 'put', key: reachableKey(zone), value: JSON.stringify({ sinceMs: nowMs }), lease },
+    ...(view.get(unreachableKey(zone)) === undefined
       ? []
-      : [{ type: 'delete', key: silentKey(zone) } as const]),
+      : [{ type: 'delete', key: unreachableKey(zone) } as const]),
   ],
 });
 
 /** Since when the duty has been watching for expired leases. The watch restarts when the voters change. */
-export interface Watch {
+export interface LeaseWatch {
   readonly charter: Charter;
   readonly sinceMs: number;
 }
 
-export const watchOn = (watch: Watch | undefined, charter: Charter, nowMs: number): Watch =>
-  watch === undefined || isRevoted(watch.charter, charter)
+export const watchOn = (
+  watch: LeaseWatch | undefined,
+  charter: Charter,
+  nowMs: number,
+): LeaseWatch =>
+  watch === undefined || haveVotersChanged(watch.charter, charter)
     ? { charter, sinceMs: nowMs }
     : { charter, sinceMs: watch.sinceMs };
 
 /** The zones whose lease has expired here, after a full lease duration of watching. */
-export function fallenSilent(
+export function newlyUnreachable(
   view: Records,
-  { charter, sinceMs }: Watch,
+  { charter, sinceMs }: LeaseWatch,
   self: string,
   nowMs: number,
 ): readonly string[] {
@@ -84,13 +88,15 @@ export function fallenSilent(
   return Object.keys(charter.zones).filter(
     (zone) =>
       zone !== self &&
-      view.get(heardKey(zone)) === undefined &&
-      view.get(silentKey(zone)) === undefined,
+      view.get(reachableKey(zone)) === undefined &&
+      view.get(unreachableKey(zone)) === undefined,
   );
 }
 
 /** Marks a zone unreachable. The transaction commits only under the charter that was current during the watch. */
-export const silencing = (view: Records, zone: string, nowMs: number): Transaction => ({
-  compare: [charterKey, heardKey(zone), silentKey(zone)].map((key) => unchanged(view, key)),
-  success: [{ type: 'put', key: silentKey(zone), value: JSON.stringify({ sinceMs: nowMs }) }],
+export const markUnreachable = (view: Records, zone: string, nowMs: number): Transaction => ({
+  compare: [charterKey, reachableKey(zone), unreachableKey(zone)].map((key) =>
+    unchanged(view, key),
+  ),
+  success: [{ type: 'put', key: unreachableKey(zone), value: JSON.stringify({ sinceMs: nowMs }) }],
 });

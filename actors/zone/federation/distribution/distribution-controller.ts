@@ -16,53 +16,53 @@ import {
 } from '../../../objects/federation/charter.ts';
 import type { Sharing } from '../../../objects/federation/charter.ts';
 import { templateClaims } from '../../../objects/federation/claim-zones.ts';
-import { ASKED_LIMIT } from '../../../objects/federation/capacity-offers.ts';
-import type { OfferQuestion } from '../../../objects/federation/capacity-offers.ts';
+import { OFFER_REPLICAS_LIMIT } from '../../../objects/federation/capacity-offers.ts';
+import type { OfferRequest } from '../../../objects/federation/capacity-offers.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import {
   sharedNameOf,
-  sharesKey,
-  sharesOf,
-  sharesPrefix,
-  standingsPrefix,
+  distributionKey,
+  distributionOf,
+  distributionPrefix,
+  failoverStatesPrefix,
 } from '../../../objects/federation/zone-records.ts';
-import type { SharedName, Shares } from '../../../objects/federation/zone-records.ts';
+import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { OfferBook } from './offer-cache.ts';
+import type { OfferCache } from './offer-cache.ts';
 import { confinedTo, decidePinned, firstZone, pinCompares, pinOf } from './pinning.ts';
-import { decideShares, isUnsettled } from './replica-distribution.ts';
-import type { ShareWish } from './replica-distribution.ts';
+import { decideDistribution, isUnsettled } from './replica-distribution.ts';
+import type { DistributionRequest } from './replica-distribution.ts';
 
-export const SHARES_DUTY = 'zone-shares';
+export const DISTRIBUTION_DUTY = 'zone-shares';
 
 /** The minimum number of zones with a replica, unless the namespace's Placement says otherwise. */
 const AT_LEAST = 2;
 /** Replicas that are not ready after this time may not fit in their zone. */
 const STUCK_MS = 30_000;
 /** How often zones are asked for new offers while replicas wait for capacity or budget. */
-const ASK_AGAIN_MS = 60_000;
+const OFFER_RETRY_MS = 60_000;
 
 type Records = Pick<StoreView, 'get' | 'range' | 'revision'>;
 
 /** The hourly cost of all replicas in a namespace, at the prices that applied when they were distributed. */
 function spentIn(records: Records, namespace: string): number {
-  const prefix = `${sharesPrefix}${namespace}/`;
+  const prefix = `${distributionPrefix}${namespace}/`;
   return records
     .range(prefix, prefixEnd(prefix))
-    .kvs.map(({ value }) => JSON.parse(value) as Shares)
+    .kvs.map(({ value }) => JSON.parse(value) as ReplicaDistribution)
     .flatMap(({ copies, prices = {} }) =>
       Object.entries(copies).map(([zone, count]) => count * (prices[zone] ?? 0)),
     )
     .reduce((sum, cost) => sum + cost, 0);
 }
 
-function wishFor(
+function requestFor(
   view: ObjectView,
   records: Records,
   { self, among: all, leaving = [] }: Sharing,
   { metadata, spec }: Stored<'Deployment'>,
-): ShareWish {
+): DistributionRequest {
   const { namespace = '' } = metadata ?? {};
   const among = all.filter((zone) => !leaving.includes(zone));
   const placement = view.get('Placement', namespace, PLACEMENT_NAME)?.spec ?? {};
@@ -77,7 +77,7 @@ function wishFor(
     !['silent', 'drained'].includes(absences.get(zone)?.state ?? '');
   const { replicas = 1 } = spec ?? {};
   // Ask for enough to know how many fit after the reserve is subtracted.
-  const asked = Math.min(ASKED_LIMIT, Math.max(1, Math.ceil(replicas * 1.2)));
+  const asked = Math.min(OFFER_REPLICAS_LIMIT, Math.max(1, Math.ceil(replicas * 1.2)));
   return {
     replicas,
     atLeast,
@@ -105,7 +105,7 @@ const unpaidNote = (about: Stored<'Deployment'>, unpaid: number): Note => ({
 function reconcile(
   view: ObjectView,
   records: Records,
-  book: OfferBook,
+  book: OfferCache,
   key: string,
   { nowMs }: Moment,
 ): Plan {
@@ -113,36 +113,36 @@ function reconcile(
   const { namespace, name } = shared;
   const sharing = sharingOf(records, namespace);
   if (sharing?.isHome === false) return NO_PLAN;
-  const known = sharesOf(records, shared);
+  const known = distributionOf(records, shared);
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined || sharing === undefined) {
     return known === undefined
       ? NO_PLAN
       : {
           writes: [],
-          also: { compare: [], success: [{ type: 'delete', key: sharesKey(shared) }] },
+          also: { compare: [], success: [{ type: 'delete', key: distributionKey(shared) }] },
         };
   }
   const { spec, status, metadata } = deployment;
   // Replicas that ran before the namespace was shared stay here.
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
-  const unpinned = wishFor(view, records, sharing, deployment);
+  const unpinned = requestFor(view, records, sharing, deployment);
   const pin = pinOf(view, records, deployment);
   const wish =
     pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
   const isWaiting = (status?.availableReplicas ?? 0) < wish.replicas;
-  const requeueAfterMs = isWaiting ? ASK_AGAIN_MS : undefined;
+  const requeueAfterMs = isWaiting ? OFFER_RETRY_MS : undefined;
   const isNew =
     known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, wish);
   if (!isNew && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
-  const question = questionFor(deployment, wish.market.asked);
+  const question = offerRequestFor(deployment, wish.market.asked);
   const offers = book.read(question, wish.market.zones);
   if (offers === undefined) return NO_PLAN;
   const offered = { ...wish, market: { ...wish.market, offers } };
   const before = known ?? { copies: { [sharing.self]: here } };
   const { unpaid, ...division } =
     pin === undefined
-      ? decideShares(before, offered)
+      ? decideDistribution(before, offered)
       : decidePinned(
           before,
           offered,
@@ -151,7 +151,7 @@ function reconcile(
             : { ...pin, zones: [firstZone(view, records, deployment, offered)] },
         );
   const sharesFor = (generation: number): string =>
-    JSON.stringify({ generation, ...division } satisfies Shares);
+    JSON.stringify({ generation, ...division } satisfies ReplicaDistribution);
   if (known !== undefined && sharesFor(known.generation) === JSON.stringify(known)) {
     return { writes: [], requeueAfterMs };
   }
@@ -160,14 +160,17 @@ function reconcile(
     writes: [],
     also: {
       compare: pin === undefined ? [] : pinCompares(records, namespace),
-      success: [{ type: 'put', key: sharesKey(shared), value }],
+      success: [{ type: 'put', key: distributionKey(shared), value }],
     },
     notes: unpaid > 0 ? [unpaidNote(deployment, unpaid)] : [],
-    requeueAfterMs: ASK_AGAIN_MS,
+    requeueAfterMs: OFFER_RETRY_MS,
   };
 }
 
-const questionFor = ({ metadata, spec }: Stored<'Deployment'>, count: number): OfferQuestion => ({
+const offerRequestFor = (
+  { metadata, spec }: Stored<'Deployment'>,
+  count: number,
+): OfferRequest => ({
   namespace: metadata?.namespace ?? '',
   name: metadata?.name ?? '',
   template: { ...spec?.template },
@@ -177,7 +180,7 @@ const questionFor = ({ metadata, spec }: Stored<'Deployment'>, count: number): O
 /** The Deployments of shared namespaces, and deleted Deployments that still have a distribution record. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const namespaces = Object.keys(charterOf(records)?.namespaces ?? {});
-  const { kvs } = records.range(sharesPrefix, prefixEnd(sharesPrefix));
+  const { kvs } = records.range(distributionPrefix, prefixEnd(distributionPrefix));
   return [
     ...namespaces.flatMap((namespace) => keysIn(view, namespace)),
     ...kvs.flatMap(({ key }) => {
@@ -196,11 +199,11 @@ const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] 
     .filter((deployment) => templateClaims(deployment).length > 0)
     .map(({ metadata }) => workKey(namespace, metadata?.name));
 
-export const sharesController = (
+export const distributionController = (
   store: Pick<Store, 'view' | 'watch'>,
-  book: OfferBook,
+  book: OfferCache,
 ): Controller => ({
-  name: SHARES_DUTY,
+  name: DISTRIBUTION_DUTY,
   writes: {},
   kinds: ['Deployment', 'Placement', 'PersistentVolumeClaim'],
   keysOf: ({ kind, key }, view) => {
@@ -212,7 +215,7 @@ export const sharesController = (
     const stopRecords = watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
       events: (events) => {
         const isConcerned = events.some(
-          ({ kv }) => kv.key === charterKey || kv.key.startsWith(standingsPrefix),
+          ({ kv }) => kv.key === charterKey || kv.key.startsWith(failoverStatesPrefix),
         );
         if (isConcerned) all();
       },

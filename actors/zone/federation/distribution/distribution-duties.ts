@@ -2,23 +2,24 @@
 
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
-import { createOfferBook } from './offer-cache.ts';
-import type { OfferParts } from './offer-cache.ts';
+import { createOfferCache } from './offer-cache.ts';
+import type { OfferDependencies } from './offer-cache.ts';
 import { servingController } from './serving-controller.ts';
-import { sharesController } from './distribution-controller.ts';
-import { standingsDuty } from './zone-failover-actor.ts';
-import type { StandingsParts } from './zone-failover-actor.ts';
-import { whileTied } from '../while-federated.ts';
+import { distributionController } from './distribution-controller.ts';
+import { zoneFailoverDuty } from './zone-failover-actor.ts';
+import type { ZoneFailoverDependencies } from './zone-failover-actor.ts';
+import { whileFederated } from '../while-federated.ts';
 
-export type SharesParts = StandingsParts & Omit<OfferParts, 'records'>;
+export type DistributionDependencies = ZoneFailoverDependencies &
+  Omit<OfferDependencies, 'records'>;
 
-export function sharesDuties(parts: SharesParts): readonly DutyDefinition[] {
+export function distributionDuties(parts: DistributionDependencies): readonly DutyDefinition[] {
   const { store, objects } = parts;
-  const book = createOfferBook({ ...parts, records: store.view });
-  const controllers = [sharesController(store, book), servingController(store)];
-  const need = whileTied(store);
+  const book = createOfferCache({ ...parts, records: store.view });
+  const controllers = [distributionController(store, book), servingController(store)];
+  const need = whileFederated(store);
   return [
     ...controllers.map((controller) => ({ ...controllerDuty(controller, objects), need })),
-    standingsDuty(parts),
+    zoneFailoverDuty(parts),
   ];
 }

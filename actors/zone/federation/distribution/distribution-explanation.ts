@@ -4,11 +4,11 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import { divide } from '../../../objects/federation/local-replicas.ts';
-import { countsOf, sharesOf } from '../../../objects/federation/zone-records.ts';
-import type { Shares } from '../../../objects/federation/zone-records.ts';
-import { grown } from './even-distribution.ts';
-import type { Copies } from './even-distribution.ts';
+import { divideReplicas } from '../../../objects/federation/local-replicas.ts';
+import { countsOf, distributionOf } from '../../../objects/federation/zone-records.ts';
+import type { ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import { growEvenly } from './even-distribution.ts';
+import type { ReplicaCounts } from './even-distribution.ts';
 import { moveOf } from './zone-loss-forecast.ts';
 
 export interface ZoneShare {
@@ -19,10 +19,10 @@ export interface ZoneShare {
   /** The hourly price of one replica. */
   readonly price?: number;
   /** How many more replicas each other zone runs if this zone is lost. */
-  readonly ifLost: Copies;
+  readonly ifLost: ReplicaCounts;
 }
 
-export interface ShareExplanation {
+export interface DistributionExplanation {
   readonly summary: string;
   readonly zones: readonly ZoneShare[];
 }
@@ -30,30 +30,30 @@ export interface ShareExplanation {
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 const priceText = (price: number): string => String(Number(price.toPrecision(2)));
 
-function costText({ copies, prices = {} }: Shares): string {
-  const costOf = (all: Copies): number =>
+function costText({ copies, prices = {} }: ReplicaDistribution): string {
+  const costOf = (all: ReplicaCounts): number =>
     sum(Object.entries(all).map(([zone, count]) => count * (prices[zone] ?? 0)));
-  const even = grown({}, Object.keys(copies), sum(Object.values(copies)));
+  const even = growEvenly({}, Object.keys(copies), sum(Object.values(copies)));
   return `, for ${priceText(costOf(copies))} an hour; even shares would cost ${priceText(costOf(even))}`;
 }
 
 /** Undefined for a Deployment that only this zone has. */
-export function explainShares(
+export function explainDistribution(
   records: Pick<StoreView, 'get'>,
   { metadata, spec }: Stored<'Deployment'>,
-): ShareExplanation | undefined {
+): DistributionExplanation | undefined {
   const { namespace = '', name = '' } = metadata ?? {};
   const sharing = sharingOf(records, namespace);
   if (sharing === undefined) return undefined;
   const shared = { resource: 'deployments', namespace, name } as const;
-  const shares = sharesOf(records, shared);
+  const shares = distributionOf(records, shared);
   if (shares === undefined) {
     const summary = `It waits until zone ${sharing.home}, which writes its namespace, has shared its copies out.`;
     return { summary, zones: [] };
   }
   const names = Object.keys(shares.copies);
   const absences = absencesOf(records, names);
-  const division = divide(shares, ownZone(records) ?? '', absences);
+  const division = divideReplicas(shares, ownZone(records) ?? '', absences);
   const zones = names.map((zone): ZoneShare => {
     const price = shares.prices?.[zone];
     return {

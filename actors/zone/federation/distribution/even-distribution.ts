@@ -2,9 +2,9 @@
 // other replica.
 
 /** Replica counts by zone. */
-export type Copies = Readonly<Record<string, number>>;
+export type ReplicaCounts = Readonly<Record<string, number>>;
 
-const NONE: Copies = {};
+const NONE: ReplicaCounts = {};
 
 /** The greatest number in [`low`, `high`) for which the predicate holds. It must hold for `low`. */
 function greatest(low: number, high: number, holds: (value: number) => boolean): number {
@@ -18,8 +18,8 @@ function greatest(low: number, high: number, holds: (value: number) => boolean):
 }
 
 /** What counts towards a zone's total besides its replicas, and how many more replicas a zone can take. */
-export interface Surroundings {
-  readonly beside?: Copies;
+export interface DistributionConstraints {
+  readonly beside?: ReplicaCounts;
   readonly roomIn?: (zone: string) => number;
 }
 
@@ -27,12 +27,12 @@ export interface Surroundings {
  * Adds replicas to these zones as evenly as possible. On a tie, the first zone gets more. If no zone has capacity,
  * fewer are added.
  */
-export function grown(
-  copies: Copies,
+export function growEvenly(
+  copies: ReplicaCounts,
   zones: readonly string[],
   added: number,
-  { beside = NONE, roomIn = () => Infinity }: Surroundings = {},
-): Copies {
+  { beside = NONE, roomIn = () => Infinity }: DistributionConstraints = {},
+): ReplicaCounts {
   if (zones.length === 0 || added <= 0) return copies;
   const heightOf = (zone: string): number => (copies[zone] ?? 0) + (beside[zone] ?? 0);
   const heights = zones.map(heightOf);
@@ -53,12 +53,12 @@ export function grown(
 }
 
 /** Removes replicas as evenly as possible. On a tie, the last zone loses more. */
-export function shrunk(
-  copies: Copies,
+export function shrinkEvenly(
+  copies: ReplicaCounts,
   zones: readonly string[],
   taken: number,
-  { beside = NONE }: Pick<Surroundings, 'beside'> = {},
-): Copies {
+  { beside = NONE }: Pick<DistributionConstraints, 'beside'> = {},
+): ReplicaCounts {
   const has = (zone: string): number => copies[zone] ?? 0;
   const takenFrom = (zone: string, level: number): number =>
     Math.max(0, Math.min(has(zone), has(zone) + (beside[zone] ?? 0) - level));

@@ -5,34 +5,35 @@ import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
-import { divide } from '../../../objects/federation/local-replicas.ts';
-import { coveringOrder } from '../../../objects/federation/failover-order.ts';
-import { countsOf, sharesOf } from '../../../objects/federation/zone-records.ts';
+import { divideReplicas } from '../../../objects/federation/local-replicas.ts';
+import { failoverOrder } from '../../../objects/federation/failover-order.ts';
+import { countsOf, distributionOf } from '../../../objects/federation/zone-records.ts';
 import { freeMillis } from './free-capacity.ts';
-import type { CoveredWorkload } from './staged-failover.ts';
+import type { FailedOverWorkload } from './staged-failover.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-export interface Covering {
-  readonly workloads: readonly CoveredWorkload[];
+export interface FailoverLoad {
+  readonly workloads: readonly FailedOverWorkload[];
   /** How many pods of their size fit in a tenth of the free capacity. */
   readonly tenth: number;
 }
 
-export function coveredFor(view: ObjectView, records: Records, zone: string): Covering {
+export function failedOverFrom(view: ObjectView, records: Records, zone: string): FailoverLoad {
   let milliCpus = 0;
   let pods = 0;
   const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
     const self = sharingOf(records, namespace)?.self;
     if (self === undefined) return [];
-    return view.list('Deployment', namespace).flatMap((deployment): CoveredWorkload[] => {
+    return view.list('Deployment', namespace).flatMap((deployment): FailedOverWorkload[] => {
       const { name = '' } = deployment.metadata ?? {};
       const shared = { resource: 'deployments', namespace, name } as const;
-      const shares = sharesOf(records, shared);
+      const shares = distributionOf(records, shared);
       if (shares === undefined) return [];
       const absences = new Map(absencesOf(records, Object.keys(shares.copies)));
       const copiesWhile = (covered: number): number =>
-        divide(shares, self, absences.set(zone, { state: 'silent', covered })).get(self) ?? 0;
+        divideReplicas(shares, self, absences.set(zone, { state: 'silent', covered })).get(self) ??
+        0;
       const own = copiesWhile(0);
       const copies = copiesWhile(1) - own;
       if (copies === 0) return [];
@@ -40,7 +41,7 @@ export function coveredFor(view: ObjectView, records: Records, zone: string): Co
       milliCpus += copies * cpuMillis;
       pods += copies;
       const ready = (countsOf(records, self, shared)?.ready ?? 0) - own;
-      const order = coveringOrder(view, deployment);
+      const order = failoverOrder(view, deployment);
       return [{ order, copies, ready: Math.max(0, Math.min(copies, ready)) }];
     });
   });

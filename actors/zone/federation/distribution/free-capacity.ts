@@ -1,7 +1,7 @@
 // Unreserved CPU capacity, in this zone and in others.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { nodeAllocatable } from '../../../kinds/core/node-status.ts';
 import {
   allocated,
@@ -24,8 +24,8 @@ export const freeMillis = (view: ObjectView, records: Records): number =>
     .reduce((sum, free) => sum + free, 0);
 
 /** The free capacity that each zone has reported; undefined for a zone that has not reported. */
-export const freeRoom =
-  (view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) =>
+export const freeCapacity =
+  (view: ObjectView, records: Records, ties: Pick<FederationLinks, 'zones'>) =>
   (zone: string): number | undefined =>
     zone === ownZone(records)
       ? freeMillis(view, records)

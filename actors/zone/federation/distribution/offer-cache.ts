@@ -1,50 +1,53 @@
 // Requests capacity offers from zones and caches them, so that the distribution controller can read them.
 
-import { askZone, answerZone } from '../../../../mesh/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import { requestFromZone, respondToZone } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
-import { offer, offerQuestion } from '../../../objects/federation/capacity-offers.ts';
-import type { Offer, OfferQuestion } from '../../../objects/federation/capacity-offers.ts';
+import { offer, offerRequest } from '../../../objects/federation/capacity-offers.ts';
+import type { Offer, OfferRequest } from '../../../objects/federation/capacity-offers.ts';
 
 /** A zone that does not respond within this time gets no new replicas for now. */
-const ANSWER_MS = 3_000;
+const OFFER_TIMEOUT_MS = 3_000;
 /** How long offers are cached. */
-const GOOD_MS = 30_000;
+const OFFER_TTL_MS = 30_000;
 
-export interface OfferParts {
+export interface OfferDependencies {
   readonly records: Pick<StoreView, 'get'>;
-  readonly ties: Pick<Ties, 'open' | 'handle'>;
+  readonly ties: Pick<FederationLinks, 'open' | 'handle'>;
   readonly clock: Clock;
   /** This zone's offer. Throws for an invalid pod template. */
-  readonly offerHere: (question: OfferQuestion) => Offer;
+  readonly offerHere: (question: OfferRequest) => Offer;
 }
 
 export type Offers = ReadonlyMap<string, Offer>;
 
-export interface OfferBook {
+export interface OfferCache {
   /** The offers of the zones that responded; undefined while requests are in flight. */
-  readonly read: (question: OfferQuestion, zones: readonly string[]) => Offers | undefined;
+  readonly read: (question: OfferRequest, zones: readonly string[]) => Offers | undefined;
   /**
    * Calls the listener with the request once all zones have responded or timed out. Returns a function that
    * unsubscribes.
    */
-  readonly onAnswers: (told: (question: OfferQuestion) => void) => () => void;
+  readonly onAnswers: (told: (question: OfferRequest) => void) => () => void;
 }
 
-export function createOfferBook(parts: OfferParts): OfferBook {
+export function createOfferCache(parts: OfferDependencies): OfferCache {
   const { records, clock } = parts;
   const pages = new Map<string, { offers?: Offers }>();
-  const listeners = new Set<(question: OfferQuestion) => void>();
+  const listeners = new Set<(question: OfferRequest) => void>();
 
-  const ask = async (question: OfferQuestion, zone: string): Promise<Offer | undefined> => {
+  const ask = async (question: OfferRequest, zone: string): Promise<Offer | undefined> => {
     if (zone === ownZone(records)) return answerHere(parts, question);
     const asked = { zone, service: 'offer', ask: question, answer: offer } as const;
-    const answered = await askZone(parts.ties, clock, { ...asked, withinMs: ANSWER_MS });
+    const answered = await requestFromZone(parts.ties, clock, {
+      ...asked,
+      withinMs: OFFER_TIMEOUT_MS,
+    });
     return answered.ok ? answered.value : undefined;
   };
-  const askAll = async (question: OfferQuestion, zones: readonly string[]): Promise<Offers> => {
+  const askAll = async (question: OfferRequest, zones: readonly string[]): Promise<Offers> => {
     const answers = await Promise.all(zones.map((zone) => ask(question, zone)));
     return new Map(
       zones.flatMap((zone, at) => (answers[at] === undefined ? [] : [[zone, answers[at]]])),
@@ -60,7 +63,7 @@ export function createOfferBook(parts: OfferParts): OfferBook {
       pages.set(title, page);
       void askAll(question, zones).then((offers) => {
         page.offers = offers;
-        clock.setTimer(GOOD_MS, () => pages.delete(title));
+        clock.setTimer(OFFER_TTL_MS, () => pages.delete(title));
         listeners.forEach((told) => told(question));
       });
       return undefined;
@@ -73,8 +76,8 @@ export function createOfferBook(parts: OfferParts): OfferBook {
 }
 
 function answerHere(
-  { offerHere }: Pick<OfferParts, 'offerHere'>,
-  question: OfferQuestion,
+  { offerHere }: Pick<OfferDependencies, 'offerHere'>,
+  question: OfferRequest,
 ): Offer | undefined {
   try {
     return offerHere(question);
@@ -87,10 +90,10 @@ function answerHere(
  * Answers offer requests from any federated zone, because a home zone may ask before this zone has learned that it is
  * one. Returns a function that stops answering.
  */
-export const answerOffers = (parts: Pick<OfferParts, 'ties' | 'offerHere'>): (() => void) =>
+export const answerOffers = (parts: Pick<OfferDependencies, 'ties' | 'offerHere'>): (() => void) =>
   parts.ties.handle('offer', (_from, header, stream) => {
-    const question = offerQuestion.safeParse(header);
+    const question = offerRequest.safeParse(header);
     const answer = question.success ? answerHere(parts, question.data) : undefined;
     if (answer === undefined) stream.destroy();
-    else answerZone(stream, answer);
+    else respondToZone(stream, answer);
   });

@@ -2,13 +2,13 @@
 
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
 import type { Offer, Tranche } from '../../../objects/federation/capacity-offers.ts';
-import { grown, shrunk } from './even-distribution.ts';
-import type { Copies } from './even-distribution.ts';
+import { growEvenly, shrinkEvenly } from './even-distribution.ts';
+import type { ReplicaCounts } from './even-distribution.ts';
 
 /** The fraction of a zone's free capacity that is reserved for replicas of lost zones. */
-const KEPT_PART = 0.1;
+const RESERVED_FRACTION = 0.1;
 
-export interface Market {
+export interface CapacityOffers {
   readonly prefer: 'cheapest' | 'even' | 'order';
   /** The zones that accept replicas, in order of preference. */
   readonly zones: readonly string[];
@@ -21,20 +21,20 @@ export interface Market {
 }
 
 /** How many more replicas a zone accepts. A zone that accepts all requested replicas is assumed to fit more. */
-export function roomIn({ offers, asked }: Market, zone: string, kept = 0): number {
+export function capacityIn({ offers, asked }: CapacityOffers, zone: string, kept = 0): number {
   if (offers === undefined) return Infinity;
   const fits = countOf(offers.get(zone)?.fits ?? []);
   return fits >= asked ? Infinity : Math.floor(fits * (1 - kept));
 }
 
 /** The hourly price of the next replica in the zone; undefined if unknown. */
-export function priceIn({ offers }: Market, zone: string): number | undefined {
+export function priceIn({ offers }: CapacityOffers, zone: string): number | undefined {
   const offer = offers?.get(zone);
   return offer?.fits[0]?.price ?? offer?.runs.at(-1)?.price;
 }
 
 /** Whether to distribute evenly. Without any prices, no zone is cheaper than another. */
-export const isLevel = ({ prefer, offers }: Market): boolean =>
+export const isEven = ({ prefer, offers }: CapacityOffers): boolean =>
   prefer === 'even' ||
   (prefer === 'cheapest' && ![...(offers?.values() ?? [])].some(({ isPriced }) => isPriced));
 
@@ -42,10 +42,15 @@ interface Slot extends Tranche {
   readonly zone: string;
 }
 
-/** What remains of a zone's offer after it has been given `taken` replicas. */
-function slotsIn(market: Market, zone: string, room: number, taken: number): readonly Slot[] {
+/** What remains of a zone's offer after it has been given `removeReplicas` replicas. */
+function slotsIn(
+  market: CapacityOffers,
+  zone: string,
+  room: number,
+  removeReplicas: number,
+): readonly Slot[] {
   const fits = market.offers?.get(zone)?.fits ?? [];
-  let [skip, left] = [taken, Math.max(0, room - taken)];
+  let [skip, left] = [removeReplicas, Math.max(0, room - removeReplicas)];
   const slots = fits.map((tranche, at): Slot => {
     const size = room === Infinity && at === fits.length - 1 ? Infinity : tranche.count;
     const count = Math.min(left, Math.max(0, size - skip));
@@ -57,15 +62,19 @@ function slotsIn(market: Market, zone: string, room: number, taken: number): rea
 }
 
 /** Adds as many replicas as the zones have capacity for. Their reserves are used only when everything else is full. */
-export function added(copies: Copies, count: number, market: Market): Copies {
+export function addReplicas(
+  copies: ReplicaCounts,
+  count: number,
+  market: CapacityOffers,
+): ReplicaCounts {
   const { zones, prefer } = market;
   const next: Record<string, number> = { ...copies };
   let left = count;
-  for (const kept of [KEPT_PART, 0]) {
+  for (const kept of [RESERVED_FRACTION, 0]) {
     const takenBy = (zone: string): number => (next[zone] ?? 0) - (copies[zone] ?? 0);
-    const room = (zone: string): number => roomIn(market, zone, kept) - takenBy(zone);
-    if (isLevel(market)) {
-      const level = grown(next, zones, left, { roomIn: (zone) => Math.max(0, room(zone)) });
+    const room = (zone: string): number => capacityIn(market, zone, kept) - takenBy(zone);
+    if (isEven(market)) {
+      const level = growEvenly(next, zones, left, { roomIn: (zone) => Math.max(0, room(zone)) });
       for (const zone of zones) {
         left -= (level[zone] ?? 0) - (next[zone] ?? 0);
         next[zone] = level[zone] ?? 0;
@@ -73,7 +82,7 @@ export function added(copies: Copies, count: number, market: Market): Copies {
       continue;
     }
     const slots = zones.flatMap((zone) =>
-      slotsIn(market, zone, roomIn(market, zone, kept), takenBy(zone)),
+      slotsIn(market, zone, capacityIn(market, zone, kept), takenBy(zone)),
     );
     // At equal prices, the zone with more capacity comes first.
     if (prefer === 'cheapest') slots.sort((a, b) => a.price - b.price || compare(b.count, a.count));
@@ -89,9 +98,14 @@ export function added(copies: Copies, count: number, market: Market): Copies {
 const compare = (one: number, other: number): number => (one === other ? 0 : one - other);
 
 /** Removes the most expensive replicas, but leaves at least one replica in `having` zones. */
-export function taken(copies: Copies, count: number, market: Market, having: number): Copies {
+export function removeReplicas(
+  copies: ReplicaCounts,
+  count: number,
+  market: CapacityOffers,
+  having: number,
+): ReplicaCounts {
   const { zones, prefer, offers } = market;
-  if (isLevel(market)) return shrunk(copies, Object.keys(copies), count);
+  if (isEven(market)) return shrinkEvenly(copies, Object.keys(copies), count);
   const dearness = (zone: string): number =>
     prefer === 'order' ? zones.indexOf(zone) : (offers?.get(zone)?.runs.at(-1)?.price ?? 0);
   const next: Record<string, number> = { ...copies };
@@ -104,5 +118,5 @@ export function taken(copies: Copies, count: number, market: Market, having: num
     next[zone]! -= less;
     left -= less;
   }
-  return left === 0 ? next : shrunk(next, order, left);
+  return left === 0 ? next : shrinkEvenly(next, order, left);
 }

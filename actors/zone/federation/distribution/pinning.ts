@@ -16,17 +16,21 @@ import {
 } from '../../../objects/federation/claim-zones.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { creationOf, volumeReports } from '../../../objects/federation/volume-reports.ts';
-import { countsOf, sharesOf, sharesPrefix } from '../../../objects/federation/zone-records.ts';
-import type { SharedName, Shares } from '../../../objects/federation/zone-records.ts';
-import { decideShares } from './replica-distribution.ts';
-import type { ShareDecision, ShareWish } from './replica-distribution.ts';
+import {
+  countsOf,
+  distributionOf,
+  distributionPrefix,
+} from '../../../objects/federation/zone-records.ts';
+import type { SharedName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import { decideDistribution } from './replica-distribution.ts';
+import type { DistributionDecision, DistributionRequest } from './replica-distribution.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;
 type Claim = Stored<'PersistentVolumeClaim'>;
 type Deployment = Stored<'Deployment'>;
 
 export interface Pin {
-  readonly claims: NonNullable<Shares['claims']>;
+  readonly claims: NonNullable<ReplicaDistribution['claims']>;
   /** Empty while no claim has a zone yet. More than one only by the user's choice, or by a decision of 0.2.0. */
   readonly zones: readonly string[];
 }
@@ -54,7 +58,7 @@ const runningZones = (records: Records, deployment: Deployment): readonly string
 function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   return deploymentsMounting(view, namespace, name).flatMap((deployment) => {
-    const shares = sharesOf(records, sharedName(deployment));
+    const shares = distributionOf(records, sharedName(deployment));
     return shares?.claims?.[name] === creationOf(claim) ? Object.keys(shares.copies) : [];
   });
 }
@@ -87,7 +91,7 @@ export function pinOf(view: ObjectView, records: Records, deployment: Deployment
   const existing = found.filter((claim) => claim !== undefined);
   const chosen = existing.map((claim) => chosenZones(records, claim));
   if (chosen.some((zones) => zones.length > 0)) return { claims, zones: narrow(chosen) };
-  const known = sharesOf(records, shared);
+  const known = distributionOf(records, shared);
   // No claim exists yet, and the first choice stands.
   if (existing.length === 0 && known?.claims !== undefined) {
     return { claims, zones: Object.keys(known.copies) };
@@ -124,21 +128,26 @@ export function firstZone(
   view: ObjectView,
   records: Records,
   deployment: Deployment,
-  wish: ShareWish,
+  wish: DistributionRequest,
 ): string {
   const self = ownZone(records) ?? '';
   const shared = sharedName(deployment);
   if (isMountedHere(view, shared.namespace, templateClaims(deployment))) return self;
-  const largest = ({ copies }: Pick<Shares, 'copies'>): string | undefined =>
+  const largest = ({ copies }: Pick<ReplicaDistribution, 'copies'>): string | undefined =>
     wish.market.zones
       .filter((zone) => (copies[zone] ?? 0) > 0)
       .toSorted((a, b) => copies[b]! - copies[a]!)[0];
-  const known = sharesOf(records, shared);
-  return (known && largest(known)) ?? largest(decideShares({}, { ...wish, atLeast: 1 })) ?? self;
+  const known = distributionOf(records, shared);
+  return (
+    (known && largest(known)) ?? largest(decideDistribution({}, { ...wish, atLeast: 1 })) ?? self
+  );
 }
 
 /** The same request, restricted to these zones. */
-export const confinedTo = (wish: ShareWish, zones: readonly string[]): ShareWish => ({
+export const confinedTo = (
+  wish: DistributionRequest,
+  zones: readonly string[],
+): DistributionRequest => ({
   ...wish,
   zones,
   market: { ...wish.market, zones: wish.market.zones.filter((zone) => zones.includes(zone)) },
@@ -146,14 +155,18 @@ export const confinedTo = (wish: ShareWish, zones: readonly string[]): ShareWish
 
 /** Divides the replicas among the pinned zones. Pinned replicas have no failover target. */
 export function decidePinned(
-  before: Pick<Shares, 'copies' | 'prices'>,
-  wish: ShareWish,
+  before: Pick<ReplicaDistribution, 'copies' | 'prices'>,
+  wish: DistributionRequest,
   { zones, claims }: Pin,
-): ShareDecision & Pick<Shares, 'claims'> {
+): DistributionDecision & Pick<ReplicaDistribution, 'claims'> {
   // Replicas that follow their data are paid for already.
   const total = Object.values(before.copies).reduce((sum, count) => sum + count, 0);
   const copies = zones.length === 1 ? { [zones[0]!]: total } : before.copies;
-  return { ...decideShares({ ...before, copies }, confinedTo(wish, zones)), standIns: {}, claims };
+  return {
+    ...decideDistribution({ ...before, copies }, confinedTo(wish, zones)),
+    standIns: {},
+    claims,
+  };
 }
 
 /** A pin fails if another Deployment was pinned, or a claim was bound, after it was decided. */
@@ -161,10 +174,12 @@ export const pinCompares = (
   records: Pick<StoreView, 'revision'>,
   namespace: string,
 ): readonly Compare[] =>
-  [`${sharesPrefix}${namespace}/`, storePrefix('PersistentVolumeClaim', namespace)].map((key) => ({
-    target: 'mod',
-    key,
-    end: prefixEnd(key),
-    is: '<',
-    to: records.revision() + 1,
-  }));
+  [`${distributionPrefix}${namespace}/`, storePrefix('PersistentVolumeClaim', namespace)].map(
+    (key) => ({
+      target: 'mod',
+      key,
+      end: prefixEnd(key),
+      is: '<',
+      to: records.revision() + 1,
+    }),
+  );

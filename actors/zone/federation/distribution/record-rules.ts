@@ -2,13 +2,16 @@
 
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
-import { sharesPrefix, standingsPrefix } from '../../../objects/federation/zone-records.ts';
+import {
+  distributionPrefix,
+  failoverStatesPrefix,
+} from '../../../objects/federation/zone-records.ts';
 import { SERVING_DUTY } from './serving-controller.ts';
-import { SHARES_DUTY } from './distribution-controller.ts';
-import { STANDINGS_DUTY } from './zone-failover-actor.ts';
+import { DISTRIBUTION_DUTY } from './distribution-controller.ts';
+import { ZONE_FAILOVER_DUTY } from './zone-failover-actor.ts';
 
 /** The mirroring duty, which writes the records that come from the home zone and other zones. */
-const FOLLOWING_DUTY = 'following';
+const MIRRORING_DUTY = 'following';
 
 const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
   prefix,
@@ -18,8 +21,8 @@ const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
       : `it is kept by ${duties.join(' and ')}`,
 });
 
-export const sharesRules: readonly RecordRule[] = [
-  writtenBy(sharesPrefix, [SHARES_DUTY, FOLLOWING_DUTY]),
-  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, FOLLOWING_DUTY]),
-  writtenBy(standingsPrefix, [STANDINGS_DUTY]),
+export const distributionRules: readonly RecordRule[] = [
+  writtenBy(distributionPrefix, [DISTRIBUTION_DUTY, MIRRORING_DUTY]),
+  writtenBy(`${zonesPrefix}counts/`, ['deployment', SERVING_DUTY, MIRRORING_DUTY]),
+  writtenBy(failoverStatesPrefix, [ZONE_FAILOVER_DUTY]),
 ];

@@ -3,40 +3,46 @@
 // Running replicas stay where they are, unless their zone is no longer allowed or lacks capacity, or too few zones have
 // a replica.
 
-import type { Shares } from '../../../objects/federation/zone-records.ts';
+import type { ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import { countOf } from '../../../objects/federation/capacity-offers.ts';
-import { grown, shrunk } from './even-distribution.ts';
-import type { Copies } from './even-distribution.ts';
-import { added, isLevel, priceIn, roomIn, taken } from './offer-selection.ts';
-import type { Market } from './offer-selection.ts';
+import { growEvenly, shrinkEvenly } from './even-distribution.ts';
+import type { ReplicaCounts } from './even-distribution.ts';
+import { addReplicas, isEven, priceIn, capacityIn, removeReplicas } from './offer-selection.ts';
+import type { CapacityOffers } from './offer-selection.ts';
 
-export interface ShareWish {
+export interface DistributionRequest {
   readonly replicas: number;
   /** The minimum number of zones with a replica, for workloads with two or more replicas. */
   readonly atLeast: number;
   /** The zones that may run the workload, in order of preference. */
   readonly zones: readonly string[];
   /** The allowed zones that accept replicas now: those that are neither unreachable nor being drained. */
-  readonly market: Market;
+  readonly market: CapacityOffers;
   /** The remaining hourly budget, after earlier decisions. */
   readonly money: number;
 }
 
-export interface ShareDecision extends Pick<Shares, 'copies' | 'standIns' | 'prices'> {
+export interface DistributionDecision extends Pick<
+  ReplicaDistribution,
+  'copies' | 'standIns' | 'prices'
+> {
   /** The number of replicas that run nowhere because they would exceed the budget. */
   readonly unpaid: number;
 }
 
-type Before = Partial<Pick<Shares, 'copies' | 'standIns' | 'prices'>>;
+type Before = Partial<Pick<ReplicaDistribution, 'copies' | 'standIns' | 'prices'>>;
 
-const sum = (copies: Copies): number => Object.values(copies).reduce((a, b) => a + b, 0);
+const sum = (copies: ReplicaCounts): number => Object.values(copies).reduce((a, b) => a + b, 0);
 
 /** Lists all zones sorted by name, so that equal distributions serialise identically. */
-const inOrder = (zones: readonly string[], copies: Copies): Copies =>
+const inOrder = (zones: readonly string[], copies: ReplicaCounts): ReplicaCounts =>
   Object.fromEntries([...zones].sort().map((zone) => [zone, copies[zone] ?? 0]));
 
 /** Whether the replicas must be redistributed. If not, no offers are needed. */
-export function isUnsettled({ copies }: Before, { zones, replicas, ...wish }: ShareWish): boolean {
+export function isUnsettled(
+  { copies }: Before,
+  { zones, replicas, ...wish }: DistributionRequest,
+): boolean {
   if (copies === undefined || zones.length !== Object.keys(copies).length) return true;
   if (zones.some((zone) => copies[zone] === undefined) || sum(copies) !== replicas) return true;
   const having = zones.filter((zone) => copies[zone]! > 0).length;
@@ -45,7 +51,10 @@ export function isUnsettled({ copies }: Before, { zones, replicas, ...wish }: Sh
 }
 
 /** Replicas for which their zone turned out to have no capacity. */
-const homeless = ({ offers, asked }: Market, copies: Copies): Copies =>
+const replicasWithoutCapacity = (
+  { offers, asked }: CapacityOffers,
+  copies: ReplicaCounts,
+): ReplicaCounts =>
   Object.fromEntries(
     [...(offers ?? [])].flatMap(([zone, { fits, runs }]) => {
       const missing = (copies[zone] ?? 0) - countOf(runs) - countOf(fits);
@@ -53,29 +62,35 @@ const homeless = ({ offers, asked }: Market, copies: Copies): Copies =>
     }),
   );
 
-const minus = (copies: Copies, less: Copies): Copies =>
+const minus = (copies: ReplicaCounts, less: ReplicaCounts): ReplicaCounts =>
   Object.fromEntries(Object.entries(copies).map(([zone, n]) => [zone, n - (less[zone] ?? 0)]));
 
-function resized(before: Copies, { replicas, atLeast, market, zones }: ShareWish): Copies {
-  const waiting = homeless(market, before);
+function resized(
+  before: ReplicaCounts,
+  { replicas, atLeast, market, zones }: DistributionRequest,
+): ReplicaCounts {
+  const waiting = replicasWithoutCapacity(market, before);
   const housed = minus(before, waiting);
   const change = replicas - sum(housed);
-  if (change <= 0) return taken(housed, -change, market, Math.min(atLeast, replicas));
-  let next = added(housed, change, market);
+  if (change <= 0) return removeReplicas(housed, -change, market, Math.min(atLeast, replicas));
+  let next = addReplicas(housed, change, market);
   // Replicas that fit nowhere wait in their current zone, and new ones wait in the best zone.
   for (const [zone, count] of Object.entries(waiting)) {
     const back = Math.min(count, replicas - sum(next));
     next = { ...next, [zone]: next[zone]! + back };
   }
   const open = market.zones.length > 0 ? market.zones : zones;
-  return grown(next, open, replicas - sum(next));
+  return growEvenly(next, open, replicas - sum(next));
 }
 
 /** Moves replicas from the zones that have the most to zones that have none. */
-function spread(copies: Copies, { replicas, atLeast, zones, market }: ShareWish): Copies {
+function spread(
+  copies: ReplicaCounts,
+  { replicas, atLeast, zones, market }: DistributionRequest,
+): ReplicaCounts {
   const next: Record<string, number> = { ...copies };
   const having = (): number => zones.filter((zone) => next[zone]! > 0).length;
-  const empty = market.zones.filter((zone) => next[zone] === 0 && roomIn(market, zone) > 0);
+  const empty = market.zones.filter((zone) => next[zone] === 0 && capacityIn(market, zone) > 0);
   while (having() < Math.min(atLeast, replicas) && empty.length > 0) {
     const most = zones.reduce((one, other) => (next[other]! > next[one]! ? other : one));
     next[most]! -= 1;
@@ -85,7 +100,12 @@ function spread(copies: Copies, { replicas, atLeast, zones, market }: ShareWish)
 }
 
 /** Drops new replicas that exceed the budget, the most expensive first. */
-function affordable(before: Copies, next: Copies, prices: Copies, money: number): Copies {
+function affordable(
+  before: ReplicaCounts,
+  next: ReplicaCounts,
+  prices: ReplicaCounts,
+  money: number,
+): ReplicaCounts {
   const result: Record<string, number> = { ...next };
   const grewBy = (zone: string): number => result[zone]! - (before[zone] ?? 0);
   const costly = Object.keys(next)
@@ -101,24 +121,32 @@ function affordable(before: Copies, next: Copies, prices: Copies, money: number)
   return result;
 }
 
-function standInsFor(zone: string, copies: Copies, before: Copies, wish: ShareWish): Copies {
+function failoverTargetsFor(
+  zone: string,
+  copies: ReplicaCounts,
+  before: ReplicaCounts,
+  wish: DistributionRequest,
+): ReplicaCounts {
   const others = wish.zones.filter((other) => other !== zone);
   const known = inOrder(others, before);
   const change = copies[zone]! - sum(known);
   const market = { ...wish.market, zones: others.filter((one) => wish.market.zones.includes(one)) };
   const beside = { beside: copies };
-  const roomFor = (other: string): number => roomIn(market, other);
-  const housed = isLevel(market)
-    ? grown(known, market.zones, change, { ...beside, roomIn: roomFor })
-    : added(known, change, market);
+  const roomFor = (other: string): number => capacityIn(market, other);
+  const housed = isEven(market)
+    ? growEvenly(known, market.zones, change, { ...beside, roomIn: roomFor })
+    : addReplicas(known, change, market);
   const next =
     change < 0
-      ? shrunk(known, others, -change, beside)
-      : grown(housed, others, copies[zone]! - sum(housed), beside);
+      ? shrinkEvenly(known, others, -change, beside)
+      : growEvenly(housed, others, copies[zone]! - sum(housed), beside);
   return Object.fromEntries(Object.entries(next).filter(([, count]) => count > 0));
 }
 
-export function decideShares(before: Before, wish: ShareWish): ShareDecision {
+export function decideDistribution(
+  before: Before,
+  wish: DistributionRequest,
+): DistributionDecision {
   const { zones, market, replicas, money } = wish;
   const known = inOrder(zones, before.copies ?? {});
   const prices = Object.fromEntries(
@@ -132,7 +160,7 @@ export function decideShares(before: Before, wish: ShareWish): ShareDecision {
   const standIns = Object.fromEntries(
     Object.keys(copies)
       .filter((zone) => copies[zone]! > 0)
-      .map((zone) => [zone, standInsFor(zone, copies, before.standIns?.[zone] ?? {}, wish)]),
+      .map((zone) => [zone, failoverTargetsFor(zone, copies, before.standIns?.[zone] ?? {}, wish)]),
   );
   const isPriced = Object.values(prices).some((price) => price > 0);
   return { copies, standIns, ...(isPriced && { prices }), unpaid: replicas - sum(copies) };

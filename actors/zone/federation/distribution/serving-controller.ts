@@ -9,7 +9,7 @@ import { charterKey, ownZone, sharingOf } from '../../../objects/federation/char
 import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
-import type { Counts } from '../../../objects/federation/zone-records.ts';
+import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 
@@ -21,7 +21,7 @@ function countsOf(
   records: Pick<StoreView, 'get'>,
   namespace: string,
   name: string,
-): Counts | undefined {
+): ZoneCounts | undefined {
   const service = view.get('Service', namespace, name);
   if (service === undefined || sharingOf(records, namespace) === undefined) return undefined;
   const pods = new Map(

@@ -6,77 +6,82 @@
 //                               ^   30 s unreachable      |                                            fails back
 //                               +-------------------------+     nothing failed over for a day: (none)
 
-import type { Standing } from '../../../objects/federation/zone-records.ts';
+import type { FailoverState } from '../../../objects/federation/zone-records.ts';
 
 /** A zone fails over after it has been unreachable for this long. */
-const SILENT_MS = 30_000;
+const FAILOVER_AFTER_MS = 30_000;
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 /**
  * How long a zone must be continuously reachable before it takes replicas back: longer after each outage within a day.
  */
-const PATIENCE_MINUTES = [5, 10, 20, 40, 60];
+const FAILBACK_DELAY_MINUTES = [5, 10, 20, 40, 60];
 /** The fraction of its replicas that the zone then takes back each minute. */
 const STEP = 0.25;
 
 /** The current reachability of another zone. */
-export interface Hearing {
+export interface ZoneReachability {
   readonly isHeard: boolean;
   readonly forMs: number;
   /** When the zone was last unreachable, however briefly, in Unix time; undefined if that was never observed. */
   readonly brokenMs?: number | undefined;
 }
 
-export interface NextStanding {
-  readonly standing: Standing | undefined;
+export interface NextFailoverState {
+  readonly standing: FailoverState | undefined;
   /** The time until the state changes if reachability stays the same; undefined for never. */
   readonly lookInMs: number | undefined;
 }
 
-const stay = (standing: Standing | undefined, lookInMs?: number): NextStanding => ({
+const stay = (standing: FailoverState | undefined, lookInMs?: number): NextFailoverState => ({
   standing,
   lookInMs,
 });
 
-export function nextStanding(
-  known: Standing | undefined,
-  { isHeard, forMs, brokenMs = 0 }: Hearing,
+export function nextFailoverState(
+  known: FailoverState | undefined,
+  { isHeard, forMs, brokenMs = 0 }: ZoneReachability,
   nowMs: number,
-): NextStanding {
-  if (!isHeard) return unheard(known, forMs, nowMs);
+): NextFailoverState {
+  if (!isHeard) return whileUnreachable(known, forMs, nowMs);
   if (known === undefined) return stay(undefined);
   // The zone was unreachable in between, or the timestamp comes from a wrong clock.
   const isNew = known.covered > 0 && (brokenMs > known.sinceMs || known.sinceMs > nowMs);
   if (known.state === 'silent' || isNew) {
     const returning = { ...known, state: 'returning', sinceMs: nowMs } as const;
-    return stay(returning, patienceMs(known));
+    return stay(returning, failbackDelayMs(known));
   }
   return returning(known, nowMs);
 }
 
-function unheard(known: Standing | undefined, forMs: number, nowMs: number): NextStanding {
+function whileUnreachable(
+  known: FailoverState | undefined,
+  forMs: number,
+  nowMs: number,
+): NextFailoverState {
   if (known?.state === 'silent') return stay(known);
-  if (forMs < SILENT_MS) return stay(known, SILENT_MS - forMs);
+  if (forMs < FAILOVER_AFTER_MS) return stay(known, FAILOVER_AFTER_MS - forMs);
   const lately = (known?.fellMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
   // While other zones run all of the zone's replicas, another outage moves none.
   const isFall = known === undefined || known.covered < 1;
-  const fellMs = isFall ? [...lately, nowMs].slice(-PATIENCE_MINUTES.length) : lately;
+  const fellMs = isFall ? [...lately, nowMs].slice(-FAILBACK_DELAY_MINUTES.length) : lately;
   const wave = isFall ? undefined : known.wave;
   return stay({ state: 'silent', sinceMs: nowMs, covered: 1, fellMs, ...(wave && { wave }) });
 }
 
-const patienceMs = ({ fellMs }: Standing): number => {
-  const minutes = PATIENCE_MINUTES[Math.max(0, fellMs.length - 1)] ?? PATIENCE_MINUTES.at(-1)!;
+const failbackDelayMs = ({ fellMs }: FailoverState): number => {
+  const minutes =
+    FAILBACK_DELAY_MINUTES[Math.max(0, fellMs.length - 1)] ?? FAILBACK_DELAY_MINUTES.at(-1)!;
   return minutes * MINUTE_MS;
 };
 
-function returning(known: Standing, nowMs: number): NextStanding {
-  const steadyMs = Math.max(0, nowMs - known.sinceMs - patienceMs(known));
-  const isPatient = nowMs - known.sinceMs < patienceMs(known);
+function returning(known: FailoverState, nowMs: number): NextFailoverState {
+  const steadyMs = Math.max(0, nowMs - known.sinceMs - failbackDelayMs(known));
+  const isPatient = nowMs - known.sinceMs < failbackDelayMs(known);
   const steps = isPatient ? 0 : 1 + Math.floor(steadyMs / MINUTE_MS);
   const covered = Math.min(known.covered, Math.max(0, 1 - steps * STEP));
   if (covered > 0) {
-    const nextMs = known.sinceMs + patienceMs(known) + steps * MINUTE_MS;
+    const nextMs = known.sinceMs + failbackDelayMs(known) + steps * MINUTE_MS;
     return stay(covered === known.covered ? known : { ...known, covered }, nextMs - nowMs);
   }
   // The outage is remembered until then.

@@ -1,16 +1,16 @@
 // Forecasts what the other zones would run if one zone were lost or drained, and whether they have the capacity. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { podRequests } from '../../../kinds/pod/pod-requests.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { absencesOf } from '../../../objects/federation/failover-records.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
-import { divide } from '../../../objects/federation/local-replicas.ts';
-import { sharesOf } from '../../../objects/federation/zone-records.ts';
-import type { Shares } from '../../../objects/federation/zone-records.ts';
-import { freeRoom } from './free-capacity.ts';
+import { divideReplicas } from '../../../objects/federation/local-replicas.ts';
+import { distributionOf } from '../../../objects/federation/zone-records.ts';
+import type { ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import { freeCapacity } from './free-capacity.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -24,7 +24,7 @@ export interface MovedWorkload {
   readonly addedPrice?: number;
 }
 
-export interface Loss {
+export interface ZoneLoss {
   readonly workloads: readonly MovedWorkload[];
   /** The CPU shortfall in millicores, by zone. */
   readonly missingMillis: Readonly<Record<string, number>>;
@@ -33,13 +33,17 @@ export interface Loss {
 /** Where a zone's replicas fail over to; undefined if it runs none. */
 export function moveOf(
   records: Records,
-  shares: Shares,
+  shares: ReplicaDistribution,
   zone: string,
 ): Pick<MovedWorkload, 'copies' | 'to' | 'addedPrice'> | undefined {
   const self = ownZone(records) ?? '';
   const absences = absencesOf(records, Object.keys(shares.copies));
-  const now = divide(shares, self, absences);
-  const then = divide(shares, self, new Map(absences).set(zone, { state: 'drained', covered: 1 }));
+  const now = divideReplicas(shares, self, absences);
+  const then = divideReplicas(
+    shares,
+    self,
+    new Map(absences).set(zone, { state: 'drained', covered: 1 }),
+  );
   const copies = now.get(zone) ?? 0;
   const to = Object.fromEntries(
     [...then]
@@ -63,12 +67,12 @@ export function lossOf(
   records: Records,
   zone: string,
   freeIn: (zone: string) => number | undefined,
-): Loss {
+): ZoneLoss {
   const needed = new Map<string, number>();
   const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
     view.list('Deployment', namespace).flatMap((deployment): MovedWorkload[] => {
       const { name = '' } = deployment.metadata ?? {};
-      const shares = sharesOf(records, { resource: 'deployments', namespace, name });
+      const shares = distributionOf(records, { resource: 'deployments', namespace, name });
       const move = shares && moveOf(records, shares, zone);
       if (move === undefined) return [];
       for (const [other, more] of Object.entries(move.to)) {
@@ -102,16 +106,20 @@ export const pinnedTo = (
     view.list('Deployment', namespace).flatMap(({ metadata }) => {
       const { name = '' } = metadata ?? {};
       const { copies, claims } =
-        sharesOf(records, { resource: 'deployments', namespace, name }) ?? {};
+        distributionOf(records, { resource: 'deployments', namespace, name }) ?? {};
       const isPinned = claims !== undefined && copies?.[zone] !== undefined;
       return isPinned ? [{ namespace, name, claims: Object.keys(claims) }] : [];
     }),
   );
 
 /** Every single-zone loss for which some other zone currently lacks capacity. */
-export function hardLosses(view: ObjectView, records: Records, ties: Pick<Ties, 'zones'>) {
+export function lossesExceedingCapacity(
+  view: ObjectView,
+  records: Records,
+  ties: Pick<FederationLinks, 'zones'>,
+) {
   const zones = Object.keys(charterOf(records)?.zones ?? {});
-  const room = freeRoom(view, records, ties);
+  const room = freeCapacity(view, records, ties);
   return zones.flatMap((zone) =>
     Object.entries(lossOf(view, records, zone, room).missingMillis).map(
       ([other, missingMillis]) => ({ zone, other, missingMillis }),

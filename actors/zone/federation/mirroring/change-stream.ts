@@ -10,7 +10,7 @@
 import { z } from 'zod';
 
 /** A cursor: how far a zone has mirrored another zone. */
-export interface Place {
+export interface StreamCursor {
   /** The epoch of the other zone's Raft log. Revisions from before and after a recovery are not comparable. */
   readonly epoch: number;
   readonly revision: number;
@@ -19,7 +19,7 @@ export interface Place {
 /**
  * For each namespace, the term of the home zone that sent it completely (or 0), and the epoch of that zone's Raft log.
  */
-export type Covered = Record<string, [term: number, epoch: number]>;
+export type SyncedNamespaces = Record<string, [term: number, epoch: number]>;
 
 export const followHeader = z.discriminatedUnion('type', [
   z.object({
@@ -35,7 +35,7 @@ export const followHeader = z.discriminatedUnion('type', [
    */
   z.object({ type: z.literal('lacks'), namespace: z.string() }),
 ]);
-export type FollowHeader = z.infer<typeof followHeader>;
+export type ChangeStreamHeader = z.infer<typeof followHeader>;
 
 const change = z.object({
   key: z.string(),
@@ -45,7 +45,7 @@ const change = z.object({
 });
 export type Change = z.infer<typeof change>;
 
-export const told = z.discriminatedUnion('type', [
+export const publisherMessage = z.discriminatedUnion('type', [
   z.object({
     type: z.literal('list'),
     epoch: z.number(),
@@ -70,11 +70,11 @@ export const told = z.discriminatedUnion('type', [
     reached: z.number().optional(),
   }),
 ]);
-export type Told = z.infer<typeof told>;
+export type PublisherMessage = z.infer<typeof publisherMessage>;
 
-export const asked = z.discriminatedUnion('type', [
+export const subscriberMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('want'), keys: z.array(z.string()) }),
   /** Asks for the list of a namespace again. */
   z.object({ type: z.literal('list'), namespace: z.string() }),
 ]);
-export type Asked = z.infer<typeof asked>;
+export type SubscriberMessage = z.infer<typeof subscriberMessage>;

@@ -12,10 +12,10 @@ import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 
 /**
- * If a list lacks more mirrored objects than this, and more than `LACKING_PART` of all, none is deleted automatically.
+ * If a list lacks more mirrored objects than this, and more than `LACKING_FRACTION` of all, none is deleted automatically.
  */
 const LACKING_LIMIT = 10;
-const LACKING_PART = 1 / 5;
+const LACKING_FRACTION = 1 / 5;
 
 export interface Listed {
   /** The zone that published the list. */
@@ -73,7 +73,7 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
   const lacking = here.filter((key) => !keys.has(key));
   const copies = here.filter(isObject).length;
   const lost = lacking.filter(isObject).length;
-  const isMuch = lost > LACKING_LIMIT && lost > copies * LACKING_PART;
+  const isMuch = lost > LACKING_LIMIT && lost > copies * LACKING_FRACTION;
   const isBraked = isMuch || (lost > 0 && !isSameLog);
   return { conflicts, wanted, lacking, isBraked, unknown: [...unknown] };
 }

@@ -8,15 +8,15 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { KindName } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
-  followedKinds,
-  isAuthored,
+  mirroredKinds,
+  isMirrorable,
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { Change } from './change-stream.ts';
-import { coveredOf, placeOf } from './stream-cursor.ts';
+import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** Records from which zone this zone took over a namespace, and how far it had mirrored that zone by then. */
@@ -24,21 +24,21 @@ export const takenPrefix = `${zonesPrefix}taken/`;
 
 type Records = Pick<StoreView, 'get'>;
 
-interface Taken {
+interface TakeoverRecord {
   readonly zone: string;
   readonly revision: number;
   /** The epoch of that zone whose state was mirrored; absent in records of 0.2.0. */
   readonly epoch?: number | undefined;
 }
 
-interface Known {
+interface KnownRevision {
   readonly known: number;
   readonly knownEpoch?: number | undefined;
 }
 
 export const takenChange = (records: Records, namespace: string, zone: string): Change => {
-  const [, epoch] = coveredOf(records, zone)[namespace] ?? [];
-  const taken: Taken = { zone, revision: placeOf(records, zone)?.revision ?? 0, epoch };
+  const [, epoch] = syncedNamespacesOf(records, zone)[namespace] ?? [];
+  const taken: TakeoverRecord = { zone, revision: cursorOf(records, zone)?.revision ?? 0, epoch };
   return { key: takenPrefix + namespace, revision: 0, value: JSON.stringify(taken) };
 };
 
@@ -46,9 +46,9 @@ export const takenChange = (records: Records, namespace: string, zone: string): 
  * The last revision of `zone` that this zone had mirrored when it took over the namespace; 0 if `zone` was not the
  * previous home zone.
  */
-export function knownOf(records: Records, namespace: string, zone: string): Known {
+export function knownOf(records: Records, namespace: string, zone: string): KnownRevision {
   const kv = records.get(takenPrefix + namespace);
-  const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as Taken);
+  const taken = kv === undefined ? undefined : (JSON.parse(kv.value) as TakeoverRecord);
   if (taken?.zone !== zone) return { known: 0 };
   return { known: taken.revision, ...(taken.epoch !== undefined && { knownEpoch: taken.epoch }) };
 }
@@ -57,14 +57,14 @@ export function knownOf(records: Records, namespace: string, zone: string): Know
  * At the former home zone: the last revision that the new home zone knew. It knew none of an epoch that it never
  * accepted.
  */
-export function lastKnown(records: Records, { known, knownEpoch }: Known): number {
+export function lastKnown(records: Records, { known, knownEpoch }: KnownRevision): number {
   const isSameEpoch = knownEpoch === undefined || knownEpoch === epochOf(records);
   return isSameEpoch ? known : Math.min(known, records.get(epochKey)?.modRevision ?? known);
 }
 
 /** The store prefixes of a namespace's mirrored kinds. */
 export const prefixesByKind = (namespace: string): readonly (readonly [KindName, string])[] =>
-  followedKinds.map((kind) => [
+  mirroredKinds.map((kind) => [
     kind,
     kind === 'Namespace'
       ? storeKey({ kind, namespace: '', name: namespace })
@@ -82,7 +82,7 @@ export function formerOriginals(
   return prefixesByKind(namespace).flatMap(([kind, prefix]) =>
     rangeOf(records, prefix)
       .filter((kv) => kv.createRevision <= known && readOrigin(records, kv.key) === undefined)
-      .filter((kv) => isAuthored(kind, view.parsed(kv)))
+      .filter((kv) => isMirrorable(kind, view.parsed(kv)))
       .map((kv) => {
         const origin = { revision: 0, home, isActedOnHere: RUNS_ONCE.has(kind) };
         return { key: originKey(kv.key), revision: 0, value: formatOrigin(origin) };

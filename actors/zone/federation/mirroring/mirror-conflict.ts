@@ -6,32 +6,32 @@ import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import type { Change } from './change-stream.ts';
 
 /** Names to show to users, at most `NAMES_LIMIT` of them. */
-export interface Named {
+export interface NameList {
   readonly names: readonly string[];
   readonly count: number;
 }
 
-export interface Finding {
+export interface MirrorConflict {
   /** The zone has its own objects with these names, and mirrors nothing until an operator decides. */
-  readonly conflicts?: Named | undefined;
+  readonly conflicts?: NameList | undefined;
   /** Objects that the home zone's list lacks. They stay until an operator accepts their deletion. */
-  readonly lacking?: Named | undefined;
+  readonly lacking?: NameList | undefined;
   /** The home zone was restored or recovered, and `lacking` names what it would roll back. Nothing is mirrored. */
   readonly isRollback?: true | undefined;
   /** Why some objects could not be written. */
-  readonly refused?: Named | undefined;
+  readonly refused?: NameList | undefined;
   /** Kinds that the zone's version of Skein does not know. */
-  readonly unknown?: Named | undefined;
+  readonly unknown?: NameList | undefined;
 }
 
 const NAMES_LIMIT = 5;
 
-export const named = (names: readonly string[]): Named | undefined =>
+export const named = (names: readonly string[]): NameList | undefined =>
   names.length === 0
     ? undefined
     : { names: [...names].sort().slice(0, NAMES_LIMIT), count: names.length };
 
-export const listed = ({ names, count }: Named): string =>
+export const listed = ({ names, count }: NameList): string =>
   names.join(', ') + (count > names.length ? ` and ${count - names.length} more` : '');
 
 /** The names of the objects with these store keys, without their namespace. */
@@ -41,9 +41,9 @@ const namesOf = (keys: readonly string[]): readonly string[] =>
     return key === undefined ? [] : [formatObjectKey({ ...key, namespace: '' })];
   });
 
-export const findingsPrefix = `${zonesPrefix}findings/`;
-export const findingKey = (zone: string, namespace: string): string =>
-  `${findingsPrefix}${zone}/${namespace}`;
+export const conflictsPrefix = `${zonesPrefix}findings/`;
+export const conflictKey = (zone: string, namespace: string): string =>
+  `${conflictsPrefix}${zone}/${namespace}`;
 /** Records the dependencies that mirrored objects need in a zone and that are missing there. */
 export const needsPrefix = `${zonesPrefix}needs/`;
 export const needsKey = (zone: string, namespace: string): string =>
@@ -52,13 +52,13 @@ export const needsKey = (zone: string, namespace: string): string =>
 export const acceptedPrefix = `${zonesPrefix}accepted/`;
 export const acceptedKey = (namespace: string): string => `${acceptedPrefix}${namespace}`;
 
-export function findingOf(
+export function conflictOf(
   view: Pick<StoreView, 'get'>,
   zone: string,
   namespace: string,
-): Finding | undefined {
-  const kv = view.get(findingKey(zone, namespace));
-  return kv === undefined ? undefined : (JSON.parse(kv.value) as Finding);
+): MirrorConflict | undefined {
+  const kv = view.get(conflictKey(zone, namespace));
+  return kv === undefined ? undefined : (JSON.parse(kv.value) as MirrorConflict);
 }
 
 export interface Found {
@@ -71,8 +71,8 @@ export interface Found {
 }
 
 /** Writes the conflict record, or deletes it if there is no conflict. */
-export function findingChange(zone: string, namespace: string, found: Found): Change {
-  const finding: Finding = {
+export function conflictChange(zone: string, namespace: string, found: Found): Change {
+  const finding: MirrorConflict = {
     conflicts: named(namesOf(found.conflicts ?? [])),
     lacking: named(namesOf(found.lacking ?? [])),
     isRollback: found.isRollback,
@@ -80,5 +80,5 @@ export function findingChange(zone: string, namespace: string, found: Found): Ch
     unknown: named(found.unknown ?? []),
   };
   const value = JSON.stringify(finding);
-  return { key: findingKey(zone, namespace), revision: 0, ...(value === '{}' ? {} : { value }) };
+  return { key: conflictKey(zone, namespace), revision: 0, ...(value === '{}' ? {} : { value }) };
 }

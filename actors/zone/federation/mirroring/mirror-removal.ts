@@ -19,12 +19,12 @@ import {
 } from '../../../objects/federation/mirror-origins.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange } from './former-home.ts';
-import { forgottenEdits } from './unreplicated-writes.ts';
+import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';
 import { staleRecords } from './stale-records.ts';
-import type { WriterParts } from './mirror-writer.ts';
-import { createWriter } from './mirror-writer.ts';
+import type { MirrorWriterDependencies } from './mirror-writer.ts';
+import { createMirrorWriter } from './mirror-writer.ts';
 
-export interface Leaving {
+export interface MirrorRemoval {
   /** Mirrored objects to delete. */
   readonly ending: readonly string[];
   /** Mirrored objects that become this zone's own. */
@@ -39,7 +39,7 @@ export interface Leaving {
  * Decides what happens to mirrored objects that no zone publishes any more. A zone that has left the federation keeps
  * its objects.
  */
-export function leavingOf(view: ObjectView, records: StoreView): Leaving {
+export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval {
   const self = ownZone(records);
   const { zones = {} } = charterOf(records) ?? {};
   const ending: string[] = [];
@@ -92,9 +92,9 @@ function ownsNamespace(view: ObjectView, records: StoreView, name: string): bool
 const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
   (claim?.spec?.volumeName ?? '') !== '';
 
-export async function leaveNamespaces(parts: WriterParts): Promise<void> {
+export async function leaveNamespaces(parts: MirrorWriterDependencies): Promise<void> {
   const { objects, store } = parts;
-  const { ending, kept, orphaned, taken } = leavingOf(objects.view, store.view);
+  const { ending, kept, orphaned, taken } = planRemoval(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
     // Record this first: it cannot be derived once the origin records are gone.
@@ -102,8 +102,8 @@ export async function leaveNamespaces(parts: WriterParts): Promise<void> {
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
     ...staleRecords(objects.view, store.view),
-    ...forgottenEdits(store.view, parts.clock.wallMs()),
+    ...expiredUnreplicatedWrites(store.view, parts.clock.wallMs()),
   ];
   const teller = ownZone(store.view) ?? '';
-  await createWriter(parts).changes({ teller, changes, last: [], isAdopting: () => false });
+  await createMirrorWriter(parts).changes({ teller, changes, last: [], isAdopting: () => false });
 }

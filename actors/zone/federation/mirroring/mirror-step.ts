@@ -19,11 +19,11 @@ import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isMadeEverywhere, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
-import type { Origin } from '../../../objects/federation/mirror-origins.ts';
-import { copyOf } from './mirrored-object.ts';
+import type { MirrorOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { mirrorOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
 
-export interface Here {
+export interface MirrorContext {
   /** The publishing zone. */
   readonly teller: string;
   readonly view: ObjectView;
@@ -33,16 +33,16 @@ export interface Here {
   readonly isAdopting: boolean;
 }
 
-export interface Step extends Pick<Transaction, 'compare' | 'success'> {
+export interface MirrorStep extends Pick<Transaction, 'compare' | 'success'> {
   readonly writes: readonly ObjectWrite[];
   /** The change is not complete yet: decide again once this step is written. */
   readonly isFirst?: true;
 }
 
-const NOTHING: Step = { writes: [], compare: [], success: [] };
+const NOTHING: MirrorStep = { writes: [], compare: [], success: [] };
 
 /** Returns an error message if this zone cannot apply the change. */
-export function stepOf(here: Here, change: Change): Step | string {
+export function stepOf(here: MirrorContext, change: Change): MirrorStep | string {
   const key = parseStoreKey(change.key);
   if (key === undefined) return recordStep(here.records, change);
   const { kind, namespace, name } = key;
@@ -69,8 +69,8 @@ export function stepOf(here: Here, change: Change): Step | string {
 
 /** A zone that has adopted an object keeps its own uid, which others first see when that zone becomes the home. */
 const isAdoptedByNewHome = (
-  { teller }: Here,
-  origin: Origin | undefined,
+  { teller }: MirrorContext,
+  origin: MirrorOrigin | undefined,
   present: KubernetesObject,
   told: KubernetesObject,
 ): boolean =>
@@ -78,7 +78,7 @@ const isAdoptedByNewHome = (
   present.metadata?.creationTimestamp === told.metadata?.creationTimestamp;
 
 /** Count and distribution records are stored exactly as received. */
-function recordStep(records: StoreView, { key, value }: Change): Step {
+function recordStep(records: StoreView, { key, value }: Change): MirrorStep {
   const known = records.get(key)?.value;
   if (known === value) return NOTHING;
   const write: Operation =
@@ -86,19 +86,19 @@ function recordStep(records: StoreView, { key, value }: Change): Step {
   return { ...NOTHING, success: [write] };
 }
 
-const originPut = (storeKey: string, origin: Origin): Operation => ({
+const originPut = (storeKey: string, origin: MirrorOrigin): Operation => ({
   type: 'put',
   key: originKey(storeKey),
   value: formatOrigin(origin),
 });
 
 function goneStep(
-  here: Here,
+  here: MirrorContext,
   { kind }: ObjectKey,
   storeKey: string,
   present: KubernetesObject | undefined,
-  origin: Origin | undefined,
-): Step {
+  origin: MirrorOrigin | undefined,
+): MirrorStep {
   if (origin === undefined) return NOTHING;
   if (present !== undefined) return removal(here, kind, present, storeKey);
   return { ...NOTHING, success: [{ type: 'delete', key: originKey(storeKey) }] };
@@ -106,11 +106,11 @@ function goneStep(
 
 /** Deletes a mirrored object. If a finalizer holds it, it is marked for deletion and is no longer a mirrored object. */
 export function removal(
-  { records, view, nowMs }: Pick<Here, 'records' | 'view' | 'nowMs'>,
+  { records, view, nowMs }: Pick<MirrorContext, 'records' | 'view' | 'nowMs'>,
   kind: KindId,
   present: KubernetesObject,
   storeKey: string,
-): Step {
+): MirrorStep {
   const write =
     kind === 'Namespace' ? ending(present as Namespace, nowMs) : deletionOf(kind, present, nowMs);
   const freed =
@@ -141,7 +141,7 @@ function ending(namespace: Namespace, nowMs: number): ObjectWrite {
 }
 
 const contextOf = (
-  { records, view }: Pick<Here, 'records' | 'view'>,
+  { records, view }: Pick<MirrorContext, 'records' | 'view'>,
   { metadata }: KubernetesObject,
 ): AllocationContext => ({
   view: records,
@@ -152,7 +152,7 @@ const contextOf = (
 
 /** Allocates this zone's addresses and ports. A port that is taken here is replaced by a free one. */
 function addressed(
-  here: Here,
+  here: MirrorContext,
   service: Service,
   old: Service | undefined,
 ): { readonly object: Service } & Pick<Transaction, 'compare' | 'success'> {
@@ -176,13 +176,13 @@ function addressed(
 }
 
 function createStep(
-  here: Here,
+  here: MirrorContext,
   key: ObjectKey,
   told: KubernetesObject,
   { key: storeKey, revision }: Change,
-): Step | string {
+): MirrorStep | string {
   const { kind, namespace } = key;
-  const copy = copyOf(kind, told, undefined);
+  const copy = mirrorOf(kind, told, undefined);
   if (typeof copy === 'string') return copy;
   const { object, compare, success } =
     kind === 'Service' ? addressed(here, copy as Service, undefined) : { ...NOTHING, object: copy };
@@ -199,15 +199,15 @@ const withStatus = (object: KubernetesObject, status: unknown): KubernetesObject
   withStatusOf(object, { status } as KubernetesObject);
 
 function updateStep(
-  here: Here,
+  here: MirrorContext,
   { kind }: ObjectKey,
   told: KubernetesObject,
   present: KubernetesObject,
   { key: storeKey, revision }: Change,
   isActedOnHere: boolean,
-): Step | string {
+): MirrorStep | string {
   const { status } = present as { readonly status?: unknown };
-  const copy = copyOf(kind, isActedOnHere ? withStatus(told, status) : told, present);
+  const copy = mirrorOf(kind, isActedOnHere ? withStatus(told, status) : told, present);
   if (typeof copy === 'string') return copy;
   const { uid } = told.metadata ?? {};
   const origin = {

@@ -10,19 +10,19 @@ import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { fenceCompare } from '../../duties/duty.ts';
 import type { Fence } from '../../duties/duty.ts';
 import { BURST_BYTES, sizeOf } from '../../duties/plan-size.ts';
-import type { Step } from './mirror-step.ts';
+import type { MirrorStep } from './mirror-step.ts';
 import { stepOf } from './mirror-step.ts';
 import type { Change } from './change-stream.ts';
 
-export const FOLLOWING_DUTY = 'following';
+export const MIRRORING_DUTY = 'following';
 
 /** Space reserved in each transaction for the fence, the cursor, and what one Service may need. */
-const ROOM = 30;
+const RESERVED_OPERATIONS = 30;
 /** The maximum number of attempts when a write conflicts with others. */
 const TRIES_LIMIT = 20;
 const PAUSE_MS = 20;
 
-export interface WriterParts {
+export interface MirrorWriterDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly clock: Clock;
@@ -41,7 +41,7 @@ export interface Batch {
 /** The changes that this zone cannot apply, with the reasons, by key. */
 export type Refused = ReadonlyMap<string, string>;
 
-export interface Writer {
+export interface MirrorWriter {
   readonly changes: (batch: Batch) => Promise<Refused>;
   readonly records: (operations: readonly Operation[]) => Promise<void>;
 }
@@ -49,19 +49,24 @@ export interface Writer {
 interface Group {
   /** The number of changes in the group. */
   readonly count: number;
-  readonly step: Step;
+  readonly step: MirrorStep;
   readonly refused: Refused;
 }
 
-export function createWriter({ store, objects, clock, fence }: WriterParts): Writer {
+export function createMirrorWriter({
+  store,
+  objects,
+  clock,
+  fence,
+}: MirrorWriterDependencies): MirrorWriter {
   const { view } = objects;
 
   /** As many changes from `at` on as fit into one transaction. */
   const group = ({ teller, changes, isAdopting }: Batch, at: number): Group => {
     const refused = new Map<string, string>();
     const step = {
-      writes: [] as Step['writes'][number][],
-      compare: [] as Step['compare'][number][],
+      writes: [] as MirrorStep['writes'][number][],
+      compare: [] as MirrorStep['compare'][number][],
       success: [] as Operation[],
     };
     let count = 0;
@@ -88,9 +93,9 @@ export function createWriter({ store, objects, clock, fence }: WriterParts): Wri
       const isAlone =
         isLarge || next.isFirst === true || next.writes.length > 1 || next.compare.length > 0;
       const isEmpty = step.writes.length + step.success.length === 0;
-      const size = (one: Step): number =>
+      const size = (one: MirrorStep): number =>
         one.writes.length + Math.max(one.success.length, one.compare.length);
-      const isFull = size(step) + size(next) > OPERATIONS_LIMIT - ROOM;
+      const isFull = size(step) + size(next) > OPERATIONS_LIMIT - RESERVED_OPERATIONS;
       if (!isEmpty && (isAlone || isFull)) break;
       step.writes.push(...next.writes);
       step.compare.push(...next.compare);
@@ -101,20 +106,20 @@ export function createWriter({ store, objects, clock, fence }: WriterParts): Wri
     return { count, step, refused };
   };
 
-  const write = (step: Step, last: readonly Operation[]) =>
+  const write = (step: MirrorStep, last: readonly Operation[]) =>
     objects.write(
       step.writes,
       { compare: [fenceCompare(fence), ...step.compare], success: [...step.success, ...last] },
-      { type: 'duty', duty: FOLLOWING_DUTY },
+      { type: 'duty', duty: MIRRORING_DUTY },
     );
 
-  const records: Writer['records'] = async (operations) => {
+  const records: MirrorWriter['records'] = async (operations) => {
     if (operations.length === 0) return;
     const written = await write({ writes: [], compare: [], success: [] }, operations);
     if (!written.ok) throw written.error;
   };
 
-  const changes: Writer['changes'] = async (batch) => {
+  const changes: MirrorWriter['changes'] = async (batch) => {
     const refused = new Map<string, string>();
     let at = 0;
     let tries = 0;

@@ -10,7 +10,7 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
-import { partOf } from '../../../objects/federation/mirrored-kinds.ts';
+import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
 
 /** Written by the controllers of each zone. */
 const OWN_ANNOTATIONS = [
@@ -73,7 +73,7 @@ function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceS
 }
 
 /** The part of the spec that the home zone decides. */
-function saidBy(kind: KindId, told: KubernetesObject, here: KubernetesObject | undefined) {
+function homeOwnedSpec(kind: KindId, told: KubernetesObject, here: KubernetesObject | undefined) {
   if (kind === 'Service') {
     const spec = serviceSpec((told as Service).spec ?? {}, (here as Service | undefined)?.spec);
     return { ...told, spec };
@@ -95,16 +95,16 @@ function saidBy(kind: KindId, told: KubernetesObject, here: KubernetesObject | u
  * The next state of the mirrored object, prepared as if a user had written it here. `here` is its current state.
  * Returns an error message if the object is invalid here, which can happen between versions.
  */
-export function copyOf(
+export function mirrorOf(
   kind: KindId,
   told: KubernetesObject,
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
   const metadata = metadataOf(told.metadata ?? {}, here?.metadata ?? {});
   // No controller acts on the object here, so it is only displayed.
-  if (isCustom(kind) || partOf(kind) === 'home') return { ...told, metadata };
+  if (isCustom(kind) || mirrorModeOf(kind) === 'home') return { ...told, metadata };
   const creation = { nowMs: 0, uid: metadata.uid ?? '' };
-  const given = { ...saidBy(kind, told, here), metadata };
+  const given = { ...homeOwnedSpec(kind, told, here), metadata };
   const prepared = prepareCreate(kind, given, creation, 'Ignore');
   if (!prepared.ok) return prepared.message;
   const { status, ...object } = prepared.object as KubernetesObject & { readonly status?: unknown };

@@ -3,8 +3,8 @@
 //   a zone is reachable --open--> mirroring --stream breaks--> growing backoff --> open again
 
 import type { Store } from '../../../../consensus/index.ts';
-import { talkOver } from '../../../../mesh/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import { openMessageStream } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
@@ -13,44 +13,44 @@ import { charterKey } from '../../../objects/federation/charter.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import { whileTied } from '../while-federated.ts';
-import type { FollowHeader } from './change-stream.ts';
-import { coveredOf, placeOf } from './stream-cursor.ts';
-import { followZone } from './subscriber.ts';
-import type { WriteLate } from './write-replay.ts';
+import { whileFederated } from '../while-federated.ts';
+import type { ChangeStreamHeader } from './change-stream.ts';
+import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
+import { mirrorZone } from './subscriber.ts';
+import type { ReplayWrite } from './write-replay.ts';
 import { leaveNamespaces } from './mirror-removal.ts';
-import { refuseCopying } from './record-rules.ts';
+import { refuseMirroring } from './record-rules.ts';
 import { sharedWith } from './published-keys.ts';
-import { FOLLOWING_DUTY } from './mirror-writer.ts';
+import { MIRRORING_DUTY } from './mirror-writer.ts';
 
-const FIRST_PAUSE_MS = 250;
-const LAST_PAUSE_MS = 30_000;
+const FIRST_RETRY_MS = 250;
+const RETRY_LIMIT_MS = 30_000;
 
-export interface FollowingParts {
+export interface MirroringDependencies {
   readonly store: Store;
   readonly objects: Objects;
-  readonly ties: Pick<Ties, 'zones' | 'onZones' | 'open'>;
-  readonly writeLate: WriteLate;
+  readonly ties: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
+  readonly writeLate: ReplayWrite;
 }
 
-interface FollowingArguments extends FollowingParts {
+interface MirroringArguments extends MirroringDependencies {
   readonly fence: Fence;
 }
 
-type FollowingMessage =
+type MirroringMessage =
   | { readonly type: 'look' }
   | { readonly type: 'deleted' }
   | { readonly type: 'left'; readonly outcome: Result<unknown> }
   | { readonly type: 'ended'; readonly zone: string; readonly outcome: Result<unknown> };
 
-interface Followed {
+interface Subscription {
   /** Ends the stream. */
   readonly stop: () => void;
 }
 
-interface FollowingState extends FollowingArguments {
+interface MirroringState extends MirroringArguments {
   /** The streams by zone. */
-  readonly followed: Map<string, Followed>;
+  readonly followed: Map<string, Subscription>;
   /** The number of consecutive failures, by zone. */
   readonly failures: Map<string, number>;
   /** The version of the charter under which the streams were opened. */
@@ -61,16 +61,16 @@ interface FollowingState extends FollowingArguments {
   readonly unsubscribe: () => void;
 }
 
-type Doing = Context<FollowingMessage>;
+type MirroringContext = Context<MirroringMessage>;
 
-const LOOK: FollowingMessage = { type: 'look' };
+const CHECK: MirroringMessage = { type: 'look' };
 
-function open(state: FollowingState, zone: string, ctx: Doing): void {
+function open(state: MirroringState, zone: string, ctx: MirroringContext): void {
   const { store, ties } = state;
-  const header: FollowHeader = {
+  const header: ChangeStreamHeader = {
     type: 'follow',
-    place: placeOf(store.view, zone),
-    covered: coveredOf(store.view, zone),
+    place: cursorOf(store.view, zone),
+    covered: syncedNamespacesOf(store.view, zone),
   };
   let isStopped = false;
   let end = (): void => undefined;
@@ -88,7 +88,7 @@ function open(state: FollowingState, zone: string, ctx: Doing): void {
       end = () => stream.destroy();
       try {
         const parts = { ...state, clock: ctx.clock, log: ctx.log };
-        if (!isStopped) await followZone(parts, zone, talkOver(stream));
+        if (!isStopped) await mirrorZone(parts, zone, openMessageStream(stream));
       } finally {
         stream.destroy();
       }
@@ -97,7 +97,7 @@ function open(state: FollowingState, zone: string, ctx: Doing): void {
   );
 }
 
-function look(state: FollowingState, ctx: Doing): void {
+function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
   const { store, ties, followed } = state;
   const charter = store.view.get(charterKey)?.modRevision ?? 0;
   if (charter !== state.charter) {
@@ -114,12 +114,12 @@ function look(state: FollowingState, ctx: Doing): void {
 }
 
 /** Whether records remain of a deleted object: mirroring removes them only for what it deletes itself. */
-const leavesRecords = ({ store }: FollowingParts, { key, object }: ObjectChange): boolean =>
+const leavesRecords = ({ store }: MirroringDependencies, { key, object }: ObjectChange): boolean =>
   object === undefined &&
   (key.kind === 'Namespace' || store.view.get(originKey(storeKey(key))) !== undefined);
 
 /** Removes the mirrors of namespaces that this zone no longer has, and deletes stale records. */
-function leave(state: FollowingState, ctx: Doing): void {
+function leave(state: MirroringState, ctx: MirroringContext): void {
   state.isLeaveDue = state.isLeaving;
   if (state.isLeaving) return;
   state.isLeaving = true;
@@ -129,23 +129,28 @@ function leave(state: FollowingState, ctx: Doing): void {
   );
 }
 
-function again(state: FollowingState, name: string, outcome: Result<unknown>, ctx: Doing): void {
+function again(
+  state: MirroringState,
+  name: string,
+  outcome: Result<unknown>,
+  ctx: MirroringContext,
+): void {
   const failures = outcome.ok ? 0 : (state.failures.get(name) ?? 0) + 1;
   state.failures.set(name, failures);
-  const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** Math.min(failures, 10), LAST_PAUSE_MS);
+  const pauseMs = Math.min(FIRST_RETRY_MS * 2 ** Math.min(failures, 10), RETRY_LIMIT_MS);
   if (!outcome.ok)
     ctx.log.info('a zone is not followed now', { zone: name, why: outcome.error.message });
-  ctx.after(`look ${name}`, Math.ceil(pauseMs * (0.5 + ctx.random.float() / 2)), LOOK);
+  ctx.after(`look ${name}`, Math.ceil(pauseMs * (0.5 + ctx.random.float() / 2)), CHECK);
 }
 
-const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments> = {
+const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments> = {
   start: (args, ctx) => {
     const { store, ties } = args;
-    const tell = (): void => ctx.self.tell(LOOK);
+    const tell = (): void => ctx.self.tell(CHECK);
     const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
       if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
     });
-    const stops = [whileTied(store).watch(tell), ties.onZones(tell), stopDeletions];
+    const stops = [whileFederated(store).watch(tell), ties.onZones(tell), stopDeletions];
     tell();
     return {
       ...args,
@@ -168,7 +173,7 @@ const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments
         again(state, '', message.outcome, ctx);
       } else if (state.isLeaveDue) leave(state, ctx);
     } else if (message.type === 'deleted') leave(state, ctx);
-    else look(state, ctx);
+    else reconcileStreams(state, ctx);
     return state;
   },
   stopped: ({ followed, unsubscribe }) => {
@@ -177,11 +182,11 @@ const followingActor: Actor<FollowingMessage, FollowingState, FollowingArguments
   },
 };
 
-export const followingDuty = (parts: FollowingParts): DutyDefinition => ({
-  name: FOLLOWING_DUTY,
+export const mirroringDuty = (parts: MirroringDependencies): DutyDefinition => ({
+  name: MIRRORING_DUTY,
   writes: { all: ['create', 'update', 'delete'] },
-  refuse: refuseCopying,
-  need: whileTied(parts.store),
+  refuse: refuseMirroring,
+  need: whileFederated(parts.store),
   spawn: (spawn, fence) =>
-    spawn(workName(FOLLOWING_DUTY, fence), followingActor, { ...parts, fence }, WORK_SUPERVISION),
+    spawn(workName(MIRRORING_DUTY, fence), mirroringActor, { ...parts, fence }, WORK_SUPERVISION),
 });

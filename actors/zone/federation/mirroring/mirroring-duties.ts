@@ -2,24 +2,24 @@
 
 import type { DutyDefinition } from '../../duties/duty.ts';
 import { controllerDuty } from '../../duties/controller-actor.ts';
-import { whileTied } from '../while-federated.ts';
-import { followingDuty } from './mirroring-actor.ts';
-import type { FollowingParts } from './mirroring-actor.ts';
-import { needsController } from './missing-dependencies.ts';
+import { whileFederated } from '../while-federated.ts';
+import { mirroringDuty } from './mirroring-actor.ts';
+import type { MirroringDependencies } from './mirroring-actor.ts';
+import { missingDependenciesController } from './missing-dependencies.ts';
 import { placementStatusController } from './placement-status.ts';
 import { spreadingDuty } from './spreading-actor.ts';
-import type { SpreadingParts } from './spreading-actor.ts';
+import type { SpreadingDependencies } from './spreading-actor.ts';
 import { zoneAdministratorsController } from './zone-administrators.ts';
 
-export const followingDuties = (
-  parts: FollowingParts & SpreadingParts,
+export const mirroringDuties = (
+  parts: MirroringDependencies & SpreadingDependencies,
 ): readonly DutyDefinition[] => [
-  followingDuty(parts),
+  mirroringDuty(parts),
   spreadingDuty(parts),
-  ...[placementStatusController, needsController, zoneAdministratorsController].map(
+  ...[placementStatusController, missingDependenciesController, zoneAdministratorsController].map(
     (controller) => ({
       ...controllerDuty(controller(parts.store), parts.objects),
-      need: whileTied(parts.store),
+      need: whileFederated(parts.store),
     }),
   ),
 ];

@@ -12,7 +12,7 @@ import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { named, needsKey } from './mirror-conflict.ts';
 
-export const NEEDS_DUTY = 'zone-needs';
+export const MISSING_DEPENDENCIES_DUTY = 'zone-needs';
 
 const NEEDING = ['Deployment', 'DaemonSet', 'PersistentVolumeClaim', 'RoleBinding'] as const;
 const NEEDED = ['PriorityClass', 'RuntimeClass', 'StorageClass', 'ClusterRole'] as const;
@@ -59,14 +59,14 @@ function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, namespace:
   return { writes: [], also: { compare: [], success: [write] } };
 }
 
-export const needsController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
+export const missingDependenciesController = (store: Pick<Store, 'view' | 'watch'>): Controller => {
   const allKeys = (): readonly string[] => {
     const own = needsKey(ownZone(store.view) ?? '', '');
     const known = store.view.range(own, prefixEnd(own)).kvs.map(({ key }) => key.slice(own.length));
     return [...new Set([...known, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
   };
   return {
-    name: NEEDS_DUTY,
+    name: MISSING_DEPENDENCIES_DUTY,
     writes: {},
     kinds: [...NEEDING, ...NEEDED],
     keysOf: ({ key, object, previous }) => {

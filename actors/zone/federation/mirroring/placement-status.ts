@@ -11,29 +11,29 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
-import { standingsPrefix } from '../../../objects/federation/zone-records.ts';
+import { failoverStatesPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { Finding, Named } from './mirror-conflict.ts';
-import { findingOf, findingsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
+import type { MirrorConflict, NameList } from './mirror-conflict.ts';
+import { conflictOf, conflictsPrefix, listed, needsKey, needsPrefix } from './mirror-conflict.ts';
 import { volumeCondition } from './volume-status.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;
 
 const VOLUMES = 'Volumes';
 
-interface Verdict {
+interface PlacementVerdict {
   readonly reason: string;
   readonly message: string;
 }
 
 /** Describes a zone's mirroring conflict, with the remedy. */
-function troubleOf(
+function describeConflict(
   zone: string,
   home: string,
   namespace: string,
-  { conflicts, lacking, isRollback, refused, unknown }: Finding,
-): Verdict {
+  { conflicts, lacking, isRollback, refused, unknown }: MirrorConflict,
+): PlacementVerdict {
   if (conflicts !== undefined) {
     const remedy = `\`skein spread ${namespace} --adopt\` replaces them by those of ${home}`;
     return { reason: 'Conflict', message: `${zone} has its own ${listed(conflicts)}: ${remedy}` };
@@ -56,7 +56,10 @@ function troubleOf(
   return { reason: 'UnknownKind', message: `${zone} does not know ${kinds}: update it` };
 }
 
-function verdictOn(records: Records, { metadata, spec }: Stored<'Placement'>): Verdict | string {
+function verdictOn(
+  records: Records,
+  { metadata, spec }: Stored<'Placement'>,
+): PlacementVerdict | string {
   const { namespace = '' } = metadata ?? {};
   const charter = charterOf(records);
   const strangers = (spec?.zones ?? []).filter((zone) => charter?.zones[zone] === undefined);
@@ -69,11 +72,11 @@ function verdictOn(records: Records, { metadata, spec }: Stored<'Placement'>): V
   const { home } = sharing;
   const others = sharing.among.filter((zone) => zone !== home);
   for (const zone of others) {
-    const finding = findingOf(records, zone, namespace);
-    if (finding !== undefined) return troubleOf(zone, home, namespace, finding);
+    const finding = conflictOf(records, zone, namespace);
+    if (finding !== undefined) return describeConflict(zone, home, namespace, finding);
     const needs = records.get(needsKey(zone, namespace))?.value;
     if (needs !== undefined) {
-      const missing = listed(JSON.parse(needs) as Named);
+      const missing = listed(JSON.parse(needs) as NameList);
       return { reason: 'Missing', message: `${zone} has no ${missing}: make it there` };
     }
   }
@@ -128,9 +131,9 @@ export const placementStatusController = (store: Pick<Store, 'view' | 'watch'>):
     watchRecords: (view, concerned) => {
       const all = (): void => concerned(allKeys(view));
       const watched = [
-        [findingsPrefix, prefixEnd(findingsPrefix)],
+        [conflictsPrefix, prefixEnd(conflictsPrefix)],
         [needsPrefix, prefixEnd(needsPrefix)],
-        [standingsPrefix, prefixEnd(standingsPrefix)],
+        [failoverStatesPrefix, prefixEnd(failoverStatesPrefix)],
       ] as const;
       const stops = watched.map(([from, end]) =>
         watchAlways(store, from, end, { events: all, skipped: all }),

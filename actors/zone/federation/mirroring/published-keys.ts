@@ -5,14 +5,14 @@ import type { KeyValue, RangeOptions, StoreView } from '../../../../consensus/in
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey, storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import {
-  followedKinds,
-  isAuthored,
+  mirroredKinds,
+  isMirrorable,
   namespaceOf,
-  partOf,
+  mirrorModeOf,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
-import { countsPrefix, sharesPrefix } from '../../../objects/federation/zone-records.ts';
-import { findingKey, needsKey } from './mirror-conflict.ts';
+import { countsPrefix, distributionPrefix } from '../../../objects/federation/zone-records.ts';
+import { conflictKey, needsKey } from './mirror-conflict.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -30,7 +30,7 @@ export function sharedWith(view: Records, zone: string): ReadonlyMap<string, num
   return new Map(shared);
 }
 
-const CONTENT_KINDS = followedKinds.filter((kind) => kind !== 'Namespace');
+const CONTENT_KINDS = mirroredKinds.filter((kind) => kind !== 'Namespace');
 
 /**
  * The prefixes that `self` publishes for a namespace even if it is not the home zone: what runs there, and what it
@@ -38,7 +38,7 @@ const CONTENT_KINDS = followedKinds.filter((kind) => kind !== 'Namespace');
  */
 const ownPrefixes = (self: string, namespace: string): readonly string[] => [
   `${countsPrefix(self)}${namespace}/`,
-  findingKey(self, namespace),
+  conflictKey(self, namespace),
   needsKey(self, namespace),
 ];
 
@@ -52,7 +52,7 @@ export const prefixesOf = (
     ? [
         storeKey({ kind: 'Namespace', namespace: '', name: namespace }),
         ...CONTENT_KINDS.map((kind) => storePrefix(kind, namespace)),
-        `${sharesPrefix}${namespace}/`,
+        `${distributionPrefix}${namespace}/`,
       ]
     : []),
   ...ownPrefixes(teller, namespace),
@@ -67,14 +67,16 @@ export const rangeOf = (
   view.range(prefix, prefix.endsWith('/') ? prefixEnd(prefix) : `${prefix}\0`, options).kvs;
 
 /** The namespace that a key belongs to, if the zone `teller` is the authority for that key. */
-export function namespaceTold(view: Records, teller: string, key: string): string | undefined {
+export function publishedNamespace(view: Records, teller: string, key: string): string | undefined {
   const object = parseStoreKey(key);
   if (object !== undefined) {
-    return partOf(object.kind) === 'own' ? undefined : sharedBy(view, namespaceOf(object), teller);
+    return mirrorModeOf(object.kind) === 'own'
+      ? undefined
+      : sharedBy(view, namespaceOf(object), teller);
   }
-  const shares = partAfter(key, sharesPrefix);
+  const shares = partAfter(key, distributionPrefix);
   if (shares !== undefined) return sharedBy(view, shares, teller);
-  const own = [countsPrefix(teller), findingKey(teller, ''), needsKey(teller, '')]
+  const own = [countsPrefix(teller), conflictKey(teller, ''), needsKey(teller, '')]
     .map((prefix) => partAfter(key, prefix))
     .find((namespace) => namespace !== undefined);
   return own !== undefined && isSharedWith(view, own, teller) ? own : undefined;
@@ -88,11 +90,11 @@ function sharedBy(view: Records, namespace: string, home: string): string | unde
 }
 
 /** The value to publish for this key; undefined if the key is deleted or is local to each zone. */
-export function toldValue(
+export function publishedValue(
   kv: KeyValue | undefined,
   view: Pick<ObjectView, 'parsed'>,
 ): KeyValue | undefined {
   const kind = kv && parseStoreKey(kv.key)?.kind;
   if (kv === undefined || kind === undefined) return kv;
-  return isAuthored(kind, view.parsed(kv)) ? kv : undefined;
+  return isMirrorable(kind, view.parsed(kv)) ? kv : undefined;
 }

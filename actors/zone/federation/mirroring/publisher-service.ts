@@ -3,31 +3,35 @@
 import type { Duplex } from 'node:stream';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
-import { answerZone, talkOver } from '../../../../mesh/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import { respondToZone, openMessageStream } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { asSkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { followHeader } from './change-stream.ts';
-import { followedPrefix } from '../../../objects/federation/home-zone.ts';
-import { coveredOf, placeOf } from './stream-cursor.ts';
-import { tellZone } from './publisher.ts';
+import { cursorsPrefix } from '../../../objects/federation/home-zone.ts';
+import { syncedNamespacesOf, cursorOf } from './stream-cursor.ts';
+import { publishToZone } from './publisher.ts';
 
 /** The longest that a `have` request waits for this zone to catch up. */
-const HAVE_MS = 1_000;
+const HAVE_TIMEOUT_MS = 1_000;
 
-export interface FollowServiceParts {
+export interface PublisherServiceDependencies {
   readonly store: Store;
   readonly view: ObjectView;
-  readonly ties: Pick<Ties, 'handle'>;
+  readonly ties: Pick<FederationLinks, 'handle'>;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
 /** Resolves with true once this zone has mirrored the other zone up to the revision. */
-function hasFollowed({ store, clock }: FollowServiceParts, zone: string, revision: number) {
-  const key = followedPrefix + zone;
-  const isThere = (): boolean => (placeOf(store.view, zone)?.revision ?? 0) >= revision;
+function hasMirrored(
+  { store, clock }: PublisherServiceDependencies,
+  zone: string,
+  revision: number,
+) {
+  const key = cursorsPrefix + zone;
+  const isThere = (): boolean => (cursorOf(store.view, zone)?.revision ?? 0) >= revision;
   if (isThere()) return Promise.resolve(true);
   return new Promise<boolean>((resolve) => {
     const settle = (): void => {
@@ -35,7 +39,7 @@ function hasFollowed({ store, clock }: FollowServiceParts, zone: string, revisio
       timer.cancel();
       resolve(isThere());
     };
-    const timer = clock.setTimer(HAVE_MS, settle);
+    const timer = clock.setTimer(HAVE_TIMEOUT_MS, settle);
     const stop = store.watch(key, prefixEnd(key), store.view.revision(), {
       events: () => isThere() && settle(),
       ended: settle,
@@ -44,7 +48,7 @@ function hasFollowed({ store, clock }: FollowServiceParts, zone: string, revisio
 }
 
 /** Returns a function that stops it. */
-export function serveFollowers(parts: FollowServiceParts): () => void {
+export function serveSubscribers(parts: PublisherServiceDependencies): () => void {
   const { ties, log } = parts;
   const tell = async (zone: string, header: unknown, stream: Duplex): Promise<void> => {
     const read = followHeader.safeParse(header);
@@ -53,19 +57,19 @@ export function serveFollowers(parts: FollowServiceParts): () => void {
       return;
     }
     if (read.data.type === 'have') {
-      answerZone(stream, { has: await hasFollowed(parts, zone, read.data.revision) });
+      respondToZone(stream, { has: await hasMirrored(parts, zone, read.data.revision) });
       return;
     }
     if (read.data.type === 'lacks') {
       const { metadata } = parts.view.get('Namespace', '', read.data.namespace) ?? {};
       const isEnded = metadata === undefined || metadata.deletionTimestamp !== undefined;
-      const [, epoch] = coveredOf(parts.store.view, zone)[read.data.namespace] ?? [];
-      answerZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
+      const [, epoch] = syncedNamespacesOf(parts.store.view, zone)[read.data.namespace] ?? [];
+      respondToZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
       return;
     }
-    const talk = talkOver(stream);
+    const talk = openMessageStream(stream);
     try {
-      await tellZone(parts, zone, talk, read.data);
+      await publishToZone(parts, zone, talk, read.data);
       talk.end();
     } catch (error) {
       const { message } = asSkeinError(error);

@@ -7,7 +7,7 @@
 
 import type { KeyValue, Store } from '../../../../consensus/index.ts';
 import { epochOf, prefixEnd } from '../../../../consensus/index.ts';
-import type { Talk } from '../../../../mesh/index.ts';
+import type { MessageStream } from '../../../../mesh/index.ts';
 import { SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import { adoptsAt, PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
@@ -16,10 +16,22 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
 import { charterKey, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import type { Asked, Change, Covered, Place, Told } from './change-stream.ts';
-import { asked } from './change-stream.ts';
+import type {
+  SubscriberMessage,
+  Change,
+  SyncedNamespaces,
+  StreamCursor,
+  PublisherMessage,
+} from './change-stream.ts';
+import { subscriberMessage } from './change-stream.ts';
 import { knownOf } from './former-home.ts';
-import { namespaceTold, prefixesOf, rangeOf, sharedWith, toldValue } from './published-keys.ts';
+import {
+  publishedNamespace,
+  prefixesOf,
+  rangeOf,
+  sharedWith,
+  publishedValue,
+} from './published-keys.ts';
 import { createWake } from './wakeup.ts';
 
 /** If more keys than this have changed, they are dropped and all namespaces are listed again. */
@@ -32,9 +44,9 @@ const MESSAGE_LENGTH_LIMIT = 256 * 1024;
 /** Changes to a key within this time are coalesced. */
 const PAUSE_MS = 20;
 /** The timeout of the quorum read that precedes a list. */
-const BARRIER_MS = 2_000;
+const BARRIER_TIMEOUT_MS = 2_000;
 
-export interface TellerParts {
+export interface PublisherDependencies {
   readonly store: Store;
   readonly view: Pick<ObjectView, 'get' | 'parsed'>;
   readonly clock: Clock;
@@ -44,11 +56,11 @@ const uidOf = (kv: KeyValue, view: Pick<ObjectView, 'parsed'>): string =>
   parseStoreKey(kv.key) === undefined ? '' : (view.parsed(kv).metadata?.uid ?? '');
 
 /** Resolves when the other zone ends the stream. Errors: unavailable (no quorum, or no key for a Secret). */
-export async function tellZone(
-  parts: TellerParts,
+export async function publishToZone(
+  parts: PublisherDependencies,
   zone: string,
-  talk: Talk,
-  from: { readonly place?: Place | undefined; readonly covered: Covered },
+  talk: MessageStream,
+  from: { readonly place?: StreamCursor | undefined; readonly covered: SyncedNamespaces },
 ): Promise<void> {
   const { store, view, clock } = parts;
   const records = store.view;
@@ -79,7 +91,7 @@ export async function tellZone(
         reached = revision;
         for (const { kv } of events) {
           if (kv.key === charterKey) wake();
-          const namespace = namespaceTold(records, self, kv.key);
+          const namespace = publishedNamespace(records, self, kv.key);
           if (namespace === undefined || !covered.has(namespace)) continue;
           note(kv.key);
           wake();
@@ -93,15 +105,15 @@ export async function tellZone(
     });
   };
 
-  const say = (message: Told): Promise<void> => talk.say(message);
+  const say = (message: PublisherMessage): Promise<void> => talk.say(message);
 
   const list = async (namespace: string, term: number): Promise<void> => {
-    const current = await store.barrier(BARRIER_MS);
+    const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) throw current.error;
     const isHome = sharingOf(records, namespace)?.isHome === true;
     const keys = prefixesOf(self, namespace, isHome)
       .flatMap((prefix) => rangeOf(records, prefix))
-      .filter((kv) => toldValue(kv, view) !== undefined)
+      .filter((kv) => publishedValue(kv, view) !== undefined)
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
     covered.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
@@ -118,7 +130,7 @@ export async function tellZone(
   };
 
   const changeOf = (key: string): Change => {
-    const kv = toldValue(records.get(key), view);
+    const kv = publishedValue(records.get(key), view);
     if (kv === undefined) return { key, revision: records.revision() };
     if (key.startsWith(SECRETS_PREFIX) && isClosed(view.parsed(kv))) {
       throw new SkeinError('unavailable', 'this peer cannot open Secrets now: ask another one');
@@ -145,11 +157,11 @@ export async function tellZone(
   };
 
   const hear = async (): Promise<void> => {
-    for await (const request of talk.hear<Asked>(asked)) {
+    for await (const request of talk.hear<SubscriberMessage>(subscriberMessage)) {
       if (request.type === 'list') covered.delete(request.namespace);
       else
         for (const key of request.keys)
-          if (namespaceTold(records, self, key) !== undefined) note(key);
+          if (publishedNamespace(records, self, key) !== undefined) note(key);
       wake();
     }
   };

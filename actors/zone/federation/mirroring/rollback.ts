@@ -10,15 +10,15 @@ import { PENDING_RESTORE } from '../../../objects/storage/pending-restore.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { charterOf, sharingOf } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
-import { copyOf } from './mirrored-object.ts';
+import { mirrorOf } from './mirrored-object.ts';
 import type { Change } from './change-stream.ts';
-import { findingOf } from './mirror-conflict.ts';
-import { workOf } from './unreplicated-writes.ts';
+import { conflictOf } from './mirror-conflict.ts';
+import { userFieldsOf } from './unreplicated-writes.ts';
 
 /** A restore itself marks claims, which changes nothing that a user wrote. */
 function contentOf(object: KubernetesObject): object {
   const { [PENDING_RESTORE]: _mark, ...annotations } = object.metadata?.annotations ?? {};
-  return workOf({ ...object, metadata: { ...object.metadata, annotations } });
+  return userFieldsOf({ ...object, metadata: { ...object.metadata, annotations } });
 }
 
 /** Whether the change would create, delete or edit an object here. A new status is no edit. */
@@ -33,7 +33,7 @@ export function altersObject(view: ObjectView, records: StoreView, change: Chang
   if (origin !== undefined && incoming.metadata?.uid !== (origin.uid ?? present.metadata?.uid)) {
     return true;
   }
-  const mirror = copyOf(key.kind, incoming, present);
+  const mirror = mirrorOf(key.kind, incoming, present);
   return typeof mirror !== 'string' && !sameValue(contentOf(mirror), contentOf(present));
 }
 
@@ -42,6 +42,6 @@ export const pendingRollbacks = (records: StoreView) =>
   Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) => {
     const { among = [], home = '' } = sharingOf(records, namespace) ?? {};
     return among
-      .filter((zone) => findingOf(records, zone, namespace)?.isRollback === true)
+      .filter((zone) => conflictOf(records, zone, namespace)?.isRollback === true)
       .map((zone) => ({ namespace, home, zone }));
   });

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { epochKey, epochOf, prefixEnd } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
-import { askZone } from '../../../../mesh/index.ts';
-import type { Ties } from '../../../../mesh/index.ts';
+import { requestFromZone } from '../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -14,28 +14,28 @@ import {
   ownZone,
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
-import type { CharterDesk } from '../../../objects/federation/charter.ts';
+import type { CharterClient } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { WORK_SUPERVISION, workName } from '../../duties/duty.ts';
-import { whileTied } from '../while-federated.ts';
-import type { FollowHeader } from './change-stream.ts';
+import { whileFederated } from '../while-federated.ts';
+import type { ChangeStreamHeader } from './change-stream.ts';
 import { droppedBy, spreadIn, spreadOf } from './spreading.ts';
 
 const SPREADING_DUTY = 'spreading';
 /** The retry delay for a change that failed or waits for another zone. */
-const AGAIN_MS = 5_000;
-const ANSWER_MS = 2_000;
+const RETRY_MS = 5_000;
+const RESPONSE_TIMEOUT_MS = 2_000;
 
-export interface SpreadingParts {
+export interface SpreadingDependencies {
   readonly store: Store;
   readonly objects: Objects;
-  readonly charter: CharterDesk;
-  readonly ties: Pick<Ties, 'open'>;
+  readonly charter: CharterClient;
+  readonly ties: Pick<FederationLinks, 'open'>;
 }
 
-interface SpreadingArguments extends SpreadingParts {
+interface SpreadingArguments extends SpreadingDependencies {
   readonly fence: Fence;
 }
 
@@ -50,9 +50,9 @@ interface SpreadingState extends SpreadingArguments {
   readonly unsubscribe: () => void;
 }
 
-type Doing = Context<SpreadingMessage>;
+type SpreadingContext = Context<SpreadingMessage>;
 
-const LOOK: SpreadingMessage = { type: 'look' };
+const CHECK: SpreadingMessage = { type: 'look' };
 
 /** A zone's replica counts determine when it may leave a namespace. */
 const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`);
@@ -61,25 +61,30 @@ const endsOrigin = (type: string, key: string): boolean =>
   type === 'delete' && key.startsWith(originsPrefix);
 
 /** Whether that zone has seen that the namespace is gone, and which epoch of this zone it mirrors. */
-async function askMirror(parts: SpreadingParts, zone: string, namespace: string, ctx: Doing) {
-  const ask: FollowHeader = { type: 'lacks', namespace };
+async function askMirror(
+  parts: SpreadingDependencies,
+  zone: string,
+  namespace: string,
+  ctx: SpreadingContext,
+) {
+  const ask: ChangeStreamHeader = { type: 'lacks', namespace };
   const answer = z.object({ has: z.boolean(), epoch: z.number().optional() });
-  const said = await askZone(parts.ties, ctx.clock, {
+  const said = await requestFromZone(parts.ties, ctx.clock, {
     zone,
     service: 'follow',
     ask,
     answer,
-    withinMs: ANSWER_MS,
+    withinMs: RESPONSE_TIMEOUT_MS,
   });
   return said.ok ? said.value : undefined;
 }
 
 /** After a restore the Placement may be outdated, so no zone loses the namespace before it follows the new epoch. */
 async function mayDrop(
-  parts: SpreadingParts,
+  parts: SpreadingDependencies,
   zones: readonly string[],
   namespace: string,
-  ctx: Doing,
+  ctx: SpreadingContext,
 ): Promise<boolean> {
   const { view } = parts.store;
   if (view.get(epochKey) === undefined) return true;
@@ -90,9 +95,9 @@ async function mayDrop(
 
 /** One step for one namespace. Resolves with true when there is more to do later. */
 async function spread(
-  parts: SpreadingParts,
+  parts: SpreadingDependencies,
   namespace: string,
-  ctx: Doing,
+  ctx: SpreadingContext,
 ): Promise<Result<boolean>> {
   const { store, objects, charter } = parts;
   const step = spreadOf(objects.view, store.view, namespace);
@@ -120,12 +125,12 @@ async function spread(
 }
 
 /** The namespaces that have a Placement, and those that had one. */
-function concerned({ store, objects }: SpreadingParts): readonly string[] {
+function concerned({ store, objects }: SpreadingDependencies): readonly string[] {
   const placed = objects.view.list('Placement').map(({ metadata }) => metadata?.namespace ?? '');
   return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
 }
 
-async function spreadAll(parts: SpreadingParts, ctx: Doing): Promise<boolean> {
+async function spreadAll(parts: SpreadingDependencies, ctx: SpreadingContext): Promise<boolean> {
   let isLeft = false;
   for (const namespace of concerned(parts)) {
     const done = await spread(parts, namespace, ctx);
@@ -135,7 +140,7 @@ async function spreadAll(parts: SpreadingParts, ctx: Doing): Promise<boolean> {
   return isLeft;
 }
 
-function look(state: SpreadingState, ctx: Doing): void {
+function reconcile(state: SpreadingState, ctx: SpreadingContext): void {
   state.isStale = state.isBusy;
   if (state.isBusy) return;
   state.isBusy = true;
@@ -148,7 +153,7 @@ function look(state: SpreadingState, ctx: Doing): void {
 const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments> = {
   start: (args, ctx) => {
     const { store, objects } = args;
-    const tell = (): void => ctx.self.tell(LOOK);
+    const tell = (): void => ctx.self.tell(CHECK);
     const stops = [
       objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], tell),
       watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
@@ -172,18 +177,18 @@ const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments
     if (message.type === 'done') {
       state.isBusy = false;
       const isLeft = !message.outcome.ok || message.outcome.value;
-      if (state.isStale) look(state, ctx);
-      else if (isLeft) ctx.after('look', AGAIN_MS, LOOK);
-    } else look(state, ctx);
+      if (state.isStale) reconcile(state, ctx);
+      else if (isLeft) ctx.after('look', RETRY_MS, CHECK);
+    } else reconcile(state, ctx);
     return state;
   },
   stopped: ({ unsubscribe }) => unsubscribe(),
 };
 
-export const spreadingDuty = (parts: SpreadingParts): DutyDefinition => ({
+export const spreadingDuty = (parts: SpreadingDependencies): DutyDefinition => ({
   name: SPREADING_DUTY,
   writes: {},
-  need: whileTied(parts.store),
+  need: whileFederated(parts.store),
   spawn: (spawn, fence) =>
     spawn(workName(SPREADING_DUTY, fence), spreadingActor, { ...parts, fence }, WORK_SUPERVISION),
 });

@@ -20,7 +20,7 @@ import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-or
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
-import type { Counts } from '../../../objects/federation/zone-records.ts';
+import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 
 export type Spread =
   /** The charter is as it should be. */
@@ -58,7 +58,7 @@ function runsIn(records: StoreView, zone: string, namespace: string): boolean {
   const prefix = `${countsPrefix(zone)}${namespace}/deployments/`;
   return records
     .range(prefix, prefixEnd(prefix))
-    .kvs.some(({ value }) => (JSON.parse(value) as Counts).replicas > 0);
+    .kvs.some(({ value }) => (JSON.parse(value) as ZoneCounts).replicas > 0);
 }
 
 /** Whether that zone has the volume of a claim that still exists, and for which the user has chosen no other zone. */

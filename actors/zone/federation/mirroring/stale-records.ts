@@ -5,19 +5,19 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterOf, ownZone, sharingOf } from '../../../objects/federation/charter.ts';
-import { coveredPrefix } from '../../../objects/federation/home-zone.ts';
+import { syncedNamespacesPrefix } from '../../../objects/federation/home-zone.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
-import { ALL_COUNTS_PREFIX, sharesPrefix } from '../../../objects/federation/zone-records.ts';
+import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Change } from './change-stream.ts';
-import { acceptedPrefix, findingsPrefix, needsPrefix } from './mirror-conflict.ts';
-import { coveredOf } from './stream-cursor.ts';
+import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
+import { syncedNamespacesOf } from './stream-cursor.ts';
 import { takenPrefix } from './former-home.ts';
 import { isSharedWith, rangeOf } from './published-keys.ts';
 
 /** The next segment of these keys is a namespace. */
-const BY_NAMESPACE = [sharesPrefix, takenPrefix, acceptedPrefix];
+const BY_NAMESPACE = [distributionPrefix, takenPrefix, acceptedPrefix];
 /** The next segments of these keys are a zone and a namespace. */
-const BY_ZONE = [ALL_COUNTS_PREFIX, findingsPrefix, needsPrefix];
+const BY_ZONE = [ALL_COUNTS_PREFIX, conflictsPrefix, needsPrefix];
 
 export function staleRecords(view: ObjectView, records: StoreView): readonly Change[] {
   const { zones = {} } = charterOf(records) ?? {};
@@ -36,11 +36,13 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
         !isSharedWith(records, namespace, zone) && !isLastReport(key, zone, namespace),
     ),
   ];
-  const covered = under(coveredPrefix).flatMap(({ key, path: [zone = ''] }): readonly Change[] => {
-    const all = Object.entries(coveredOf(records, zone));
-    const shared = all.filter(([namespace]) => isSharedWith(records, namespace, zone));
-    const value = JSON.stringify(Object.fromEntries(shared));
-    return shared.length === all.length ? [] : [{ key, revision: 0, value }];
-  });
+  const covered = under(syncedNamespacesPrefix).flatMap(
+    ({ key, path: [zone = ''] }): readonly Change[] => {
+      const all = Object.entries(syncedNamespacesOf(records, zone));
+      const shared = all.filter(([namespace]) => isSharedWith(records, namespace, zone));
+      const value = JSON.stringify(Object.fromEntries(shared));
+      return shared.length === all.length ? [] : [{ key, revision: 0, value }];
+    },
+  );
   return [...covered, ...stale.map(({ key }) => ({ key, revision: 0 }))];
 }

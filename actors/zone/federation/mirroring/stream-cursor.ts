@@ -1,8 +1,8 @@
 // The stored change stream cursors: how far this zone has mirrored each other zone.
 
 import type { Operation, StoreView } from '../../../../consensus/index.ts';
-import { coveredPrefix, followedPrefix } from '../../../objects/federation/home-zone.ts';
-import type { Covered, Place } from './change-stream.ts';
+import { syncedNamespacesPrefix, cursorsPrefix } from '../../../objects/federation/home-zone.ts';
+import type { SyncedNamespaces, StreamCursor } from './change-stream.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -11,22 +11,26 @@ const read = (view: Records, key: string): unknown => {
   return kv === undefined ? undefined : JSON.parse(kv.value);
 };
 
-export const placeOf = (view: Records, zone: string): Place | undefined =>
-  read(view, followedPrefix + zone) as Place | undefined;
+export const cursorOf = (view: Records, zone: string): StreamCursor | undefined =>
+  read(view, cursorsPrefix + zone) as StreamCursor | undefined;
 
-export const placePut = (zone: string, place: Place): Operation => ({
+export const cursorPut = (zone: string, place: StreamCursor): Operation => ({
   type: 'put',
-  key: followedPrefix + zone,
+  key: cursorsPrefix + zone,
   value: JSON.stringify(place),
 });
 
 /** The namespaces of the other zone that this zone has mirrored completely. */
-export const coveredOf = (view: Records, zone: string): Covered =>
-  (read(view, coveredPrefix + zone) as Covered | undefined) ?? {};
+export const syncedNamespacesOf = (view: Records, zone: string): SyncedNamespaces =>
+  (read(view, syncedNamespacesPrefix + zone) as SyncedNamespaces | undefined) ?? {};
 
 /** Returns no operation if the record is unchanged. */
-export function coveredPut(view: Records, zone: string, covered: Covered): readonly Operation[] {
-  const key = coveredPrefix + zone;
+export function syncedNamespacesPut(
+  view: Records,
+  zone: string,
+  covered: SyncedNamespaces,
+): readonly Operation[] {
+  const key = syncedNamespacesPrefix + zone;
   const value = JSON.stringify(covered);
   return (view.get(key)?.value ?? '{}') === value ? [] : [{ type: 'put', key, value }];
 }

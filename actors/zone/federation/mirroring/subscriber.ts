@@ -5,7 +5,7 @@
 //        --> the home zone was restored: compare all contents first, and hold the namespace if they differ
 //   changes --> written at once, with the stream cursor
 
-import type { Talk } from '../../../../mesh/index.ts';
+import type { MessageStream } from '../../../../mesh/index.ts';
 import type { Logger, Timer } from '../../../../runtime/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
@@ -14,27 +14,33 @@ import { ownZone, sharingOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
 import { compare } from './comparison.ts';
 import type { Comparison } from './comparison.ts';
-import type { Asked, Change, Covered, Place, Told } from './change-stream.ts';
-import { told } from './change-stream.ts';
-import { acceptedKey, acceptedPrefix, findingChange } from './mirror-conflict.ts';
+import type {
+  SubscriberMessage,
+  Change,
+  SyncedNamespaces,
+  StreamCursor,
+  PublisherMessage,
+} from './change-stream.ts';
+import { publisherMessage } from './change-stream.ts';
+import { acceptedKey, acceptedPrefix, conflictChange } from './mirror-conflict.ts';
 import type { Found } from './mirror-conflict.ts';
-import { coveredOf, coveredPut, placeOf, placePut } from './stream-cursor.ts';
+import { syncedNamespacesOf, syncedNamespacesPut, cursorOf, cursorPut } from './stream-cursor.ts';
 import { formerOriginals, lastKnown } from './former-home.ts';
-import { lateEdits } from './unreplicated-writes.ts';
-import { writeLateEdits } from './write-replay.ts';
-import type { WriteLate } from './write-replay.ts';
+import { findUnreplicatedWrites } from './unreplicated-writes.ts';
+import { replayUnreplicatedWrites } from './write-replay.ts';
+import type { ReplayWrite } from './write-replay.ts';
 import { altersObject } from './rollback.ts';
-import { isSharedWith, namespaceTold, rangeOf } from './published-keys.ts';
-import type { WriterParts } from './mirror-writer.ts';
-import { createWriter } from './mirror-writer.ts';
+import { isSharedWith, publishedNamespace, rangeOf } from './published-keys.ts';
+import type { MirrorWriterDependencies } from './mirror-writer.ts';
+import { createMirrorWriter } from './mirror-writer.ts';
 
 /** Changes that could not be written are requested again after this time. */
-const AGAIN_MS = 15_000;
+const RETRY_MS = 15_000;
 /** The maximum number of keys in one request. */
 const KEYS_LIMIT = 5_000;
 
-export interface FollowerParts extends WriterParts {
-  readonly writeLate: WriteLate;
+export interface SubscriberDependencies extends MirrorWriterDependencies {
+  readonly writeLate: ReplayWrite;
   readonly log: Logger;
 }
 
@@ -48,17 +54,21 @@ interface Arriving extends Pick<Comparison, 'lacking' | 'isBraked' | 'unknown'> 
   readonly withheld: Map<string, Change> | undefined;
 }
 
-type List = Extract<Told, { type: 'list' }>;
-type Changes = Extract<Told, { type: 'changes' }>;
+type List = Extract<PublisherMessage, { type: 'list' }>;
+type Changes = Extract<PublisherMessage, { type: 'changes' }>;
 
 /** Resolves when the other zone ends the stream. Rejects when the stream breaks or nothing can be written. */
-export async function followZone(parts: FollowerParts, zone: string, talk: Talk): Promise<void> {
+export async function mirrorZone(
+  parts: SubscriberDependencies,
+  zone: string,
+  talk: MessageStream,
+): Promise<void> {
   const { store, objects, clock, log } = parts;
   const records = store.view;
-  const write = createWriter(parts);
+  const write = createMirrorWriter(parts);
   const self = ownZone(records) ?? '';
-  let place: Place | undefined = placeOf(records, zone);
-  const covered = new Map(Object.entries(coveredOf(records, zone)));
+  let place: StreamCursor | undefined = cursorOf(records, zone);
+  const covered = new Map(Object.entries(syncedNamespacesOf(records, zone)));
   const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
   const arriving = new Map<string, Arriving>();
   const held = new Set<string>();
@@ -67,8 +77,8 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
   const adopting = new Set<string>();
   const timers = new Map<string, Timer>();
 
-  const ask = (request: Asked): Promise<void> => talk.say(request);
-  const askAgain = (namespace: string, afterMs = AGAIN_MS): void => {
+  const ask = (request: SubscriberMessage): Promise<void> => talk.say(request);
+  const askAgain = (namespace: string, afterMs = RETRY_MS): void => {
     timers.get(namespace)?.cancel();
     // A stream that has broken ends the loop below.
     const again = (): void => void ask({ type: 'list', namespace }).catch(() => undefined);
@@ -79,10 +89,12 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     await write.changes({ teller: zone, changes, last: [], isAdopting: () => false });
   };
   const keepCovered = (): Promise<void> => {
-    const now: Covered = Object.fromEntries([...covered].sort(([a], [b]) => (a < b ? -1 : 1)));
-    const puts = coveredPut(records, zone, now);
+    const now: SyncedNamespaces = Object.fromEntries(
+      [...covered].sort(([a], [b]) => (a < b ? -1 : 1)),
+    );
+    const puts = syncedNamespacesPut(records, zone, now);
     const isNews = puts.length > 0 && place !== undefined;
-    return write.records(isNews ? [...puts, placePut(zone, place!)] : puts);
+    return write.records(isNews ? [...puts, cursorPut(zone, place!)] : puts);
   };
   const setCovered = (namespace: string, term: number, epoch: number): Promise<void> => {
     covered.set(namespace, [term, epoch]);
@@ -90,7 +102,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
   };
 
   const report = async (namespace: string, found: Found): Promise<void> => {
-    const change = findingChange(self, namespace, found);
+    const change = conflictChange(self, namespace, found);
     if (records.get(change.key)?.value === change.value) return;
     await writeHere([change]);
     if (change.value === undefined) return;
@@ -135,7 +147,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
       askAgain(namespace);
     }
     const about = { namespace, home: zone };
-    await writeHere(await writeLateEdits(objects.view, records, about, parts.writeLate));
+    await writeHere(await replayUnreplicatedWrites(objects.view, records, about, parts.writeLate));
   };
 
   const listed = async (message: List): Promise<void> => {
@@ -153,7 +165,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     if (message.known > 0) {
       const known = lastKnown(records, message);
       const takeover = { namespace, home: zone, known, nowMs: clock.wallMs() };
-      const late = lateEdits(objects.view, records, takeover);
+      const late = findUnreplicatedWrites(objects.view, records, takeover);
       if (late.length > 0) {
         const words = 'the new home of a namespace never saw what was written here last';
         log.warn(words, {
@@ -201,7 +213,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
   const changed = async ({ changes, epoch, reached }: Changes): Promise<void> => {
     const about = changes.map((change) => ({
       change,
-      namespace: namespaceTold(records, zone, change.key) ?? '',
+      namespace: publishedNamespace(records, zone, change.key) ?? '',
     }));
     // Counts say what runs in the other zone, so Services need them meanwhile.
     const isWithheld = ({ change, namespace }: (typeof about)[number]): boolean =>
@@ -216,7 +228,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     const refused = await write.changes({
       teller: zone,
       changes: taken.map(({ change }) => change),
-      last: next === undefined || next === place ? [] : [placePut(zone, next)],
+      last: next === undefined || next === place ? [] : [cursorPut(zone, next)],
       isAdopting: (namespace) => adopting.has(namespace),
     });
     place = next;
@@ -251,7 +263,7 @@ export async function followZone(parts: FollowerParts, zone: string, talk: Talk)
     askAgain(key.slice(acceptedPrefix.length), 0);
   }
   try {
-    for await (const message of talk.hear<Told>(told)) {
+    for await (const message of talk.hear<PublisherMessage>(publisherMessage)) {
       await (message.type === 'list' ? listed(message) : changed(message));
     }
   } finally {

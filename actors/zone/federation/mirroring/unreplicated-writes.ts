@@ -5,7 +5,7 @@ import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
 import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { isAuthored } from '../../../objects/federation/mirrored-kinds.ts';
+import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { Change } from './change-stream.ts';
@@ -13,12 +13,12 @@ import { prefixesByKind } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** Followed by the object's key in the store. */
-export const latePrefix = `${zonesPrefix}late`;
+export const unreplicatedPrefix = `${zonesPrefix}late`;
 
 /** Unreplicated writes are retained for a week. */
-const KEPT_MS = 7 * 86_400_000;
+const RETENTION_MS = 7 * 86_400_000;
 
-export interface LateEdit {
+export interface UnreplicatedWrite {
   /** The zone that took over as the home zone. */
   readonly home: string;
   readonly foundAtMs: number;
@@ -39,7 +39,7 @@ export interface Takeover {
 }
 
 /** The fields that users write. */
-export function workOf(object: KubernetesObject): object {
+export function userFieldsOf(object: KubernetesObject): object {
   const { metadata, status: _status, ...work } = object as KubernetesObject & { status?: unknown };
   const {
     resourceVersion: _at,
@@ -73,45 +73,49 @@ function rangeAt(
 /**
  * Finds the unreplicated writes. Call this before the objects become mirrored objects, which loses that information.
  */
-export function lateEdits(
+export function findUnreplicatedWrites(
   view: ObjectView,
   records: StoreView,
   { namespace, home, known, nowMs }: Takeover,
 ): readonly Change[] {
   return prefixesByKind(namespace).flatMap(([kind, prefix]) => {
     const isOurs = (kv: KeyValue): boolean =>
-      readOrigin(records, kv.key) === undefined && isAuthored(kind, view.parsed(kv));
+      readOrigin(records, kv.key) === undefined && isMirrorable(kind, view.parsed(kv));
     const then = rangeAt(records, prefix, known);
     const now = new Map(rangeOf(records, prefix).map((kv) => [kv.key, kv]));
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
     const deleted = [...(then?.values() ?? [])].filter((kv) => !now.has(kv.key) && isOurs(kv));
     return [...changed, ...deleted].flatMap(({ key }) => {
       const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
-      if (old !== undefined && next !== undefined && sameValue(workOf(old), workOf(next)))
+      if (
+        old !== undefined &&
+        next !== undefined &&
+        sameValue(userFieldsOf(old), userFieldsOf(next))
+      )
         return [];
       // The write has already been recorded.
-      if (records.get(latePrefix + key) !== undefined) return [];
-      const edit: LateEdit = {
+      if (records.get(unreplicatedPrefix + key) !== undefined) return [];
+      const edit: UnreplicatedWrite = {
         home,
         foundAtMs: nowMs,
         before: shown(kind, old),
         after: shown(kind, next),
       };
-      return [{ key: latePrefix + key, revision: 0, value: JSON.stringify(edit) }];
+      return [{ key: unreplicatedPrefix + key, revision: 0, value: JSON.stringify(edit) }];
     });
   });
 }
 
-export const keptEdits = (
+export const storedUnreplicatedWrites = (
   records: StoreView,
-): readonly (readonly [storeKey: string, edit: LateEdit])[] =>
-  rangeOf(records, `${latePrefix}/`).map(({ key, value }) => [
-    key.slice(latePrefix.length),
-    JSON.parse(value) as LateEdit,
+): readonly (readonly [storeKey: string, edit: UnreplicatedWrite])[] =>
+  rangeOf(records, `${unreplicatedPrefix}/`).map(({ key, value }) => [
+    key.slice(unreplicatedPrefix.length),
+    JSON.parse(value) as UnreplicatedWrite,
   ]);
 
 /** Deletes the unreplicated writes whose retention has expired. */
-export const forgottenEdits = (records: StoreView, nowMs: number): readonly Change[] =>
-  keptEdits(records)
-    .filter(([, { foundAtMs }]) => nowMs - foundAtMs > KEPT_MS)
-    .map(([key]) => ({ key: latePrefix + key, revision: 0 }));
+export const expiredUnreplicatedWrites = (records: StoreView, nowMs: number): readonly Change[] =>
+  storedUnreplicatedWrites(records)
+    .filter(([, { foundAtMs }]) => nowMs - foundAtMs > RETENTION_MS)
+    .map(([key]) => ({ key: unreplicatedPrefix + key, revision: 0 }));

@@ -12,10 +12,14 @@ import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Change } from './change-stream.ts';
-import { keptEdits, latePrefix, workOf } from './unreplicated-writes.ts';
-import type { LateEdit } from './unreplicated-writes.ts';
+import {
+  storedUnreplicatedWrites,
+  unreplicatedPrefix,
+  userFieldsOf,
+} from './unreplicated-writes.ts';
+import type { UnreplicatedWrite } from './unreplicated-writes.ts';
 
-export interface LateWrite {
+export interface ReplayedWrite {
   readonly home: string;
   readonly key: ObjectKey;
   /** Undefined to delete the object. */
@@ -26,25 +30,25 @@ export interface LateWrite {
 }
 
 /** Sends a write to a home zone. Errors: unavailable and timeout are transient; any other is the reason for refusal. */
-export type WriteLate = (write: LateWrite) => Promise<Result<void>>;
+export type ReplayWrite = (write: ReplayedWrite) => Promise<Result<void>>;
 
-const MAY_PASS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
+const TRANSIENT_ERRORS: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 
-export async function writeLateEdits(
+export async function replayUnreplicatedWrites(
   view: ObjectView,
   records: StoreView,
   about: { readonly namespace: string; readonly home: string },
-  write: WriteLate,
+  write: ReplayWrite,
 ): Promise<readonly Change[]> {
   const changes: Change[] = [];
-  for (const [at, edit] of keptEdits(records)) {
+  for (const [at, edit] of storedUnreplicatedWrites(records)) {
     const key = parseStoreKey(at);
     const isOpen = edit.why === undefined && edit.home === about.home && edit.before !== undefined;
     if (key === undefined || !isOpen || namespaceOf(key) !== about.namespace) continue;
     const why = await writeOne(view, records, at, key, edit, write);
     if (why === 'later') continue;
     const value = why === undefined ? {} : { value: JSON.stringify({ ...edit, why }) };
-    changes.push({ key: latePrefix + at, revision: 0, ...value });
+    changes.push({ key: unreplicatedPrefix + at, revision: 0, ...value });
   }
   return changes;
 }
@@ -55,15 +59,16 @@ async function writeOne(
   records: StoreView,
   at: string,
   key: ObjectKey,
-  { home, before, after }: LateEdit,
-  write: WriteLate,
+  { home, before, after }: UnreplicatedWrite,
+  write: ReplayWrite,
 ): Promise<string | undefined> {
   const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
   const origin = readOrigin(records, at);
   if (present === undefined || origin === undefined) return `${home} has deleted it`;
-  if (!sameValue(workOf(before!), workOf(present))) return `${home} has changed it since`;
+  if (!sameValue(userFieldsOf(before!), userFieldsOf(present)))
+    return `${home} has changed it since`;
   const uid = origin.uid ?? present.metadata?.uid ?? '';
   const done = await write({ home, key, object: after, revision: origin.revision, uid });
   if (done.ok) return undefined;
-  return MAY_PASS.includes(done.error.code) ? 'later' : done.error.message;
+  return TRANSIENT_ERRORS.includes(done.error.code) ? 'later' : done.error.message;
 }

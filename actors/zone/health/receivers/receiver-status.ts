@@ -6,7 +6,7 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import { REACHED } from '../../../kinds/skein/alert-receiver.ts';
 import type { AlertReceiver } from '../../../kinds/skein/alert-receiver-fields.ts';
 
-const WHY_LETTERS = 500;
+const MESSAGE_LENGTH_LIMIT = 500;
 
 /** The object with its new condition; undefined if the condition is unchanged. */
 export function reachedWrite(
@@ -17,7 +17,7 @@ export function reachedWrite(
   const { conditions } = receiver.status ?? {};
   const status = outcome.ok ? 'True' : 'False';
   if (findCondition(conditions, REACHED)?.status === status) return undefined;
-  const message = outcome.ok ? '' : outcome.error.message.slice(0, WHY_LETTERS);
+  const message = outcome.ok ? '' : outcome.error.message.slice(0, MESSAGE_LENGTH_LIMIT);
   const now = timestamp(nowMs);
   const reason = outcome.ok ? 'Told' : 'NotReached';
   const told = { type: REACHED, status, reason, message, lastTransitionTime: now };

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { receiverUrlProblem } from '../../../kinds/skein/alert-receiver.ts';
 import type { ReceiverType } from '../../../kinds/skein/alert-receiver-fields.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Notice } from '../notification.ts';
+import type { AlertNotification } from '../notification.ts';
 
 export interface Receiver {
   readonly name: string;
@@ -22,9 +22,9 @@ export interface Receiver {
 }
 
 /** Sends a notification to a receiver, or a heartbeat if there is none. Errors say what to fix. */
-export type TellReceiver = (
+export type NotifyReceiver = (
   receiver: Receiver,
-  notice: Notice | undefined,
+  notice: AlertNotification | undefined,
   signal: AbortSignal,
 ) => Promise<Result<void>>;
 

@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../../../runtime/index.ts';
 import { labelsOf } from '../silences.ts';
-import type { Notice, NoticedAlert } from '../notification.ts';
+import type { AlertNotification, NotifiedAlert } from '../notification.ts';
 import type { Receiver } from './receiver.ts';
 
 export interface ReceiverRequest {
@@ -15,7 +15,7 @@ export interface ReceiverRequest {
 const LASTING_MS = 5 * 3_600_000;
 /** An ntfy server turns a longer message into an attachment. */
 const NTFY_BYTES = 3_900;
-const SLACK_LETTERS = 3_000;
+const SLACK_LENGTH_LIMIT = 3_000;
 /** Go's zero time, sent as the end time of an alert that is still firing. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
@@ -28,12 +28,15 @@ function authorization({ token, username, password }: Receiver): Readonly<Record
   return { authorization: `Basic ${both}` };
 }
 
-const annotationsOf = ({ alert, text }: NoticedAlert): Readonly<Record<string, string>> => ({
+const annotationsOf = ({ alert, text }: NotifiedAlert): Readonly<Record<string, string>> => ({
   summary: alert.title,
   description: text,
 });
 
-const labelled = (one: NoticedAlert, { cluster }: Notice): Readonly<Record<string, string>> => ({
+const labelled = (
+  one: NotifiedAlert,
+  { cluster }: AlertNotification,
+): Readonly<Record<string, string>> => ({
   ...labelsOf(one.alert),
   cluster,
 });
@@ -49,7 +52,7 @@ function commonOf(
 }
 
 /** The payload of Alertmanager's webhooks, version 4. */
-function webhookBody(notice: Notice, { name: receiver }: Receiver): unknown {
+function webhookBody(notice: AlertNotification, { name: receiver }: Receiver): unknown {
   const { alerts, group, isOver, cluster, dashboard, atMs } = notice;
   const [alertname = '', namespace = ''] = group.split('/');
   return {
@@ -75,7 +78,7 @@ function webhookBody(notice: Notice, { name: receiver }: Receiver): unknown {
 }
 
 /** For `POST /api/v2/alerts`. An Alertmanager groups, silences and repeats by itself. */
-const alertmanagerBody = (notice: Notice): unknown =>
+const alertmanagerBody = (notice: AlertNotification): unknown =>
   notice.alerts.map((one) => ({
     labels: labelled(one, notice),
     annotations: annotationsOf(one),
@@ -94,7 +97,7 @@ function within(text: string, bytes: number): string {
 }
 
 /** ntfy accepts a message as JSON at its root, with the topic as a field. Headers could not carry every character. */
-function ntfy(url: URL, { title, text, severity, isOver, dashboard }: Notice) {
+function ntfy(url: URL, { title, text, severity, isOver, dashboard }: AlertNotification) {
   const [, path = '', topic = ''] = /^(.*\/)([^/]*)\/?$/.exec(url.pathname) ?? [];
   const root = new URL(url);
   root.pathname = path;
@@ -110,12 +113,12 @@ function ntfy(url: URL, { title, text, severity, isOver, dashboard }: Notice) {
 const slackText = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
 
-const slackBody = ({ title, text, severity, isOver }: Notice): unknown => ({
+const slackBody = ({ title, text, severity, isOver }: AlertNotification): unknown => ({
   text: slackText(title),
   attachments: [
     {
       color: isOver ? 'good' : severity === 'critical' ? 'danger' : 'warning',
-      text: slackText(text.slice(0, SLACK_LETTERS)),
+      text: slackText(text.slice(0, SLACK_LENGTH_LIMIT)),
       mrkdwn_in: [],
     },
   ],
@@ -131,7 +134,10 @@ function alertmanagerUrl(url: URL): URL {
 }
 
 /** Without a notification, the request is only a heartbeat. */
-export function requestFor(receiver: Receiver, notice: Notice | undefined): ReceiverRequest {
+export function requestFor(
+  receiver: Receiver,
+  notice: AlertNotification | undefined,
+): ReceiverRequest {
   const { type, url } = receiver;
   const sent = (to: URL, content: unknown): ReceiverRequest => ({
     url: to,

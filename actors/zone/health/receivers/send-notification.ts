@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { createUrlClient } from '../../../admission/webhooks/url-client.ts';
-import type { Notice } from '../notification.ts';
-import type { Receiver, TellReceiver } from './receiver.ts';
+import type { AlertNotification } from '../notification.ts';
+import type { Receiver, NotifyReceiver } from './receiver.ts';
 import { requestFor } from './requests.ts';
 
-const ANSWER_MS = 15_000;
-const ANSWER_LIMIT_BYTES = 64 << 10;
-const SHOWN_LETTERS = 200;
+const RESPONSE_TIMEOUT_MS = 15_000;
+const RESPONSE_LIMIT_BYTES = 64 << 10;
+const QUOTED_LENGTH_LIMIT = 200;
 const USUAL_PORTS = { 'smtp:': 587, 'smtps:': 465 };
 
 /** Where operating systems keep their trusted certificate authorities. Other systems get Node's built-in ones. */
@@ -31,8 +31,8 @@ function systemAuthorities(): string | undefined {
   return undefined;
 }
 
-export const createTeller =
-  (clock: Clock): TellReceiver =>
+export const createNotificationSender =
+  (clock: Clock): NotifyReceiver =>
   (receiver, notice, signal) => {
     if (signal.aborted)
       return Promise.resolve(failed(new SkeinError('stopped', 'this peer stops')));
@@ -44,12 +44,12 @@ export const createTeller =
 
 async function post(
   receiver: Receiver,
-  notice: Notice | undefined,
+  notice: AlertNotification | undefined,
   clock: Clock,
 ): Promise<Result<void>> {
   const { ca } = receiver;
   const method = notice === undefined ? 'GET' : 'POST';
-  const limits = { timeoutMs: ANSWER_MS, answerLimitBytes: ANSWER_LIMIT_BYTES };
+  const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, answerLimitBytes: RESPONSE_LIMIT_BYTES };
   const ask = createUrlClient(clock);
   const answer = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
   if (!answer.ok) return answer;
@@ -60,14 +60,17 @@ async function post(
     const why = `it answers ${status}, which leads elsewhere: give its final address`;
     return failed(new SkeinError('invalid', why));
   }
-  const said = Buffer.from(body).toString().trim().slice(0, SHOWN_LETTERS);
+  const said = Buffer.from(body).toString().trim().slice(0, QUOTED_LENGTH_LIMIT);
   return failed(
     new SkeinError('unavailable', `it answers ${status}${said === '' ? '' : `: ${said}`}`),
   );
 }
 
 /** Loaded when first needed: few zones send e-mail. */
-async function mail(receiver: Receiver, { title, text, dashboard }: Notice): Promise<Result<void>> {
+async function mail(
+  receiver: Receiver,
+  { title, text, dashboard }: AlertNotification,
+): Promise<Result<void>> {
   const { url, username, password = '', ca, to, from } = receiver;
   const scheme = url.protocol as keyof typeof USUAL_PORTS;
   const { createTransport } = await import('nodemailer');
@@ -79,9 +82,9 @@ async function mail(receiver: Receiver, { title, text, dashboard }: Notice): Pro
     requireTLS: username !== undefined,
     ...(username !== undefined && { auth: { user: username, pass: password } }),
     tls: trusting(ca),
-    connectionTimeout: ANSWER_MS,
-    greetingTimeout: ANSWER_MS,
-    socketTimeout: ANSWER_MS,
+    connectionTimeout: RESPONSE_TIMEOUT_MS,
+    greetingTimeout: RESPONSE_TIMEOUT_MS,
+    socketTimeout: RESPONSE_TIMEOUT_MS,
     disableFileAccess: true,
     disableUrlAccess: true,
   });

@@ -4,30 +4,30 @@ import { findCondition, isConditionTrue } from '../../../kinds/meta/conditions.t
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Symptom, Thing } from '../alert.ts';
-import { podSymptoms, whoText } from './pod-symptoms.ts';
+import type { Symptom, AlertSubject } from '../alert.ts';
+import { podSymptoms, subjectText } from './pod-symptoms.ts';
 
 /** A failure that has not been cleaned up after this time is assumed to be known. */
-const NEWS_MS = 24 * 3_600_000;
+const FAILURE_TTL_MS = 24 * 3_600_000;
 
 type Job = Stored<'Job'>;
 
 /** The subject of a Job's alerts: its CronJob, if it has one. */
-export function ownerOfJob(job: Job): Thing {
+export function ownerOfJob(job: Job): AlertSubject {
   const owner = controllerOf(job);
   return owner?.kind === 'CronJob'
-    ? { ...thingOf(job), kind: 'CronJob', name: owner.name }
-    : thingOf(job);
+    ? { ...subjectOf(job), kind: 'CronJob', name: owner.name }
+    : subjectOf(job);
 }
 
-const thingOf = ({ metadata }: Job): Thing => ({
+const subjectOf = ({ metadata }: Job): AlertSubject => ({
   kind: 'Job',
   namespace: metadata?.namespace ?? '',
   name: metadata?.name ?? '',
 });
 
 export function jobSymptoms(job: Job, view: ObjectView, nowMs: number): readonly Symptom[] {
-  const thing = thingOf(job);
+  const thing = subjectOf(job);
   const ofPods = view
     .listOwnedBy('Pod', job.metadata?.uid ?? '')
     .flatMap((pod) => podSymptoms(pod, thing, nowMs));
@@ -56,21 +56,25 @@ export function cronJobSymptoms(
   return latest === undefined ? [] : failure(latest, { kind: 'CronJob', namespace, name }, nowMs);
 }
 
-function failure({ metadata, status }: Job, thing: Thing, nowMs: number): readonly Symptom[] {
+function failure(
+  { metadata, status }: Job,
+  thing: AlertSubject,
+  nowMs: number,
+): readonly Symptom[] {
   const failed = findCondition(status?.conditions, 'Failed');
   const failedMs = parseTimestamp(failed?.lastTransitionTime) ?? nowMs;
-  if (failed?.status !== 'True' || nowMs - failedMs >= NEWS_MS) return [];
+  if (failed?.status !== 'True' || nowMs - failedMs >= FAILURE_TTL_MS) return [];
   return [
     {
       ...thing,
       rule: 'job-failed',
       severity: 'warning',
-      title: `${whoText(thing)} failed`,
+      title: `${subjectText(thing)} failed`,
       why: failed.message,
       remedy: `Read what it said: skein logs job/${metadata?.name ?? ''} -n ${thing.namespace} --since 24h`,
       sinceMs: failedMs,
       afterMs: 0,
-      untilMs: failedMs + NEWS_MS,
+      untilMs: failedMs + FAILURE_TTL_MS,
     },
   ];
 }

@@ -5,7 +5,7 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
-import type { Symptom, Thing } from '../alert.ts';
+import type { Symptom, AlertSubject } from '../alert.ts';
 
 const MINUTE_MS = 60_000;
 /** A container that ran for longer did not crash at startup, and one that last exited longer ago is stable again. */
@@ -14,14 +14,14 @@ const RESTARTS_LIMIT = 3;
 const MEMORY_MS = 60 * MINUTE_MS;
 /** Large images and slow registries are common. */
 const START_AFTER_MS = 5 * MINUTE_MS;
-const ROOM_AFTER_MS = 10 * MINUTE_MS;
-const MESSAGE_LETTERS = 300;
+const UNSCHEDULABLE_AFTER_MS = 10 * MINUTE_MS;
+const MESSAGE_LENGTH_LIMIT = 300;
 
 /** Waiting reasons that pass by themselves. */
-const ON_THE_WAY = new Set(['', 'ContainerCreating', 'PodInitializing', 'CrashLoopBackOff']);
+const TRANSIENT_REASONS = new Set(['', 'ContainerCreating', 'PodInitializing', 'CrashLoopBackOff']);
 
 type Pod = Stored<'Pod'>;
-type Found = Omit<Symptom, keyof Thing>;
+type Found = Omit<Symptom, keyof AlertSubject>;
 
 const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
   ...(status?.initContainerStatuses ?? []),
@@ -31,7 +31,7 @@ const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
 const endOf = ({ lastState, state }: ContainerStatus) => state?.terminated ?? lastState?.terminated;
 
 /** Whether the pod may have symptoms. Most pods are healthy, and cost no more than this check. */
-export const isIll = (pod: Pod | undefined): boolean =>
+export const mayHaveSymptoms = (pod: Pod | undefined): boolean =>
   pod !== undefined &&
   isPodActive(pod) &&
   (!isPodReady(pod) ||
@@ -42,14 +42,14 @@ export const isIll = (pod: Pod | undefined): boolean =>
     ));
 
 const short = (text: string): string =>
-  text.length > MESSAGE_LETTERS ? `${text.slice(0, MESSAGE_LETTERS)}…` : text;
+  text.length > MESSAGE_LENGTH_LIMIT ? `${text.slice(0, MESSAGE_LENGTH_LIMIT)}…` : text;
 
 /** The name of a subject in a title: `Deployment shop/web`. */
-export const whoText = ({ kind, namespace, name }: Thing): string =>
+export const subjectText = ({ kind, namespace, name }: AlertSubject): string =>
   `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
 /** The worst first. `thing` is the workload, or the pod itself. */
-export function podSymptoms(pod: Pod, thing: Thing, nowMs: number): readonly Symptom[] {
+export function podSymptoms(pod: Pod, thing: AlertSubject, nowMs: number): readonly Symptom[] {
   if (!isPodActive(pod)) return [];
   const { nodeName = '' } = pod.spec ?? {};
   const machines = nodeName === '' ? undefined : [nodeName];
@@ -57,7 +57,7 @@ export function podSymptoms(pod: Pod, thing: Thing, nowMs: number): readonly Sym
   return found.map((one) => ({ ...one, ...thing, machines }));
 }
 
-function endings(pod: Pod, thing: Thing, nowMs: number): readonly Found[] {
+function endings(pod: Pod, thing: AlertSubject, nowMs: number): readonly Found[] {
   const { name = '', namespace = '', uid = '' } = pod.metadata ?? {};
   const { nodeName: node = '' } = pod.spec ?? {};
   const where = `on ${node}`;
@@ -70,7 +70,7 @@ function endings(pod: Pod, thing: Thing, nowMs: number): readonly Found[] {
         {
           rule: 'out-of-memory',
           severity: 'warning',
-          title: `${whoText(thing)} ran out of memory ${where}`,
+          title: `${subjectText(thing)} ran out of memory ${where}`,
           why: `container ${container.name} of pod ${name} used more than it may, and was killed`,
           remedy: `Raise its memory limit, or find what takes so much: skein top pods -n ${namespace}`,
           sinceMs: endedMs,
@@ -87,7 +87,7 @@ function endings(pod: Pod, thing: Thing, nowMs: number): readonly Found[] {
       {
         rule: 'crashing',
         severity: 'warning',
-        title: `${whoText(thing)} crashes again and again ${where}`,
+        title: `${subjectText(thing)} crashes again and again ${where}`,
         why: `container ${container.name} of pod ${name} ended with code ${ended.exitCode}, after ${container.restartCount} restarts${said === '' ? '' : `: ${short(said)}`}`,
         remedy: `Read what it said: skein logs ${name} -n ${namespace} -c ${container.name} --previous`,
         log: { node, uid, container: container.name },
@@ -99,7 +99,7 @@ function endings(pod: Pod, thing: Thing, nowMs: number): readonly Found[] {
   });
 }
 
-function waitings(pod: Pod, thing: Thing): readonly Found[] {
+function waitings(pod: Pod, thing: AlertSubject): readonly Found[] {
   const { name = '', namespace = '', creationTimestamp } = pod.metadata ?? {};
   const placed = findCondition(pod.status?.conditions, 'PodScheduled');
   if ((pod.spec?.nodeName ?? '') === '') {
@@ -110,23 +110,23 @@ function waitings(pod: Pod, thing: Thing): readonly Found[] {
       {
         rule: 'no-room',
         severity: 'warning',
-        title: `${whoText(thing)} finds no machine for a pod`,
+        title: `${subjectText(thing)} finds no machine for a pod`,
         why: short(placed.message ?? ''),
         remedy: `See what would help: skein why pod/${name} -n ${namespace}`,
         sinceMs: parseTimestamp(placed.lastTransitionTime ?? creationTimestamp),
-        afterMs: ROOM_AFTER_MS,
+        afterMs: UNSCHEDULABLE_AFTER_MS,
       },
     ];
   }
   return containersOf(pod).flatMap((container): readonly Found[] => {
     const { reason = '', message = '' } = container.state?.waiting ?? {};
-    if (ON_THE_WAY.has(reason)) return [];
+    if (TRANSIENT_REASONS.has(reason)) return [];
     const began = parseTimestamp(pod.status?.startTime ?? creationTimestamp) ?? 0;
     return [
       {
         rule: 'cannot-start',
         severity: 'warning',
-        title: `${whoText(thing)} cannot start on ${pod.spec?.nodeName ?? ''}`,
+        title: `${subjectText(thing)} cannot start on ${pod.spec?.nodeName ?? ''}`,
         why: `container ${container.name} of pod ${name}: ${short(message === '' ? reason : message)}`,
         remedy: `See its image and its settings: skein describe pod/${name} -n ${namespace}`,
         sinceMs: Math.max(began, parseTimestamp(endOf(container)?.finishedAt) ?? 0),

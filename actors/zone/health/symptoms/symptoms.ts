@@ -4,11 +4,11 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { serviceOfSlice } from '../../../objects/routing/service-slices.ts';
-import type { Symptom, Thing } from '../alert.ts';
+import type { Symptom, AlertSubject } from '../alert.ts';
 import { certificateSymptoms, secretsOf } from './certificate-symptoms.ts';
 import { cronJobSymptoms, jobSymptoms, ownerOfJob } from './job-symptoms.ts';
 import { machineSymptoms } from './machine-symptoms.ts';
-import { isIll, podSymptoms } from './pod-symptoms.ts';
+import { mayHaveSymptoms, podSymptoms } from './pod-symptoms.ts';
 import { createServiceSymptoms } from './service-symptoms.ts';
 import {
   isWorkload,
@@ -19,7 +19,7 @@ import {
 } from './workload-symptoms.ts';
 
 /** The kinds that are checked for symptoms. */
-export const LOOKED_AT = [
+export const CHECKED_KINDS = [
   'Node',
   'Pod',
   ...WORKLOADS,
@@ -31,13 +31,16 @@ export const LOOKED_AT = [
   'Secret',
 ] as const;
 
-type Kind = (typeof LOOKED_AT)[number];
+type Kind = (typeof CHECKED_KINDS)[number];
 
-const inNamespace = (kind: string, namespace: string, names: readonly string[]): readonly Thing[] =>
-  names.map((name) => ({ kind, namespace, name }));
+const inNamespace = (
+  kind: string,
+  namespace: string,
+  names: readonly string[],
+): readonly AlertSubject[] => names.map((name) => ({ kind, namespace, name }));
 
 /** The pod's workload, and the Services that select it: a pod without an address is in none of their slices. */
-function toldByPod(pod: Stored<'Pod'>, view: ObjectView): readonly Thing[] {
+function subjectsOfPod(pod: Stored<'Pod'>, view: ObjectView): readonly AlertSubject[] {
   const { namespace = '', labels } = pod.metadata ?? {};
   const services = view.listSelecting('Service', namespace, labels);
   const names = services.map(({ metadata }) => metadata?.name ?? '');
@@ -46,11 +49,13 @@ function toldByPod(pod: Stored<'Pod'>, view: ObjectView): readonly Thing[] {
 }
 
 /** The subjects whose symptoms depend on an object. */
-function toldBy(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly Thing[] {
+function subjectsOf(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly AlertSubject[] {
   const { namespace = '', name = '' } = object.metadata ?? {};
   switch (kind) {
     case 'Pod':
-      return isIll(object as Stored<'Pod'>) ? toldByPod(object as Stored<'Pod'>, view) : [];
+      return mayHaveSymptoms(object as Stored<'Pod'>)
+        ? subjectsOfPod(object as Stored<'Pod'>, view)
+        : [];
     case 'ReplicaSet':
       return [ownerOfSet(object as Stored<'ReplicaSet'>)];
     case 'Job':
@@ -72,20 +77,24 @@ function toldBy(kind: Kind, object: Stored<Kind>, view: ObjectView): readonly Th
   }
 }
 
-export const thingsOfChange = (
+export const subjectsOfChange = (
   { kind, object, previous }: ObjectChange,
   view: ObjectView,
-): readonly Thing[] =>
+): readonly AlertSubject[] =>
   [object, previous].flatMap((one) =>
-    one === undefined ? [] : toldBy(kind as Kind, one as Stored<Kind>, view),
+    one === undefined ? [] : subjectsOf(kind as Kind, one as Stored<Kind>, view),
   );
 
-export const allThings = (view: ObjectView): readonly Thing[] =>
-  LOOKED_AT.filter((kind) => kind !== 'EndpointSlice' && kind !== 'Secret').flatMap((kind) =>
-    view.list(kind).flatMap((object) => toldBy(kind, object, view)),
+export const allSubjects = (view: ObjectView): readonly AlertSubject[] =>
+  CHECKED_KINDS.filter((kind) => kind !== 'EndpointSlice' && kind !== 'Secret').flatMap((kind) =>
+    view.list(kind).flatMap((object) => subjectsOf(kind, object, view)),
   );
 
-export type SymptomsOf = (thing: Thing, view: ObjectView, nowMs: number) => readonly Symptom[];
+export type SymptomsOf = (
+  thing: AlertSubject,
+  view: ObjectView,
+  nowMs: number,
+) => readonly Symptom[];
 
 /** The symptoms of a subject, the worst first. A deleted subject has none. */
 export function createSymptoms(): SymptomsOf {

@@ -4,8 +4,8 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { Symptom, Thing } from '../alert.ts';
-import { podSymptoms, unreadySinceMs, whoText } from './pod-symptoms.ts';
+import type { Symptom, AlertSubject } from '../alert.ts';
+import { podSymptoms, unreadySinceMs, subjectText } from './pod-symptoms.ts';
 
 /** Deployments give up after this time, too. */
 const PROGRESS_MS = 600_000;
@@ -16,7 +16,7 @@ export type WorkloadKind = (typeof WORKLOADS)[number];
 export const isWorkload = (kind: string): kind is WorkloadKind =>
   (WORKLOADS as readonly string[]).includes(kind);
 
-const thingOf = (kind: string, { metadata }: KubernetesObject): Thing => ({
+const subjectOf = (kind: string, { metadata }: KubernetesObject): AlertSubject => ({
   kind,
   namespace: metadata?.namespace ?? '',
   name: metadata?.name ?? '',
@@ -29,23 +29,23 @@ const thingOf = (kind: string, { metadata }: KubernetesObject): Thing => ({
 export function ownerOfPod(
   pod: Stored<'Pod'>,
   view: Pick<ObjectView, 'getByUid'>,
-): Thing | undefined {
+): AlertSubject | undefined {
   const owner = controllerOf(pod);
   const { namespace = '' } = pod.metadata ?? {};
-  if (owner === undefined) return thingOf('Pod', pod);
+  if (owner === undefined) return subjectOf('Pod', pod);
   if (owner.kind === 'ReplicaSet') {
     const set = view.getByUid('ReplicaSet', owner.uid);
     return set && ownerOfSet(set);
   }
   const isKnown = isWorkload(owner.kind) || owner.kind === 'Job';
-  return isKnown ? { kind: owner.kind, namespace, name: owner.name } : thingOf('Pod', pod);
+  return isKnown ? { kind: owner.kind, namespace, name: owner.name } : subjectOf('Pod', pod);
 }
 
-export function ownerOfSet(set: Stored<'ReplicaSet'>): Thing {
+export function ownerOfSet(set: Stored<'ReplicaSet'>): AlertSubject {
   const owner = controllerOf(set);
   return owner?.kind === 'Deployment'
     ? { kind: owner.kind, namespace: set.metadata?.namespace ?? '', name: owner.name }
-    : thingOf('ReplicaSet', set);
+    : subjectOf('ReplicaSet', set);
 }
 
 function podsOf(
@@ -82,7 +82,7 @@ export function workloadSymptoms(
   nowMs: number,
 ): readonly Symptom[] {
   if (object.metadata?.deletionTimestamp !== undefined) return [];
-  const thing = thingOf(kind, object);
+  const thing = subjectOf(kind, object);
   const pods = podsOf(kind, object, view);
   const ofPods = pods.flatMap((pod) => podSymptoms(pod, thing, nowMs));
   return [...ofPods, ...tooFew(thing, object, countOf(kind, object), pods)];
@@ -90,7 +90,7 @@ export function workloadSymptoms(
 
 /** The symptom counts from the last progress: when a pod was last created, became ready or became unready. */
 function tooFew(
-  thing: Thing,
+  thing: AlertSubject,
   object: Stored<WorkloadKind>,
   { wanted, ready }: Count,
   pods: readonly Stored<'Pod'>[],
@@ -102,7 +102,7 @@ function tooFew(
   const refusal = findCondition(conditions, 'ReplicaFailure');
   const told = refusal?.status === 'True' ? refusal : isStuck ? progress : undefined;
   const moves = pods.map(unreadySinceMs);
-  const who = whoText(thing);
+  const who = subjectText(thing);
   return [
     {
       ...thing,
@@ -128,6 +128,6 @@ export const shortWorkloads = (view: Pick<ObjectView, 'list'>): readonly string[
       if (ready >= wanted || (kind === 'ReplicaSet' && controllerOf(object) !== undefined)) {
         return [];
       }
-      return [`${whoText(thingOf(kind, object))}: ${ready} of ${wanted} pods ready`];
+      return [`${subjectText(subjectOf(kind, object))}: ${ready} of ${wanted} pods ready`];
     }),
   );

@@ -15,18 +15,18 @@ import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
-import { ACME_MARK, acmeWishes } from './certificate-requests.ts';
-import type { AcmeWish } from './certificate-requests.ts';
+import { ACME_MARK, acmeRequests } from './certificate-requests.ts';
+import type { AcmeRequest } from './certificate-requests.ts';
 
 const NAME = 'acme';
 const ACCOUNT_SECRET = 'skein-acme-account';
 /** Changes within this time are handled together, such as an Ingress and its Secret. */
 const SETTLE_MS = 2_000;
 /** Certificates age without causing an event. */
-const LOOK_MS = 3_600_000;
+const CHECK_INTERVAL_MS = 3_600_000;
 /** The backoff after a failure. Authorities rate-limit clients that ask too often. */
-const REST_MS = 60_000;
-const REST_LIMIT_MS = 6 * 3_600_000;
+const RETRY_MS = 60_000;
+const RETRY_LIMIT_MS = 6 * 3_600_000;
 /** By then every live peer and its proxy have the challenge responses. */
 const SPREAD_MS = 2_000;
 
@@ -40,16 +40,16 @@ interface AcmeArguments {
 type AcmeMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'look' }
-  | { readonly type: 'done'; readonly wish: AcmeWish; readonly outcome: Result<void> };
+  | { readonly type: 'done'; readonly wish: AcmeRequest; readonly outcome: Result<void> };
 
-interface Rest {
+interface Backoff {
   readonly failures: number;
   readonly untilMs: number;
 }
 
 interface AcmeState extends AcmeArguments {
   /** The backoffs, by NAMESPACE/NAME of the Secret and its hosts, so that a changed request is tried at once. */
-  readonly rests: Map<string, Rest>;
+  readonly rests: Map<string, Backoff>;
   readonly stop: () => void;
   /** Namespaces take turns, in the order of their names. */
   lastNamespace: string;
@@ -58,7 +58,7 @@ interface AcmeState extends AcmeArguments {
 
 type Ctx = Context<AcmeMessage>;
 
-const keyOf = ({ namespace, secret, hosts, server }: AcmeWish): string =>
+const keyOf = ({ namespace, secret, hosts, server }: AcmeRequest): string =>
   `${namespace}/${secret} ${hosts.join()} ${server}`;
 
 const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
@@ -75,22 +75,25 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
   },
   receive: (state, message, ctx) => {
     if (message.type === 'changed') ctx.after('look', SETTLE_MS, { type: 'look' });
-    else if (message.type === 'look') look(state, ctx);
+    else if (message.type === 'look') checkCertificates(state, ctx);
     else done(state, message, ctx);
     return state;
   },
   stopped: ({ stop }) => stop(),
 };
 
-function look(state: AcmeState, ctx: Ctx): void {
+function checkCertificates(state: AcmeState, ctx: Ctx): void {
   if (state.isBusy) return;
   const nowMs = ctx.clock.monotonicMs();
-  const wishes = acmeWishes(state.objects.view, ctx.clock.wallMs(), state.routes.table());
-  const untilMs = (wish: AcmeWish): number => state.rests.get(keyOf(wish))?.untilMs ?? 0;
+  const wishes = acmeRequests(state.objects.view, ctx.clock.wallMs(), state.routes.table());
+  const untilMs = (wish: AcmeRequest): number => state.rests.get(keyOf(wish))?.untilMs ?? 0;
   const due = wishes.filter((wish) => untilMs(wish) <= nowMs);
   const next = due.find(({ namespace }) => `${namespace}/` > `${state.lastNamespace}/`) ?? due[0];
   if (next === undefined) {
-    const soonestMs = wishes.reduce((ms, wish) => Math.min(ms, untilMs(wish) - nowMs), LOOK_MS);
+    const soonestMs = wishes.reduce(
+      (ms, wish) => Math.min(ms, untilMs(wish) - nowMs),
+      CHECK_INTERVAL_MS,
+    );
     ctx.after('look', soonestMs, { type: 'look' });
     return;
   }
@@ -115,7 +118,7 @@ function done(
     ctx.log.info('a certificate has come', { hosts, secret: `${wish.namespace}/${wish.secret}` });
   } else {
     const failures = (state.rests.get(key)?.failures ?? 0) + 1;
-    const restMs = Math.min(REST_LIMIT_MS, REST_MS * 2 ** (failures - 1));
+    const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** (failures - 1));
     state.rests.set(key, { failures, untilMs: ctx.clock.monotonicMs() + restMs });
     ctx.log.warn('no certificate has come, and it is tried again', {
       hosts,
@@ -125,13 +128,17 @@ function done(
   ctx.self.tell({ type: 'look' });
 }
 
-interface Means {
+interface IssuanceDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
 }
 
-async function obtain(args: AcmeArguments, wish: AcmeWish, means: Means): Promise<Result<void>> {
+async function obtain(
+  args: AcmeArguments,
+  wish: AcmeRequest,
+  means: IssuanceDependencies,
+): Promise<Result<void>> {
   const { client } = args;
   const key = await accountKey(args, wish, means);
   if (!key.ok) return key;
@@ -143,7 +150,7 @@ async function obtain(args: AcmeArguments, wish: AcmeWish, means: Means): Promis
     return put;
   };
   const ordered = await client.order(wish, key.value, wish.hosts, answer, means.signal);
-  const kept = ordered.ok ? await keep(args, wish, ordered.value, means) : ordered;
+  const kept = ordered.ok ? await storeCertificate(args, wish, ordered.value, means) : ordered;
   const message = kept.ok
     ? `Secret ${wish.secret} has a certificate for ${wish.hosts.join(', ')}`
     : kept.error.message;
@@ -151,11 +158,11 @@ async function obtain(args: AcmeArguments, wish: AcmeWish, means: Means): Promis
   return kept;
 }
 
-const keep = (
+const storeCertificate = (
   args: AcmeArguments,
-  { namespace, secret }: AcmeWish,
+  { namespace, secret }: AcmeRequest,
   { chain, key }: AcmeCertificate,
-  means: Means,
+  means: IssuanceDependencies,
 ): Promise<Result<void>> =>
   putSecret(
     args,
@@ -169,8 +176,8 @@ const keep = (
 /** There is one account for each authority, whichever peer holds this duty. */
 async function accountKey(
   args: AcmeArguments,
-  { server }: AcmeWish,
-  means: Means,
+  { server }: AcmeRequest,
+  means: IssuanceDependencies,
 ): Promise<Result<string>> {
   const name = `${ACCOUNT_SECRET}-${new URL(server).hostname.replace(/[^a-z0-9.-]/g, '-')}`;
   const known = args.objects.view.get('Secret', ACME_NAMESPACE, name)?.data?.['key'];
@@ -186,7 +193,7 @@ async function putSecret(
   name: string,
   type: string,
   texts: Readonly<Record<string, string>>,
-  { clock, random }: Means,
+  { clock, random }: IssuanceDependencies,
 ): Promise<Result<void>> {
   const entries = Object.entries(texts);
   const data = Object.fromEntries(
@@ -204,10 +211,10 @@ async function putSecret(
 
 async function note(
   args: AcmeArguments,
-  { ingress }: AcmeWish,
+  { ingress }: AcmeRequest,
   isWell: boolean,
   message: string,
-  { clock, random }: Means,
+  { clock, random }: IssuanceDependencies,
 ): Promise<void> {
   const [type, reason] = isWell
     ? (['Normal', 'CertificateIssued'] as const)

@@ -13,7 +13,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 /** Marks the Secrets that Skein renews. Users' own Secrets are left alone. */
 export const ACME_MARK = 'skein.dev/acme';
 
-export interface AcmeWish extends AcmeAuthority {
+export interface AcmeRequest extends AcmeAuthority {
   readonly ingress: Stored<'Ingress'>;
   readonly namespace: string;
   /** The Secret that the certificate goes to. */
@@ -28,12 +28,12 @@ type View = Pick<ObjectView, 'get' | 'list'>;
  * of another Ingress, and they would be requested in turn forever. The proxies answer challenges for every host, so
  * hosts of other namespaces must be left out here.
  */
-export function acmeWishes(
+export function acmeRequests(
   view: View,
   nowMs: number,
   { certifiableHosts }: Pick<RouteTable, 'certifiableHosts'>,
-): readonly AcmeWish[] {
-  const wishes = new Map<string, Omit<AcmeWish, 'hosts'> & { readonly hosts: Set<string> }>();
+): readonly AcmeRequest[] {
+  const wishes = new Map<string, Omit<AcmeRequest, 'hosts'> & { readonly hosts: Set<string> }>();
   for (const ingress of view.list('Ingress')) {
     const ingressClass = servedClassOf(ingress, view);
     const authority = ingressClass && authorityOf(ingressClass);

@@ -18,16 +18,16 @@ import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.t
 import type { AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 
 /** How long an authority may take to validate a host, or to sign. */
-const ORDER_LIMIT_MS = 180_000;
-const LOOK_MS = 2_000;
-const ANSWER_MS = 30_000;
+const ORDER_TIMEOUT_MS = 180_000;
+const POLL_INTERVAL_MS = 2_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 /** Retry on `badNonce` (RFC 8555, section 6.5). */
 const TRIES = 5;
-const ON_THEIR_WAY = ['pending', 'ready', 'processing'];
+const PENDING_STATUSES = ['pending', 'ready', 'processing'];
 /** With a clock further off, new certificates would look old, and be ordered again and again. */
 const CLOCK_LIMIT_MS = 86_400_000;
-const BAD_NUMBER = 'urn:ietf:params:acme:error:badNonce';
-const ANSWER_LIMIT_BYTES = 1 << 20;
+const BAD_NONCE = 'urn:ietf:params:acme:error:badNonce';
+const RESPONSE_LIMIT_BYTES = 1 << 20;
 
 interface Directory {
   readonly newNonce: string;
@@ -56,7 +56,7 @@ interface Problem {
   readonly detail?: string;
 }
 
-interface Answer {
+interface AcmeResponse {
   readonly text: string;
   /** The Location header: the URL of the created object. */
   readonly place: string;
@@ -66,7 +66,7 @@ const encode = (value: string | Uint8Array): string => Buffer.from(value).toStri
 
 interface Session {
   /** Sends a request signed with the account's key. Without content, it is a POST-as-GET. */
-  readonly ask: (url: string, content?: object) => Promise<Answer>;
+  readonly ask: (url: string, content?: object) => Promise<AcmeResponse>;
   /** The thumbprint of the account key, with which each challenge response ends. */
   readonly print: string;
 }
@@ -79,7 +79,7 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
         .toString(),
     order: async (authority, accountKey, hosts, answer, signal) => {
       try {
-        const limit = AbortSignal.any([signal, AbortSignal.timeout(ORDER_LIMIT_MS)]);
+        const limit = AbortSignal.any([signal, AbortSignal.timeout(ORDER_TIMEOUT_MS)]);
         const directory = await readDirectory(authority.server, clock, limit);
         const session = await openAccount(
           authority,
@@ -97,7 +97,7 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
 
 async function readDirectory(url: string, clock: Clock, signal: AbortSignal): Promise<Directory> {
   const answer = await fetch(url, {
-    signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
   });
   if (!answer.ok) throw new SkeinError('unavailable', `${url} answers ${answer.status}`);
   const offMs = clock.wallMs() - Date.parse(answer.headers.get('date') ?? '');
@@ -135,7 +135,7 @@ async function openAccount(
       method: 'POST',
       headers: { 'content-type': 'application/jose+json' },
       body: JSON.stringify({ protected: head, payload, signature: encode(signature) }),
-      signal: AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]),
+      signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
     });
     number = answer.headers.get('replay-nonce') ?? undefined;
     return answer;
@@ -143,10 +143,10 @@ async function openAccount(
   const ask: Session['ask'] = async (url, content) => {
     for (let left = TRIES; ; left--) {
       const answer = await send(url, content);
-      const text = (await answer.text()).slice(0, ANSWER_LIMIT_BYTES);
+      const text = (await answer.text()).slice(0, RESPONSE_LIMIT_BYTES);
       if (answer.ok) return { text, place: answer.headers.get('location') ?? '' };
       const problem = problemIn(text);
-      if (problem.type !== BAD_NUMBER || left === 0) throw refusal(problem, answer.status);
+      if (problem.type !== BAD_NONCE || left === 0) throw refusal(problem, answer.status);
     }
   };
   const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
@@ -180,9 +180,9 @@ async function order(
   const settled = async <T extends { readonly status: string }>(url: string): Promise<T> => {
     for (;;) {
       const seen = JSON.parse((await ask(url)).text) as T;
-      if (!ON_THEIR_WAY.includes(seen.status)) return seen;
+      if (!PENDING_STATUSES.includes(seen.status)) return seen;
       signal.throwIfAborted();
-      await wait(clock, LOOK_MS);
+      await wait(clock, POLL_INTERVAL_MS);
     }
   };
   const identifiers = hosts.map((value) => ({ type: 'dns', value }));

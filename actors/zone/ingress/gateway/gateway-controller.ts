@@ -22,7 +22,7 @@ import type {
 import { parentKey } from '../../../objects/ingress/gateway/route-parents.ts';
 import { unsupportedIn } from '../../../objects/ingress/gateway/route-rules.ts';
 import {
-  answersAt,
+  servingAddressesOf,
   closedNodes,
   closedPorts,
   portsOfOthers,
@@ -41,11 +41,11 @@ import { TABLE, withRouteTable } from '../table-keys.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
 
 /** This key exists once the class has been created, even if the class is deleted later. */
-const FOUNDED = '/skein/gateway-class/founded';
+const BOOTSTRAPPED_KEY = '/skein/gateway-class/founded';
 const CLASS = 'skein';
-const FOUND = 'found';
+const BOOTSTRAP = 'found';
 
-export const gatewayClassFounding = { duty: GATEWAY_DUTY, key: FOUNDED };
+export const gatewayClassBootstrap = { duty: GATEWAY_DUTY, key: BOOTSTRAPPED_KEY };
 
 const KINDS = ['GatewayClass', 'Gateway', ...ROUTE_KINDS] as const;
 
@@ -57,14 +57,14 @@ const keysOfKind = (view: ObjectView, kind: Kind): readonly string[] =>
   );
 
 const allKeys = (view: ObjectView): readonly string[] => [
-  FOUND,
+  BOOTSTRAP,
   ...KINDS.flatMap((kind) => keysOfKind(view, kind)),
 ];
 
 /** The parts of a Node on which the status of Gateways depends. */
-const standingIn = (node: Stored<'Node'> | undefined): unknown => {
+const servingStateOf = (node: Stored<'Node'> | undefined): unknown => {
   const nodes = node === undefined ? [] : [node];
-  return [answersAt(node), closedNodes(nodes), closedPorts(nodes)];
+  return [servingAddressesOf(node), closedNodes(nodes), closedPorts(nodes)];
 };
 
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
@@ -78,7 +78,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
     if (own.endsWith('Route')) return [ownKey, ...keysOfKind(view, 'Gateway')];
   }
   if (kind === 'Node') {
-    const [next, old] = [object, previous].map((one) => standingIn(one as Stored<'Node'>));
+    const [next, old] = [object, previous].map((one) => servingStateOf(one as Stored<'Node'>));
     if (sameValue(next, old)) return [];
   }
   return listGateway(view, 'Gateway').length === 0 && kind !== GATEWAY_KINDS.GatewayClass
@@ -86,12 +86,17 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
     : allKeys(view);
 }
 
-function found(view: ObjectView, records: Pick<StoreView, 'get'>, { nowMs, random }: Moment): Plan {
+function planBootstrap(
+  view: ObjectView,
+  records: Pick<StoreView, 'get'>,
+  { nowMs, random }: Moment,
+): Plan {
   const kind = GATEWAY_KINDS.GatewayClass;
-  if (records.get(FOUNDED) !== undefined || view.kinds().stored(kind) === undefined) return NO_PLAN;
+  if (records.get(BOOTSTRAPPED_KEY) !== undefined || view.kinds().stored(kind) === undefined)
+    return NO_PLAN;
   const also = {
-    compare: [{ target: 'create', key: FOUNDED, is: '=', to: 0 }],
-    success: [{ type: 'put', key: FOUNDED, value: CLASS }],
+    compare: [{ target: 'create', key: BOOTSTRAPPED_KEY, is: '=', to: 0 }],
+    success: [{ type: 'put', key: BOOTSTRAPPED_KEY, value: CLASS }],
   } as const;
   if (view.get(kind, '', CLASS) !== undefined) return { writes: [], also };
   const object = {
@@ -153,7 +158,7 @@ export function gatewayController(
   routes: RouteWatch,
 ): Controller {
   const reconcile: Controller['reconcile'] = (view, key, moment) => {
-    if (key === FOUND) return found(view, store.view, moment);
+    if (key === BOOTSTRAP) return planBootstrap(view, store.view, moment);
     const [name, namespace, own] = key.split('/') as [Kind, string, string];
     const kind: KindId = GATEWAY_KINDS[name];
     const object = view.get(kind, namespace, own);

@@ -21,7 +21,7 @@ import {
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import type { Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isOurs, isProtocolServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
-import { answersAt } from '../../../objects/ingress/ingress-readiness.ts';
+import { servingAddressesOf } from '../../../objects/ingress/ingress-readiness.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { familyOf } from '../../../objects/routing/range-rules.ts';
 import { networkKey, networkOf } from '../../../objects/routing/zone-network.ts';
@@ -188,7 +188,7 @@ function sliceWrites(
   const { namespace = '', name = '', uid = '' } = service.metadata ?? {};
   const places = view
     .list('Node')
-    .filter((node) => answersAt(node).length > 0)
+    .filter((node) => servingAddressesOf(node).length > 0)
     .flatMap(({ metadata, status }) =>
       (status?.addresses ?? [])
         .filter(({ type }) => type === 'InternalIP')
@@ -286,7 +286,9 @@ export const gatewayServiceController = (store: Pick<Store, 'view' | 'watch'>): 
       const owner = (object ?? previous)?.metadata?.labels?.[GATEWAY_LABEL];
       return owner === undefined ? [] : [workKey(key.namespace, owner)];
     }
-    const [next, old] = [object, previous].map((node) => answersAt(node as Stored<'Node'>));
+    const [next, old] = [object, previous].map((node) =>
+      servingAddressesOf(node as Stored<'Node'>),
+    );
     return kind === 'Node' && sameValue(next, old) ? [] : allKeys(view);
   },
   watchRecords: (view, concerned) => {

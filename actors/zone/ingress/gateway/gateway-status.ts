@@ -3,11 +3,11 @@
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import {
   addressesFor,
-  answeringAddresses,
-  answersAt,
+  servingAddresses,
+  servingAddressesOf,
   closedNodes,
   closedPorts,
-  toldOf,
+  describeNodes,
 } from '../../../objects/ingress/ingress-readiness.ts';
 import type { ClosedNode } from '../../../objects/ingress/ingress-readiness.ts';
 import {
@@ -24,7 +24,10 @@ import type {
   RouteParentStatus,
 } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { isServed } from '../../../objects/ingress/gateway/gateway-listeners.ts';
-import type { JudgedListener, Reason } from '../../../objects/ingress/gateway/gateway-listeners.ts';
+import type {
+  EvaluatedListener,
+  ConditionReason,
+} from '../../../objects/ingress/gateway/gateway-listeners.ts';
 import { backendOf } from '../../../objects/ingress/gateway/backend-references.ts';
 import { addressesOfNode } from '../../../objects/routing/machine-ports.ts';
 import { isServedAt, serviceOf } from '../../../objects/ingress/gateway/gateway-address.ts';
@@ -39,7 +42,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /** A verdict that is undefined or has no reason is good, and the condition's type is then used as its reason. */
-type Verdict = (Partial<Reason> & { readonly isGood?: true }) | undefined;
+type Verdict = (Partial<ConditionReason> & { readonly isGood?: true }) | undefined;
 
 const isBad = (verdict: Verdict): boolean =>
   verdict?.reason !== undefined && verdict.isGood !== true;
@@ -102,7 +105,7 @@ export function gatewayStatus(
   const { listeners, attachedRoutes } = read;
   const nodes = view.list('Node');
   const own = serviceOf(gateway, view);
-  const machines = answeringAddresses(view);
+  const machines = servingAddresses(view);
   const closed = [...closedPorts(nodes), ...(own === undefined ? ofOthers : [])];
   const serving = nodes.filter((node) => isServedAt(gateway, view, addressesOfNode(node)));
   const values =
@@ -116,7 +119,7 @@ export function gatewayStatus(
   const addresses = values.map((value) => ({ type: 'IPAddress', value }));
   const isWanted = ({ port }: ClosedNode): boolean =>
     listeners.some(({ door }) => door.port === port);
-  const conflicts = toldOf(closed.filter(isWanted));
+  const conflicts = describeNodes(closed.filter(isWanted));
   const conditions = conditionsOf(old?.conditions, generation, now, {
     Accepted: overBudget ?? acceptance(read, problems),
     Programmed:
@@ -187,19 +190,19 @@ function addressTrouble({ spec }: Gateway, values: readonly string[], conflicts:
 const unanswered = (closed: readonly ClosedNode[]): string =>
   closed.length === 0
     ? 'no machine answers for it yet'
-    : `no machine answers for it: ${toldOf(closed)}`;
+    : `no machine answers for it: ${describeNodes(closed)}`;
 
 /** Whether something else holds a listener's port, on some or all of the serving machines. */
-function portVerdict({ door }: JudgedListener, all: readonly ClosedNode[], view: View): Verdict {
+function portVerdict({ door }: EvaluatedListener, all: readonly ClosedNode[], view: View): Verdict {
   const closed = all.filter(({ port }) => port === door.port);
   if (closed.length === 0) return undefined;
-  const answering = view.list('Node').filter((node) => answersAt(node).length > 0);
-  const message = toldOf(closed);
+  const answering = view.list('Node').filter((node) => servingAddressesOf(node).length > 0);
+  const message = describeNodes(closed);
   return closed.length < answering.length ? { message } : { reason: 'PortUnavailable', message };
 }
 
 function listenerConditions(
-  judged: JudgedListener,
+  judged: EvaluatedListener,
   port: Verdict,
   old: readonly GatewayCondition[] | undefined,
   generation: number | undefined,
@@ -290,8 +293,8 @@ const unresolvedIn = (
   { metadata, spec }: GatewayRoute,
   kind: RouteKind,
   view: View,
-): Reason | undefined =>
+): ConditionReason | undefined =>
   (spec.rules ?? [])
     .flatMap(({ backendRefs = [] }) => backendRefs)
     .map((ref) => backendOf(ref, kind, metadata?.namespace ?? '', view))
-    .find((found): found is Reason => 'reason' in found);
+    .find((found): found is ConditionReason => 'reason' in found);

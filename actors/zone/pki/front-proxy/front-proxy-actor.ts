@@ -12,9 +12,9 @@ import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 const NAME = 'front-proxy';
 const DAY_MS = 86_400_000;
 /** A peer that is starting has more urgent work than generating keys. */
-const FIRST_MS = 2_000;
+const START_DELAY_MS = 2_000;
 /** The delay after a failure, such as when the encryption keys for Secrets are still missing. */
-const AGAIN_MS = 5_000;
+const RETRY_MS = 5_000;
 
 /** The data of the Secret; undefined if the data of `old` is still valid. */
 export type MakeFrontProxyKeys = (
@@ -37,7 +37,7 @@ interface FrontProxyState extends FrontProxyArguments {
   readonly stop: () => void;
 }
 
-async function keep(
+async function ensureSecret(
   { objects, make, fence }: FrontProxyArguments,
   ctx: Pick<Context<never>, 'clock' | 'random'>,
 ): Promise<Result<unknown>> {
@@ -67,14 +67,14 @@ const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArgum
     const stop = args.objects.view.watch(['Secret'], ({ key }) => {
       if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) look();
     });
-    ctx.after('look', FIRST_MS, { type: 'look' });
+    ctx.after('look', START_DELAY_MS, { type: 'look' });
     return { ...args, isBusy: false, stop };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'look') {
       if (state.isBusy) return state;
       ctx.run(
-        () => keep(state, ctx),
+        () => ensureSecret(state, ctx),
         (outcome) => ({ type: 'done', outcome }),
       );
       return { ...state, isBusy: true };
@@ -83,7 +83,7 @@ const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArgum
     if (!outcome.ok) {
       ctx.log.debug('the front-proxy Secret is not kept yet', { why: outcome.error.message });
     }
-    ctx.after('look', outcome.ok ? DAY_MS : AGAIN_MS, { type: 'look' });
+    ctx.after('look', outcome.ok ? DAY_MS : RETRY_MS, { type: 'look' });
     return { ...state, isBusy: false };
   },
   stopped: ({ stop }) => stop(),

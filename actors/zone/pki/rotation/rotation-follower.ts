@@ -8,9 +8,9 @@ import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import { clusterKey, parseCluster, stepsPrefix } from '../records.ts';
 import { stepTaken } from './rotation.ts';
 
-const AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 
-export interface FollowingOptions {
+export interface RotationFollowerOptions {
   readonly store: Store;
   readonly self: PeerId;
   readonly clock: Clock;
@@ -21,7 +21,7 @@ export interface FollowingOptions {
 }
 
 /** Watches until the returned function is called. A peer that was down applies all missed steps at once. */
-export function followRotation({ store, self, clock, take }: FollowingOptions): () => void {
+export function followRotation({ store, self, clock, take }: RotationFollowerOptions): () => void {
   const own = `${stepsPrefix}${self}`;
   let isTaking = false;
   let isStopped = false;
@@ -58,7 +58,7 @@ export function followRotation({ store, self, clock, take }: FollowingOptions): 
       .then((isDone) => {
         isTaking = false;
         again?.cancel();
-        if (!isDone && !isStopped) again = clock.setTimer(AGAIN_MS, look);
+        if (!isDone && !isStopped) again = clock.setTimer(RETRY_MS, look);
       });
   };
 

@@ -10,7 +10,7 @@ import { authorityPurpose, encodeAuthority } from '../certificate-authority.ts';
 import type { Authority } from '../certificate-authority.ts';
 import { base64 } from '../base64.ts';
 import { isAgeing } from '../new-authority.ts';
-import type { createAuthority, prolonged } from '../new-authority.ts';
+import type { createAuthority, prolongAuthority } from '../new-authority.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
   authorityEnd,
@@ -25,17 +25,17 @@ import {
   stepsEnd,
   stepsPrefix,
 } from '../records.ts';
-import type { ClusterRecord, RotationWish } from '../records.ts';
+import type { ClusterRecord, RotationRequest } from '../records.ts';
 import { generationOf } from '../x509-authority.ts';
 import { nextMove, publishedApis, stepTaken } from './rotation.ts';
 import type { RotationMove } from './rotation.ts';
 
 /** A step that could not be written, or waits for a peer that is dying, is checked again after this time. */
-const LOOK_AGAIN_MS = 1_000;
+const RETRY_MS = 1_000;
 /** Otherwise only the passing of time changes anything. */
-const LOOK_LATER_MS = 86_400_000;
+const IDLE_INTERVAL_MS = 86_400_000;
 
-export interface ConductingOptions {
+export interface RotationLeaderOptions {
   readonly store: Store;
   readonly objects: Objects;
   readonly clock: Clock;
@@ -45,12 +45,12 @@ export interface ConductingOptions {
   /** Makes new keys. */
   readonly create: typeof createAuthority;
   /** Renews the certificate of these keys. */
-  readonly prolong: typeof prolonged;
+  readonly prolong: typeof prolongAuthority;
   readonly isAlive: (peer: PeerId) => boolean;
 }
 
 /** Watches until the returned function is called. */
-export function conductRotation(options: ConductingOptions): () => void {
+export function leadRotation(options: RotationLeaderOptions): () => void {
   const { store, clock, log } = options;
   let isMoving = false;
   let isStopped = false;
@@ -59,16 +59,16 @@ export function conductRotation(options: ConductingOptions): () => void {
   const look = (): void => {
     again?.cancel();
     if (isStopped || isMoving || store.status().role !== 'leader') return;
-    const at = placeOf(store);
+    const at = rotationStateOf(store);
     if (at === undefined) return;
     const { cluster, wish } = at;
     const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
     const move = nextMove(cluster, wish?.wish, isTaken(options, cluster), isOld);
     const isQuiet = wish === undefined && cluster.next === undefined && !isOld;
-    again = clock.setTimer(isQuiet ? LOOK_LATER_MS : LOOK_AGAIN_MS, look);
+    again = clock.setTimer(isQuiet ? IDLE_INTERVAL_MS : RETRY_MS, look);
     if (move === undefined) return;
     isMoving = true;
-    const made = make(options, at, move).catch((error: unknown) => {
+    const made = applyMove(options, at, move).catch((error: unknown) => {
       log.error('the authority cannot be replaced', { why: String(error) });
       return false;
     });
@@ -96,23 +96,23 @@ export function conductRotation(options: ConductingOptions): () => void {
   };
 }
 
-interface Place {
+interface RotationState {
   readonly kv: KeyValue;
   readonly cluster: ClusterRecord;
   readonly wishKv: KeyValue | undefined;
-  readonly wish: RotationWish | undefined;
+  readonly wish: RotationRequest | undefined;
 }
 
-function placeOf({ view }: Pick<Store, 'view'>): Place | undefined {
+function rotationStateOf({ view }: Pick<Store, 'view'>): RotationState | undefined {
   const kv = view.get(clusterKey);
   if (kv === undefined) return undefined;
   const wishKv = view.get(rotationKey);
-  const wish = wishKv && (JSON.parse(wishKv.value) as RotationWish);
+  const wish = wishKv && (JSON.parse(wishKv.value) as RotationRequest);
   return { kv, cluster: parseCluster(kv.value), wishKv, wish };
 }
 
 /** A peer that is dead now applies all steps at once when it returns. */
-function isTaken({ store, isAlive }: ConductingOptions, { next }: ClusterRecord): boolean {
+function isTaken({ store, isAlive }: RotationLeaderOptions, { next }: ClusterRecord): boolean {
   if (next === undefined) return false;
   const taken = stepTaken(next);
   return store.view
@@ -123,7 +123,11 @@ function isTaken({ store, isAlive }: ConductingOptions, { next }: ClusterRecord)
 }
 
 /** False if the step was not written: another write was faster, or this peer is no longer the leader. */
-async function make(options: ConductingOptions, at: Place, move: RotationMove): Promise<boolean> {
+async function applyMove(
+  options: RotationLeaderOptions,
+  at: RotationState,
+  move: RotationMove,
+): Promise<boolean> {
   const { objects } = options;
   const { kv, wishKv } = at;
   const changed = await changeBy(options, at, move);
@@ -162,8 +166,8 @@ interface Change {
 }
 
 async function changeBy(
-  options: ConductingOptions,
-  { cluster }: Place,
+  options: RotationLeaderOptions,
+  { cluster }: RotationState,
   move: RotationMove,
 ): Promise<Change | undefined> {
   const { next, ...present } = cluster;
@@ -211,7 +215,7 @@ async function changeBy(
 }
 
 /** Every peer that holds the keys gets the new ones in the same transaction. */
-function resealed({ store }: ConductingOptions, authority: Authority): Omit<Change, 'cluster'> {
+function resealed({ store }: RotationLeaderOptions, authority: Authority): Omit<Change, 'cluster'> {
   const boxes = store.view.range(authorityPrefix, authorityEnd).kvs;
   const operations = boxes.map(({ key }): Operation => {
     const record = store.view.get(peerKey(key.slice(authorityPrefix.length)));
@@ -227,7 +231,7 @@ function resealed({ store }: ConductingOptions, authority: Authority): Omit<Chan
  * The certificates that pods trust change with the same transaction in one namespace, from where they are published to
  * the others.
  */
-function publication({ objects }: ConductingOptions, cluster: ClusterRecord) {
+function publication({ objects }: RotationLeaderOptions, cluster: ClusterRecord) {
   const found = objects.view.get('ConfigMap', 'kube-system', 'kube-root-ca.crt');
   if (found === undefined) return [];
   const object = { ...found, data: { 'ca.crt': publishedApis(cluster) } };

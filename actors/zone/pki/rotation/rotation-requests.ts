@@ -16,7 +16,7 @@ import {
   rotationKey,
   stepsPrefix,
 } from '../records.ts';
-import type { ClusterRecord, PublicAuthority, RotationStep, RotationWish } from '../records.ts';
+import type { ClusterRecord, PublicAuthority, RotationStep, RotationRequest } from '../records.ts';
 import { stepTaken } from './rotation.ts';
 
 export type TrustedCluster = PublicAuthority & Pick<ClusterRecord, 'next'>;
@@ -32,7 +32,7 @@ export interface RotationStatus {
   readonly away: readonly string[];
 }
 
-interface RotationParts {
+interface RotationDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly mesh: Pick<Mesh, 'self' | 'member'>;
 }
@@ -54,7 +54,7 @@ export function lastRead(
 }
 
 export function rotationStatus(
-  parts: RotationParts | undefined,
+  parts: RotationDependencies | undefined,
   { next }: TrustedCluster,
 ): RotationStatus {
   if (parts === undefined || next === undefined) return { waitingFor: [], away: [] };
@@ -80,9 +80,9 @@ export function rotationStatus(
  * Errors: forbidden (nothing to finish yet), conflict, and those of `transact`. Beginning a rotation that is in
  * progress changes nothing.
  */
-export async function wishRotation(
-  wish: RotationWish['wish'],
-  parts: RotationParts,
+export async function requestRotation(
+  wish: RotationRequest['wish'],
+  parts: RotationDependencies,
   behalf: Behalf,
 ): Promise<Result<void>> {
   const { view, transact } = parts.store;
@@ -113,7 +113,7 @@ export async function wishRotation(
 
 function whyNotFinished(
   cluster: ClusterRecord | undefined,
-  parts: RotationParts,
+  parts: RotationDependencies,
 ): string | undefined {
   if (cluster?.next === undefined) {
     return 'no authority is being replaced: begin with `skein authority rotate`';

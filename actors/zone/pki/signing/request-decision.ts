@@ -17,16 +17,16 @@ const CLIENT_USAGES: ReadonlySet<string> = new Set([
   'key encipherment',
 ]);
 
-export type Verdict =
+export type SigningVerdict =
   /** It waits for an approval, is finished, or belongs to another signer. */
   | { readonly type: 'leave' }
   | { readonly type: 'fail'; readonly reason: string; readonly message: string }
   /** Without `lifeMs`, the certificate gets the authority's default lifetime. */
   | { readonly type: 'sign'; readonly request: string; readonly lifeMs: number | undefined };
 
-const LEAVE: Verdict = { type: 'leave' };
+const LEAVE: SigningVerdict = { type: 'leave' };
 
-export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>): Verdict {
+export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>): SigningVerdict {
   const has = (type: string): boolean =>
     (status?.conditions ?? []).some((condition) => condition.type === type);
   if (spec === undefined || has('Denied') || has('Failed') || (status?.certificate ?? '') !== '') {

@@ -16,9 +16,9 @@ import { subjectProblem, verdictOn } from './request-decision.ts';
 
 const NAME = 'certificate-signer';
 /** How many requests are signed at once. */
-const AT_ONCE = 8;
+const CONCURRENCY_LIMIT = 8;
 /** If signing or writing failed, it is tried again after this time. */
-const AGAIN_MS = 5_000;
+const RETRY_MS = 5_000;
 
 export interface CertificateSigner {
   /** The subject of a PKCS#10 request (PEM). Errors: invalid. */
@@ -107,9 +107,9 @@ function settle(state: SigningState, request: Request, ctx: SigningContext): voi
   ctx.run(write, (outcome) => ({ type: 'done', name, outcome }));
 }
 
-function look(state: SigningState, ctx: SigningContext): SigningState {
+function signPending(state: SigningState, ctx: SigningContext): SigningState {
   for (const request of state.objects.view.list('CertificateSigningRequest')) {
-    if (state.underWay.size >= AT_ONCE) break;
+    if (state.underWay.size >= CONCURRENCY_LIMIT) break;
     const isDue = verdictOn(request).type !== 'leave' && !state.underWay.has(nameOf(request));
     if (isDue) settle(state, request, ctx);
   }
@@ -124,17 +124,17 @@ const signingActor: Actor<SigningMessage, SigningState, SigningArguments> = {
     return { ...args, underWay: new Set(), stop };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return look(state, ctx);
+    if (message.type === 'look') return signPending(state, ctx);
     const { outcome } = message;
     if (outcome.ok) {
       state.underWay.delete(message.name);
-      return look(state, ctx);
+      return signPending(state, ctx);
     }
     const { code, message: why } = outcome.error;
     ctx.log.warn('a certificate is not signed yet', { request: message.name, code, why });
     // The request stays in the list during the pause, so that it is not tried sooner.
     const rested = ok(undefined);
-    ctx.after(`again ${message.name}`, AGAIN_MS, { ...message, outcome: rested });
+    ctx.after(`again ${message.name}`, RETRY_MS, { ...message, outcome: rested });
     return state;
   },
   stopped: ({ stop }) => stop(),

@@ -8,7 +8,7 @@ import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import type { NodeUsage, UsageCollection } from '../../../objects/metrics/node-usage.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
-import type { AskService } from '../../../objects/routing/services/service-client.ts';
+import type { CallService } from '../../../objects/routing/services/service-client.ts';
 import { runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
@@ -21,7 +21,7 @@ import type { LeafSource } from '../../../promql/leaf.ts';
 import { availableElsewhere } from '../deployment/shared-deployment.ts';
 import { decideScale } from './autoscaling-decision.ts';
 import { metricKey } from './metrics-now.ts';
-import type { MetricsNow } from './metrics-now.ts';
+import type { CurrentMetrics } from './metrics-now.ts';
 import { scaleTargetOf } from './scale-target.ts';
 import type { ScaleTarget } from './scale-target.ts';
 import type { ScalingHistory } from './scaling-behavior.ts';
@@ -29,12 +29,12 @@ import { readFromSeries } from './series-reading.ts';
 import { readFromServers } from './server-reading.ts';
 
 const NAME = 'autoscaler';
-const LOOK_EVERY_MS = 15_000;
-const OVERTAKEN_MS = 500;
+const SYNC_INTERVAL_MS = 15_000;
+const CONFLICT_RETRY_MS = 500;
 
 interface Measured {
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  readonly exported: MetricsNow;
+  readonly exported: CurrentMetrics;
 }
 
 const NOTHING: Measured = { usages: new Map(), exported: new Map() };
@@ -44,7 +44,7 @@ export interface MetricSources {
   /** The series that pods export. */
   readonly series?: () => LeafSource | undefined;
   /** Reaches the servers of APIServices. */
-  readonly ask?: AskService;
+  readonly ask?: CallService;
 }
 
 interface AutoscalerArguments {
@@ -75,15 +75,15 @@ interface AutoscalerState extends AutoscalerArguments {
   readonly unsubscribe: () => void;
 }
 
-type Doing = Context<AutoscalerMessage>;
+type AutoscalerContext = Context<AutoscalerMessage>;
 
 /** This actor writes the status itself, so a status change is ignored. */
-function isNews({ object, previous }: ObjectChange): boolean {
+function isRelevantChange({ object, previous }: ObjectChange): boolean {
   const [now, before] = [object, previous] as (Stored<'HorizontalPodAutoscaler'> | undefined)[];
   return now === undefined || !sameJson(now.spec, before?.spec);
 }
 
-function start(args: AutoscalerArguments, ctx: Doing): AutoscalerState {
+function start(args: AutoscalerArguments, ctx: AutoscalerContext): AutoscalerState {
   const { view } = args.objects;
   const changed = new Set(
     view
@@ -96,12 +96,12 @@ function start(args: AutoscalerArguments, ctx: Doing): AutoscalerState {
   };
   if (changed.size > 0) ctx.self.tell({ type: 'changed' });
   const unsubscribe = view.watch(['HorizontalPodAutoscaler'], (change) => {
-    if (isNews(change)) add(workKey(change.key.namespace, change.key.name));
+    if (isRelevantChange(change)) add(workKey(change.key.namespace, change.key.name));
   });
   return { ...args, histories: new Map(), changed, busy: new Set(), unsubscribe };
 }
 
-const lookIn = (key: string, delayMs: number, ctx: Doing): void =>
+const scheduleSync = (key: string, delayMs: number, ctx: AutoscalerContext): void =>
   ctx.after(`look ${key}`, delayMs, { type: 'look', key });
 
 const read = ({ objects }: AutoscalerState, key: string) => {
@@ -118,7 +118,7 @@ async function readExported(
   { metadata, spec }: Stored<'HorizontalPodAutoscaler'>,
   selector: Selector,
   nowMs: number,
-): Promise<MetricsNow> {
+): Promise<CurrentMetrics> {
   const { namespace = '' } = metadata ?? {};
   const { metrics = [] } = spec!;
   const served = ask && (await readFromServers({ view, ask, namespace, selector }, metrics));
@@ -127,7 +127,7 @@ async function readExported(
   return new Map([...(served ?? []), ...own]);
 }
 
-function look(state: AutoscalerState, key: string, ctx: Doing): void {
+function startSync(state: AutoscalerState, key: string, ctx: AutoscalerContext): void {
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
     state.histories.delete(key);
@@ -136,11 +136,11 @@ function look(state: AutoscalerState, key: string, ctx: Doing): void {
   }
   const { namespace, name } = parseWorkKey(key);
   if (runsElsewhere(state.records, { kind: 'HorizontalPodAutoscaler', namespace, name })) {
-    lookIn(key, LOOK_EVERY_MS, ctx);
+    scheduleSync(key, SYNC_INTERVAL_MS, ctx);
     return;
   }
   if (state.busy.has(key)) {
-    lookIn(key, OVERTAKEN_MS, ctx);
+    scheduleSync(key, CONFLICT_RETRY_MS, ctx);
     return;
   }
   state.busy.add(key);
@@ -161,7 +161,12 @@ function look(state: AutoscalerState, key: string, ctx: Doing): void {
   );
 }
 
-function decide(state: AutoscalerState, key: string, measured: Measured, ctx: Doing): void {
+function decide(
+  state: AutoscalerState,
+  key: string,
+  measured: Measured,
+  ctx: AutoscalerContext,
+): void {
   const { objects, records, fence, histories } = state;
   const autoscaler = read(state, key);
   if (autoscaler === undefined) {
@@ -195,18 +200,18 @@ function decide(state: AutoscalerState, key: string, measured: Measured, ctx: Do
 function written(
   { busy, histories }: AutoscalerState,
   { key, history, outcome }: Extract<AutoscalerMessage, { type: 'written' }>,
-  ctx: Doing,
+  ctx: AutoscalerContext,
 ): void {
   busy.delete(key);
   if (outcome.ok) {
     if (history !== undefined) histories.set(key, history);
-    lookIn(key, LOOK_EVERY_MS, ctx);
+    scheduleSync(key, SYNC_INTERVAL_MS, ctx);
     return;
   }
   const { code, message } = outcome.error;
   const isOvertaken = code === 'conflict';
   if (!isOvertaken) ctx.log.warn('a new size was not written', { key, code, why: message });
-  lookIn(key, isOvertaken ? OVERTAKEN_MS : LOOK_EVERY_MS, ctx);
+  scheduleSync(key, isOvertaken ? CONFLICT_RETRY_MS : SYNC_INTERVAL_MS, ctx);
 }
 
 const autoscalerActor: Actor<AutoscalerMessage, AutoscalerState, AutoscalerArguments> = {
@@ -216,11 +221,11 @@ const autoscalerActor: Actor<AutoscalerMessage, AutoscalerState, AutoscalerArgum
       case 'changed': {
         const keys = [...state.changed];
         state.changed.clear();
-        for (const key of keys) look(state, key, ctx);
+        for (const key of keys) startSync(state, key, ctx);
         return state;
       }
       case 'look':
-        look(state, message.key, ctx);
+        startSync(state, message.key, ctx);
         return state;
       case 'measured':
         decide(state, message.key, message.measured, ctx);

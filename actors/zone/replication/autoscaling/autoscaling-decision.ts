@@ -19,16 +19,16 @@ import type { Note } from '../../duties/controller.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { readMetric } from './metric-reading.ts';
 import type { NoReading, Reading } from './metric-reading.ts';
-import type { MetricsNow } from './metrics-now.ts';
-import { resizing, scaleTargetOf } from './scale-target.ts';
+import type { CurrentMetrics } from './metrics-now.ts';
+import { resizeWrite, scaleTargetOf } from './scale-target.ts';
 import type { ScaleTarget } from './scale-target.ts';
 import { paceOf, remember } from './scaling-behavior.ts';
 import type { ScalingHistory } from './scaling-behavior.ts';
 
-export interface Facts {
+export interface ScalingFacts {
   readonly view: ObjectView;
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  readonly exported: MetricsNow;
+  readonly exported: CurrentMetrics;
   /** How many pods of the target run in other zones. */
   readonly elsewhere?: number;
   /** Undefined at the first decision. */
@@ -36,7 +36,7 @@ export interface Facts {
   readonly nowMs: number;
 }
 
-export interface Decision {
+export interface ScalingDecision {
   readonly writes: readonly ObjectWrite[];
   readonly notes: readonly Note[];
   /** The history that applies once the decision is written. */
@@ -109,7 +109,7 @@ function selectorProblem(
 
 /** The size that the metrics recommend, within stabilisation windows and limits. */
 function byMetrics(
-  facts: Facts,
+  facts: ScalingFacts,
   autoscaler: HorizontalPodAutoscaler,
   target: ScaleTarget,
   history: ScalingHistory,
@@ -180,7 +180,7 @@ function zeroConditions(autoscaler: HorizontalPodAutoscaler, replicas: number): 
 }
 
 function outcomeFor(
-  facts: Facts,
+  facts: ScalingFacts,
   autoscaler: HorizontalPodAutoscaler,
   target: ScaleTarget,
   history: ScalingHistory,
@@ -199,9 +199,12 @@ function outcomeFor(
   return { conditions: [GOT_SCALE], size: { replicas: Number(outside[2]), why } };
 }
 
-const NOTHING_ASKED: ScalingHistory = { asked: [], steps: [] };
+const EMPTY_HISTORY: ScalingHistory = { asked: [], steps: [] };
 
-export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutoscaler'>): Decision {
+export function decideScale(
+  facts: ScalingFacts,
+  autoscaler: Stored<'HorizontalPodAutoscaler'>,
+): ScalingDecision {
   const { view, nowMs } = facts;
   const { metadata, spec, status } = autoscaler;
   const target = scaleTargetOf(view, metadata?.namespace ?? '', spec!.scaleTargetRef);
@@ -211,7 +214,7 @@ export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutos
     { conditions, notes = [], metrics = status?.currentMetrics ?? [], size }: Outcome,
     sizes: { readonly currentReplicas?: number; readonly desiredReplicas: number },
     history: ScalingHistory | undefined,
-  ): Decision => {
+  ): ScalingDecision => {
     const said = conditions.reduce<Conditions>(
       (all, one) => withCondition(all, one, now),
       status?.conditions ?? [],
@@ -229,7 +232,7 @@ export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutos
       writes: [
         ...(size === undefined || typeof target === 'string'
           ? []
-          : [resizing(target, size.replicas)]),
+          : [resizeWrite(target, size.replicas)]),
         ...(isNews
           ? [
               {
@@ -257,7 +260,7 @@ export function decideScale(facts: Facts, autoscaler: Stored<'HorizontalPodAutos
   }
   const { replicas } = target;
   // A new holder of the duty does not shrink the target before it has observed a whole window.
-  const history = facts.history ?? remember(NOTHING_ASKED, replicas, 0, nowMs);
+  const history = facts.history ?? remember(EMPTY_HISTORY, replicas, 0, nowMs);
   const outcome = outcomeFor(facts, autoscaler, target, history);
   const { size } = outcome;
   const sizes = {

@@ -20,7 +20,7 @@ import {
 } from '../../../values/quantity.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 import { metricKey } from './metrics-now.ts';
-import type { MetricNow, MetricsNow } from './metrics-now.ts';
+import type { CurrentMetric, CurrentMetrics } from './metrics-now.ts';
 import { podMetrics } from './pod-metrics.ts';
 import type { Measure, PodMetric } from './pod-metrics.ts';
 import { proposeReplicas } from './replica-proposal.ts';
@@ -49,7 +49,7 @@ export interface Readable {
   readonly usages: ReadonlyMap<string, NodeUsage>;
   /** How many pods of the target run in other zones. */
   readonly elsewhere?: number | undefined;
-  readonly exported: MetricsNow;
+  readonly exported: CurrentMetrics;
   readonly nowMs: number;
 }
 
@@ -108,13 +108,13 @@ function readResource(
 }
 
 /** The value, or why a server returned none, or undefined if no source has the metric. */
-type Told = MetricNow | string | undefined;
+type MetricResult = CurrentMetric | string | undefined;
 
 /** A Pods metric: the number of pods that brings the average of their exported values to the target. */
 function readPods(
   readable: Readable,
   { metric, target }: PodsMetricSource,
-  now: Told,
+  now: MetricResult,
 ): Reading | NoReading {
   const { autoscaler, elsewhere, nowMs } = readable;
   const { pods, replicas } = readable.target;
@@ -180,7 +180,7 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
 function readExternal(
   readable: Readable,
   { metric, target }: ExternalMetricSource,
-  now: Told = 'nobody in the namespace exports it',
+  now: MetricResult = 'nobody in the namespace exports it',
 ): Reading | NoReading {
   if (typeof now === 'string') {
     const { namespace } = readable.autoscaler.metadata ?? {};
@@ -198,7 +198,7 @@ function readExternal(
 function readObject(
   readable: Readable,
   { describedObject, metric, target }: ObjectMetricSource,
-  now: Told = 'no custom metrics API (custom.metrics.k8s.io) registered',
+  now: MetricResult = 'no custom metrics API (custom.metrics.k8s.io) registered',
 ): Reading | NoReading {
   const { kind, name } = describedObject;
   if (typeof now === 'string') {

@@ -6,20 +6,22 @@ import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
 const VALUE_LIMIT = Number.MAX_SAFE_INTEGER;
 
 /** For each pod by name, and for all together. */
-export interface MetricNow {
+export interface CurrentMetric {
   readonly pods: ReadonlyMap<string, number>;
   readonly sum: number;
 }
 
 /** By `metricKey`. A string says why a server returned no value; a metric that no source has is missing. */
-export type MetricsNow = ReadonlyMap<string, MetricNow | string>;
+export type CurrentMetrics = ReadonlyMap<string, CurrentMetric | string>;
 
 /** The key omits the target, so a value still counts if the target changed while it was read. */
 export const metricKey = ({ type, pods, object, external }: MetricSpec): string =>
   JSON.stringify([type, (pods ?? object ?? external)?.metric, object?.describedObject]);
 
 /** Sums values that are paired with the name of their pod, which is empty if they have none. */
-export function summedUp(values: readonly (readonly [pod: string, value: number])[]): MetricNow {
+export function sumMetric(
+  values: readonly (readonly [pod: string, value: number])[],
+): CurrentMetric {
   const pods = new Map<string, number>();
   let sum = 0;
   for (const [pod, told] of values) {

@@ -24,7 +24,7 @@ export interface Tolerance {
   readonly down: number;
 }
 
-export interface Question {
+export interface ProposalInput {
   readonly measure: Measure;
   readonly target: Target;
   readonly tolerance: Tolerance;
@@ -36,7 +36,7 @@ export interface Question {
   readonly nowMs: number;
 }
 
-export interface Proposal {
+export interface ReplicaProposal {
   readonly replicas: number;
   readonly average: number;
   /** In percent of the requests; set only if the target is a utilization. */
@@ -63,7 +63,7 @@ interface Groups {
   readonly missing: readonly string[];
 }
 
-function groupsOf({ pods, metrics, measure, nowMs }: Question): Groups {
+function groupsOf({ pods, metrics, measure, nowMs }: ProposalInput): Groups {
   const counted = new Map<string, number>();
   const starting: string[] = [];
   const missing: string[] = [];
@@ -102,7 +102,7 @@ function loadOf(values: Values, requests: Values, target: Target): Load {
 }
 
 /** The requests of all pods; empty when the target does not refer to them. */
-function requestsOf({ pods, measure, target }: Question): Values | string {
+function requestsOf({ pods, measure, target }: ProposalInput): Values | string {
   const requests = new Map<string, number>();
   if (target.type === 'average') return requests;
   for (const pod of pods) {
@@ -114,7 +114,7 @@ function requestsOf({ pods, measure, target }: Question): Values | string {
 }
 
 /** The proposal, or why there is none. */
-export function proposeReplicas(question: Question): Proposal | string {
+export function proposeReplicas(question: ProposalInput): ReplicaProposal | string {
   const { target, tolerance, replicas, pods, metrics, measure, elsewhere = 0 } = question;
   if (metrics.size === 0) {
     return `unable to get metrics for resource ${measure.resource}: no metrics returned from resource metrics API`;

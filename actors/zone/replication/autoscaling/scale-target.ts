@@ -60,7 +60,7 @@ function selectorIn({ id, scale }: ServedKind, object: KubernetesObject): Select
 }
 
 /** As users do it through the scale subresource: a new size is a new generation. */
-export function resizing({ kind, object }: ScaleTarget, replicas: number): ObjectWrite {
+export function resizeWrite({ kind, object }: ScaleTarget, replicas: number): ObjectWrite {
   const metadata = {
     ...object.metadata,
     generation: (object.metadata?.generation ?? 0) + 1,

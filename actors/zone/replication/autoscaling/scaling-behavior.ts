@@ -17,7 +17,7 @@ export interface ScalingHistory {
 const HISTORY_MS = 3_600_000;
 const SHRINKING_WINDOW_SECONDS = 300;
 
-export interface Wish {
+export interface ScalingRequest {
   readonly behavior: HorizontalPodAutoscalerBehavior | undefined;
   readonly history: ScalingHistory;
   readonly min: number;
@@ -32,13 +32,13 @@ export interface Wish {
 export interface Pace {
   readonly replicas: number;
   /** Why the applied size differs from the current recommendation; undefined if it does not. */
-  readonly stabilized: Said | undefined;
+  readonly stabilized: ScalingReason | undefined;
   /** Whether a limit applies, and which. */
   readonly isLimited: boolean;
-  readonly limit: Said;
+  readonly limit: ScalingReason;
 }
 
-interface Said {
+interface ScalingReason {
   readonly reason: string;
   readonly message: string;
 }
@@ -58,7 +58,7 @@ export function remember(
 }
 
 /** Grows only to the lowest, and shrinks only to the highest recommendation within a window. */
-function stabilize({ behavior, history, replicas, desired, nowMs }: Wish): number {
+function stabilize({ behavior, history, replicas, desired, nowMs }: ScalingRequest): number {
   const since = (seconds: number): readonly number[] =>
     history.asked.filter(({ atMs }) => atMs > nowMs - seconds * 1_000).map((one) => one.replicas);
   const shrinking = behavior?.scaleDown?.stabilizationWindowSeconds ?? SHRINKING_WINDOW_SECONDS;
@@ -69,9 +69,9 @@ function stabilize({ behavior, history, replicas, desired, nowMs }: Wish): numbe
 }
 
 /** The furthest size that the rules allow now; `direction` is 1 for growing and -1 for shrinking. */
-function reach(
+function furthestSize(
   rules: HPAScalingRules | undefined,
-  { history, replicas, nowMs }: Wish,
+  { history, replicas, nowMs }: ScalingRequest,
   direction: 1 | -1,
 ): number {
   if (rules?.selectPolicy === 'Disabled') return replicas;
@@ -90,37 +90,40 @@ function reach(
   return direction === 1 ? Math.max(furthest, replicas) : Math.min(furthest, replicas);
 }
 
-const WITHIN: Said = {
+const WITHIN: ScalingReason = {
   reason: 'DesiredWithinRange',
   message: 'the desired count is within the acceptable range',
 };
 
-const said = (reason: string, what: string): Said => ({
+const scalingReason = (reason: string, what: string): ScalingReason => ({
   reason,
   message: `the desired replica count is ${what}`,
 });
 
 /** Without a behaviour, the size doubles at most, but four pods are always possible. */
-function limitOf(wish: Wish): { readonly replicas: number; readonly limit: Said } {
+function limitOf(wish: ScalingRequest): {
+  readonly replicas: number;
+  readonly limit: ScalingReason;
+} {
   const { behavior, min, max, replicas, desired } = wish;
   if (desired > replicas) {
     const most =
-      behavior === undefined ? Math.max(2 * replicas, 4) : reach(behavior.scaleUp, wish, 1);
+      behavior === undefined ? Math.max(2 * replicas, 4) : furthestSize(behavior.scaleUp, wish, 1);
     const limit =
       max > most
-        ? said('ScaleUpLimit', 'increasing faster than the maximum scale rate')
-        : said('TooManyReplicas', 'more than the maximum replica count');
+        ? scalingReason('ScaleUpLimit', 'increasing faster than the maximum scale rate')
+        : scalingReason('TooManyReplicas', 'more than the maximum replica count');
     return { replicas: Math.min(max, most), limit };
   }
-  const least = behavior === undefined ? 0 : reach(behavior.scaleDown, wish, -1);
+  const least = behavior === undefined ? 0 : furthestSize(behavior.scaleDown, wish, -1);
   const limit =
     min < least
-      ? said('ScaleDownLimit', 'decreasing faster than the maximum scale rate')
-      : said('TooFewReplicas', 'less than the minimum replica count');
+      ? scalingReason('ScaleDownLimit', 'decreasing faster than the maximum scale rate')
+      : scalingReason('TooFewReplicas', 'less than the minimum replica count');
   return { replicas: Math.max(min, least), limit };
 }
 
-export function paceOf(wish: Wish): Pace {
+export function paceOf(wish: ScalingRequest): Pace {
   const { replicas, desired } = wish;
   const steady = stabilize(wish);
   const isGrowing = wish.behavior !== undefined && desired >= replicas;

@@ -7,10 +7,10 @@ import { uidOfNamespace } from '../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { labelValue, METRIC_NAME, NAMESPACE_UID } from '../../../promql/labels.ts';
 import { LOOKBACK_MS, NO_VALUE } from '../../../promql/leaf.ts';
-import type { LeafQuestion, LeafSource } from '../../../promql/leaf.ts';
+import type { LeafQuery, LeafSource } from '../../../promql/leaf.ts';
 import type { Matcher } from '../../../promql/matchers.ts';
-import { metricKey, summedUp } from './metrics-now.ts';
-import type { MetricsNow } from './metrics-now.ts';
+import { metricKey, sumMetric } from './metrics-now.ts';
+import type { CurrentMetrics } from './metrics-now.ts';
 
 /** Counters are read as a per-second rate over this window. */
 const RATE_MS = 120_000;
@@ -33,11 +33,11 @@ function matcherOf({ key, operator, values }: LabelRequirement): Matcher {
 }
 
 /** Queries only the autoscaler's namespace, so that it reveals nothing about others. */
-function questionOf(
+function queryOf(
   { name, selector }: MetricIdentifier,
   namespace: readonly Matcher[],
   nowMs: number,
-): LeafQuestion {
+): LeafQuery {
   const isCounter = COUNTER.test(name);
   return {
     leaf: {
@@ -61,7 +61,7 @@ export async function readFromSeries(
   namespace: string,
   metrics: readonly MetricSpec[],
   nowMs: number,
-): Promise<MetricsNow> {
+): Promise<CurrentMetrics> {
   const asked = metrics.flatMap((spec) => {
     const metric = (spec.pods ?? spec.external)?.metric;
     return metric === undefined ? [] : [{ key: metricKey(spec), metric }];
@@ -71,16 +71,14 @@ export async function readFromSeries(
     { label: 'namespace', operator: '=', value: namespace },
     { label: NAMESPACE_UID, operator: '=', value: uidOfNamespace(view, namespace) },
   ];
-  const { series } = await source.answer(
-    asked.map(({ metric }) => questionOf(metric, inside, nowMs)),
-  );
+  const { series } = await source.answer(asked.map(({ metric }) => queryOf(metric, inside, nowMs)));
   const read = asked.flatMap(({ key }, at) => {
     const values = (series[at] ?? []).flatMap(({ labels, values: [value = NO_VALUE] }) =>
       value === NO_VALUE || !Number.isFinite(value)
         ? []
         : [[labelValue(labels, 'pod'), value] as const],
     );
-    return values.length === 0 ? [] : [[key, summedUp(values)] as const];
+    return values.length === 0 ? [] : [[key, sumMetric(values)] as const];
   });
   return new Map(read);
 }

@@ -7,18 +7,18 @@ import { parseQuantity } from '../../../values/quantity.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   discoveryPath,
-  questionToServer,
+  requestToServer,
 } from '../../../objects/routing/services/extension-server.ts';
 import type {
-  AskService,
-  ServiceAnswer,
+  CallService,
+  ServiceResponse,
 } from '../../../objects/routing/services/service-client.ts';
-import { metricKey, summedUp } from './metrics-now.ts';
-import type { MetricNow, MetricsNow } from './metrics-now.ts';
+import { metricKey, sumMetric } from './metrics-now.ts';
+import type { CurrentMetric, CurrentMetrics } from './metrics-now.ts';
 
 /** Shorter than the autoscaler's sync interval. These servers query other systems in turn. */
-const ANSWER_MS = 10_000;
-const SHOWN_LETTERS = 300;
+const RESPONSE_TIMEOUT_MS = 10_000;
+const QUOTED_LENGTH_LIMIT = 300;
 
 /** The APIServices that may serve each API, the preferred one first. Their answers have the same fields. */
 const API_SERVICES = {
@@ -26,16 +26,16 @@ const API_SERVICES = {
   external: ['v1beta1.external.metrics.k8s.io'],
 };
 
-export interface Asker {
+export interface MetricRequester {
   readonly view: ObjectView;
-  readonly ask: AskService;
+  readonly ask: CallService;
   /** The autoscaler's namespace. No other namespace is queried. */
   readonly namespace: string;
   /** Chooses the pods of its target. */
   readonly selector: Selector;
 }
 
-interface Place {
+interface MetricEndpoint {
   readonly api: keyof typeof API_SERVICES;
   /** The path after the namespace, or why there is none. */
   readonly steps: readonly string[] | string;
@@ -52,7 +52,10 @@ function stepsTo(view: ObjectView, { describedObject, metric }: ObjectMetricSour
 }
 
 /** Undefined for CPU and memory, which peers measure. */
-function placeOf({ view, selector }: Asker, spec: MetricSpec): Place | undefined {
+function endpointOf(
+  { view, selector }: MetricRequester,
+  spec: MetricSpec,
+): MetricEndpoint | undefined {
   const { pods, object, external } = spec;
   const metric = (pods ?? object ?? external)?.metric;
   if (metric === undefined) return undefined;
@@ -67,7 +70,7 @@ function placeOf({ view, selector }: Asker, spec: MetricSpec): Place | undefined
   return { api: 'custom', steps: ['pods', '*', metric.name], query };
 }
 
-function queryText(query: Place['query']): string {
+function queryText(query: MetricEndpoint['query']): string {
   const given = Object.entries(query).flatMap(([name, selector = []]) =>
     selector.length === 0 ? [] : [`${name}=${encodeURIComponent(formatSelector(selector))}`],
   );
@@ -88,10 +91,12 @@ interface Item {
 }
 
 /** One unreadable item invalidates all: a sum without it would shrink the target. */
-function valuesIn({ status, body }: ServiceAnswer): MetricNow | string {
+function valuesIn({ status, body }: ServiceResponse): CurrentMetric | string {
   const { items, message } = parsed(body);
   if (status !== 200) {
-    return typeof message === 'string' ? message.slice(0, SHOWN_LETTERS) : `it answers ${status}`;
+    return typeof message === 'string'
+      ? message.slice(0, QUOTED_LENGTH_LIMIT)
+      : `it answers ${status}`;
   }
   if (!Array.isArray(items) || items.length === 0) return 'no metrics returned';
   const values = items.map((item: unknown) => {
@@ -101,19 +106,19 @@ function valuesIn({ status, body }: ServiceAnswer): MetricNow | string {
     const nanos = isAmount ? parseQuantity(String(value))?.nanos : undefined;
     return [typeof name === 'string' ? name : '', Number(nanos) / 1e9] as const;
   });
-  const now = summedUp(values);
+  const now = sumMetric(values);
   return Number.isFinite(now.sum) ? now : 'a value is no quantity';
 }
 
 /** Undefined if no extension server serves the API. */
-async function readFromServer(asker: Asker, { api, steps, query }: Place) {
+async function readFromServer(asker: MetricRequester, { api, steps, query }: MetricEndpoint) {
   const { view, ask, namespace } = asker;
   const [server] = API_SERVICES[api].flatMap((name) => view.get('APIService', '', name) ?? []);
   if (server === undefined) return undefined;
   if (typeof steps === 'string') return steps;
   const inside = ['namespaces', namespace, ...steps].map(encodeURIComponent).join('/');
   const path = `${discoveryPath(server)}/${inside}${queryText(query)}`;
-  const question = questionToServer(view, server, path, ANSWER_MS);
+  const question = requestToServer(view, server, path, RESPONSE_TIMEOUT_MS);
   if (question === undefined) return undefined;
   const answer = await ask(question);
   const now = answer.ok ? valuesIn(answer.value) : answer.error.message;
@@ -121,11 +126,11 @@ async function readFromServer(asker: Asker, { api, steps, query }: Place) {
 }
 
 export async function readFromServers(
-  asker: Asker,
+  asker: MetricRequester,
   metrics: readonly MetricSpec[],
-): Promise<MetricsNow> {
+): Promise<CurrentMetrics> {
   const read = metrics.map(async (metric) => {
-    const place = placeOf(asker, metric);
+    const place = endpointOf(asker, metric);
     const now = place && (await readFromServer(asker, place));
     return now === undefined ? [] : [[metricKey(metric), now] as const];
   });

@@ -17,7 +17,7 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { endOf } from '../job/job-status.ts';
-import { LOOK_AGAIN_MS } from '../pod-creation.ts';
+import { RETRY_MS } from '../pod-creation.ts';
 import { createRun, runName } from './cron-run.ts';
 import { surplusRuns } from './finished-runs.ts';
 
@@ -182,7 +182,7 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
   };
   const nextMs = suspend === true ? undefined : times.next(started.doneMs ?? sinceMs, nowMs);
   const nextInMs = nextMs === undefined ? Infinity : nextMs + LATE_MS - nowMs;
-  const lookInMs = started.isRefused === true ? Math.min(LOOK_AGAIN_MS, nextInMs) : nextInMs;
+  const lookInMs = started.isRefused === true ? Math.min(RETRY_MS, nextInMs) : nextInMs;
   return {
     writes: [
       ...old.writes,

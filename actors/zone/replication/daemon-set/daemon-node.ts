@@ -8,7 +8,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { NodeFit } from './node-fit.ts';
 
-export interface DaemonPlace {
+export interface DaemonNode {
   readonly node: string;
   readonly fit: NodeFit;
   /** The node's pods, except those that have both ended and been deleted. The pod that represents the node is first. */
@@ -27,17 +27,17 @@ export interface DaemonState {
   readonly restsMs: number;
 }
 
-export interface PlaceStep {
+export interface NodeStep {
   readonly creates: boolean;
   readonly end: readonly DaemonState[];
   /** When to reconcile again, because a failed pod is in backoff. */
   readonly inMs?: number;
 }
 
-const NOTHING: PlaceStep = { creates: false, end: [] };
+const NOTHING: NodeStep = { creates: false, end: [] };
 
 /** What a node needs regardless of updates. */
-export function settlePlace({ fit, pods }: DaemonPlace, allowsSurge: boolean): PlaceStep {
+export function settleNode({ fit, pods }: DaemonNode, allowsSurge: boolean): NodeStep {
   const staying = pods.filter(({ isTerminating }) => !isTerminating);
   if (!fit.mayStay) return { creates: false, end: staying };
   if (pods.length === 0) return { creates: fit.shouldRun, end: [] };

@@ -13,19 +13,19 @@ import { isPodReady, isPodTerminal, isPodTerminating } from '../../../kinds/pod/
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
-import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
+import { createPods, RETRY_MS } from '../pod-creation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { podsNote } from '../pod-events.ts';
 import { podAvailability } from '../replica-set/replica-set-status.ts';
 import { templateRevisions } from '../revisions/template-revisions.ts';
 import { shareOf } from '../int-or-percent.ts';
 import { daemonTolerations, HASH_LABEL, newDaemonPod, targetNode } from './daemon-pod.ts';
-import { settlePlace } from './daemon-node.ts';
-import type { DaemonPlace, DaemonState } from './daemon-node.ts';
+import { settleNode } from './daemon-node.ts';
+import type { DaemonNode, DaemonState } from './daemon-node.ts';
 import { daemonStatus } from './daemon-status.ts';
 import { updateStep } from './daemon-update.ts';
 import type { UpdateLimits } from './daemon-update.ts';
-import { restOfFailedMs, succeeding } from './failure-backoff.ts';
+import { failureBackoffMs, asSuccessorOf } from './failure-backoff.ts';
 import { fitOf } from './node-fit.ts';
 
 /**
@@ -61,23 +61,23 @@ function stateOf(set: DaemonSet, pod: Pod, hash: string, nowMs: number): DaemonS
     isUpdated: pod.metadata?.labels?.[HASH_LABEL] === hash,
     isReady: isPodReady(pod),
     isAvailable: podAvailability(pod, set.spec?.minReadySeconds ?? 0, nowMs).isAvailable,
-    restsMs: phase === 'Failed' ? restOfFailedMs(pod, nowMs) : 0,
+    restsMs: phase === 'Failed' ? failureBackoffMs(pod, nowMs) : 0,
   };
 }
 
-interface Places {
-  readonly places: readonly DaemonPlace[];
+interface DaemonNodes {
+  readonly places: readonly DaemonNode[];
   /** Pods that wait for a node that is gone, or for any node. */
   readonly homeless: readonly Pod[];
 }
 
-function placesOf(
+function daemonNodesOf(
   view: ObjectView,
   set: DaemonSet,
   pods: readonly Pod[],
   hash: string,
   nowMs: number,
-): Places {
+): DaemonNodes {
   const spec = set.spec?.template.spec;
   const tolerations = daemonTolerations(spec);
   const podsOf = new Map<string | undefined, Pod[]>();
@@ -89,7 +89,7 @@ function placesOf(
     if (others === undefined) podsOf.set(node, [pod]);
     else others.push(pod);
   }
-  const places = view.list('Node').map((node): DaemonPlace => {
+  const places = view.list('Node').map((node): DaemonNode => {
     const name = node.metadata?.name ?? '';
     const own = podsOf.get(name) ?? [];
     podsOf.delete(name);
@@ -114,11 +114,11 @@ interface Step {
 }
 
 /** Updates go on only while every node has what it should. */
-function nextStep(set: DaemonSet, { places, homeless }: Places): Step {
+function nextStep(set: DaemonSet, { places, homeless }: DaemonNodes): Step {
   const limits = limitsOf(set, places.filter(({ fit }) => fit.shouldRun).length);
   const steps = places.map((place) => ({
     node: place.node,
-    ...settlePlace(place, (limits?.maxSurge ?? 0) > 0),
+    ...settleNode(place, (limits?.maxSurge ?? 0) > 0),
   }));
   const waitsMs = steps.flatMap(({ inMs }) => (inMs === undefined ? [] : [inMs]));
   const create = steps.filter(({ creates }) => creates).map(({ node }) => node);
@@ -150,13 +150,13 @@ function plan(
   const owner = { kind: 'DaemonSet', object: set, hashLabel: HASH_LABEL } as const;
   const revisions = templateRevisions(view, owner, new Set(inUse), moment);
   const hash = revisions.update.metadata?.labels?.[HASH_LABEL] ?? '';
-  const found = placesOf(view, set, pods, hash, nowMs);
+  const found = daemonNodesOf(view, set, pods, hash, nowMs);
   const step = nextStep(set, found);
   const ended = takeBurst(step.end, BURST_LIMIT, moment);
   const wanted = step.create.slice(0, burstSize(set, BURST_LIMIT, moment)).map((node) => {
     const pod = newDaemonPod(set, node, hash, moment);
     const failed = ended.find((one) => one.status?.phase === 'Failed' && targetNode(one) === node);
-    return failed === undefined ? pod : succeeding(pod, failed);
+    return failed === undefined ? pod : asSuccessorOf(pod, failed);
   });
   const made = createPods(view, wanted, moment);
   const created = new Map(made.pods.map((pod) => [targetNode(pod), pod]));
@@ -172,7 +172,7 @@ function plan(
     ...(minReadySeconds === 0
       ? []
       : pods.flatMap((pod) => podAvailability(pod, minReadySeconds, nowMs).inMs ?? [])),
-    ...(made.refusal === undefined ? [] : [LOOK_AGAIN_MS]),
+    ...(made.refusal === undefined ? [] : [RETRY_MS]),
     ...(ended.length < step.end.length || wanted.length < step.create.length ? [0] : []),
   ];
   const failure: Note[] =
@@ -225,7 +225,7 @@ export function reconcileDaemonSet(view: ObjectView, key: string, moment: Moment
 }
 
 /** Most changes of a Node only update its status, which matters to no DaemonSet. */
-function isOtherPlace(node: Node | undefined, previous: Node | undefined): boolean {
+function hasFitChanged(node: Node | undefined, previous: Node | undefined): boolean {
   if (node === undefined || previous === undefined) return true;
   return (
     !sameJson(node.metadata?.labels, previous.metadata?.labels) ||
@@ -239,7 +239,7 @@ const allKeys = (view: ObjectView): readonly string[] =>
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   if (kind === 'DaemonSet') return [workKey(key.namespace, key.name)];
-  if (kind === 'Node') return isOtherPlace(object as Node, previous as Node) ? allKeys(view) : [];
+  if (kind === 'Node') return hasFitChanged(object as Node, previous as Node) ? allKeys(view) : [];
   const keys = [object, previous].flatMap((pod) => {
     const owner = pod === undefined ? undefined : controllerOf(pod);
     if (owner === undefined) return keysSelecting('DaemonSet', key.namespace, [pod], view);

@@ -1,11 +1,11 @@
 // Computes a DaemonSet's status from its nodes.
 
 import type { DaemonSet, DaemonSetStatus } from 'kubernetes-types/apps/v1.d.ts';
-import type { DaemonPlace } from './daemon-node.ts';
+import type { DaemonNode } from './daemon-node.ts';
 
 export function daemonStatus(
   set: DaemonSet,
-  places: readonly DaemonPlace[],
+  places: readonly DaemonNode[],
   collisionCount: number | undefined,
 ): DaemonSetStatus {
   const wanted = places.filter(({ fit }) => fit.shouldRun);

@@ -4,7 +4,7 @@
 //                   pod, but old pods that are not available go at once
 //   with surge      new pods come beside old ones, at most maxSurge at a time, and replace them when they are available
 
-import type { DaemonPlace, DaemonState } from './daemon-node.ts';
+import type { DaemonNode, DaemonState } from './daemon-node.ts';
 
 export interface UpdateLimits {
   readonly maxSurge: number;
@@ -19,12 +19,12 @@ export interface UpdateStep {
 
 /** At most one pod of each template, since others are removed first. */
 interface Pair {
-  readonly place: DaemonPlace;
+  readonly place: DaemonNode;
   readonly old: DaemonState | undefined;
   readonly fresh: DaemonState | undefined;
 }
 
-function pairOf(place: DaemonPlace): Pair {
+function pairOf(place: DaemonNode): Pair {
   const staying = place.pods.filter(({ isTerminating }) => !isTerminating);
   return {
     place,
@@ -33,7 +33,7 @@ function pairOf(place: DaemonPlace): Pair {
   };
 }
 
-export function updateStep(places: readonly DaemonPlace[], limits: UpdateLimits): UpdateStep {
+export function updateStep(places: readonly DaemonNode[], limits: UpdateLimits): UpdateStep {
   const pairs = places
     .filter(({ fit, pods }) => fit.shouldRun || pods.length > 0)
     .map((place) => pairOf(place));

@@ -5,10 +5,10 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
 /** How many pods have failed on the node one after another before this one. Its successor carries the count on. */
 const FAILED_BEFORE = 'skein.dev/failed-before';
-const FIRST_REST_MS = 1_000;
-const LONGEST_REST_MS = 15 * 60_000;
+const FIRST_BACKOFF_MS = 1_000;
+const BACKOFF_LIMIT_MS = 15 * 60_000;
 /** A pod that has lived this long resets the count. */
-const PROVEN_MS = 2 * LONGEST_REST_MS;
+const PROVEN_MS = 2 * BACKOFF_LIMIT_MS;
 
 const msOf = (time: string | undefined): number => Date.parse(time ?? '') || 0;
 
@@ -26,15 +26,15 @@ function failedBefore(pod: Pod): number {
 }
 
 /** The first failed pod is replaced at once, the next after a second, and so on, doubling. */
-export function restOfFailedMs(pod: Pod, nowMs: number): number {
+export function failureBackoffMs(pod: Pod, nowMs: number): number {
   const before = failedBefore(pod);
   if (before === 0) return 0;
-  const restMs = Math.min(FIRST_REST_MS * 2 ** (before - 1), LONGEST_REST_MS);
+  const restMs = Math.min(FIRST_BACKOFF_MS * 2 ** (before - 1), BACKOFF_LIMIT_MS);
   return Math.max(0, failedAtMs(pod) + restMs - nowMs);
 }
 
 /** The pod that replaces a failed one. */
-export function succeeding(pod: Pod, failed: Pod): Pod {
+export function asSuccessorOf(pod: Pod, failed: Pod): Pod {
   const annotations = {
     ...pod.metadata?.annotations,
     [FAILED_BEFORE]: String(failedBefore(failed) + 1),

@@ -5,7 +5,7 @@
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
 import { CLEANUP_FINALIZER } from '../../../kinds/apiextensions/custom-resource-definition.ts';
-import { withStanding } from '../../../kinds/custom/accepted-names.ts';
+import { withAcceptedNames } from '../../../kinds/custom/accepted-names.ts';
 import { isCustom } from '../../../kinds/kinds.ts';
 import type { CustomKind, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { Condition } from '../../../kinds/meta/conditions.ts';
@@ -21,7 +21,7 @@ import { burstOf } from '../../duties/plan-size.ts';
 
 const KIND = 'CustomResourceDefinition';
 /** The most objects that a condition names. */
-const TOLD_LIMIT = 5;
+const NAMED_LIMIT = 5;
 
 type Definition = Stored<typeof KIND>;
 
@@ -37,7 +37,7 @@ export function reconcileDefinition(view: ObjectView, name: string, moment: Mome
   if (head === undefined) return NO_PLAN;
   const now = timestamp(moment.nowMs);
   if (isEnding(head)) return emptied(view, view.get(KIND, '', name)!, name as CustomKind, now);
-  const { status } = withStanding(head, definitionsOfGroup(view, head.spec.group), now);
+  const { status } = withAcceptedNames(head, definitionsOfGroup(view, head.spec.group), now);
   if (sameValue(status, head.status)) return NO_PLAN;
   return { writes: [updateOf({ ...view.get(KIND, '', name)!, ...(status && { status }) })] };
 }
@@ -61,12 +61,12 @@ function withTerminating(
   now: string,
 ): Definition {
   const kept = left.filter((object) => isEnding(object) && finalizersOf(object).length > 0);
-  const named = kept.slice(0, TOLD_LIMIT).map((object) => {
+  const named = kept.slice(0, NAMED_LIMIT).map((object) => {
     const { namespace, name } = object.metadata ?? {};
     const place = namespace === undefined ? name : `${namespace}/${name}`;
     return `${place} waits for ${finalizersOf(object).join(', ')}`;
   });
-  const more = kept.length > TOLD_LIMIT ? `, and ${kept.length - TOLD_LIMIT} more` : '';
+  const more = kept.length > NAMED_LIMIT ? `, and ${kept.length - NAMED_LIMIT} more` : '';
   const condition: Condition = {
     type: 'Terminating',
     status: 'True',

@@ -11,12 +11,17 @@ import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { DutyDefinition, Fence } from '../../duties/duty.ts';
 import { fenceCompare, WORK_SUPERVISION, workName } from '../../duties/duty.ts';
 import type { Batch } from './storage-migration.ts';
-import { forgetVersions, nextBatch, openMigration, toldMigration } from './storage-migration.ts';
+import {
+  forgetVersions,
+  nextBatch,
+  openMigration,
+  withMigrationStatus,
+} from './storage-migration.ts';
 
 const NAME = 'storage-migration';
 const KIND = 'StorageVersionMigration';
 /** The delay after the conversion webhook or the store has refused. */
-const AGAIN_MS = 5_000;
+const RETRY_MS = 5_000;
 
 interface MigrationArguments {
   readonly objects: Objects;
@@ -33,7 +38,7 @@ interface State extends MigrationArguments {
   readonly unsubscribe: () => void;
 }
 
-type Doing = Context<Message>;
+type MigrationContext = Context<Message>;
 type Migration = Stored<typeof KIND>;
 
 /** Writes one transaction in the name of the duty. */
@@ -58,11 +63,11 @@ async function migrate(state: State, { kind, objects }: Batch): Promise<Result<u
   return ok(undefined);
 }
 
-function step(state: State, migration: Migration, ctx: Doing): Promise<Result<unknown>> {
+function step(state: State, migration: Migration, ctx: MigrationContext): Promise<Result<unknown>> {
   const { view } = state.objects;
   const moment = { nowMs: ctx.clock.wallMs(), revision: view.revision() };
-  const tell = (...[type, message]: [Parameters<typeof toldMigration>[1], string]) =>
-    toldMigration(migration, type, message, moment) ?? [];
+  const tell = (...[type, message]: [Parameters<typeof withMigrationStatus>[1], string]) =>
+    withMigrationStatus(migration, type, message, moment) ?? [];
   const batch = nextBatch(view, migration);
   if (typeof batch === 'string') return writeAll(state, [tell('Failed', batch)].flat());
   if (batch.objects.length === 0) {
@@ -76,7 +81,7 @@ function step(state: State, migration: Migration, ctx: Doing): Promise<Result<un
   return running.length > 0 ? writeAll(state, running) : migrate(state, batch);
 }
 
-function look(state: State, ctx: Doing): State {
+function startNextStep(state: State, ctx: MigrationContext): State {
   const migration = state.isBusy ? undefined : openMigration(state.objects.view);
   if (migration === undefined) return state;
   ctx.run(
@@ -93,11 +98,11 @@ const migrationActor: Actor<Message, State, MigrationArguments> = {
     return { ...args, isBusy: false, unsubscribe };
   },
   receive: (state, message, ctx) => {
-    if (message.type === 'look') return look(state, ctx);
+    if (message.type === 'look') return startNextStep(state, ctx);
     const { outcome } = message;
-    if (outcome.ok) return look({ ...state, isBusy: false }, ctx);
+    if (outcome.ok) return startNextStep({ ...state, isBusy: false }, ctx);
     ctx.log.warn('a migration has to wait', { why: outcome.error.message });
-    ctx.after('again', AGAIN_MS, { type: 'look' });
+    ctx.after('again', RETRY_MS, { type: 'look' });
     return { ...state, isBusy: false };
   },
   stopped: ({ unsubscribe }) => unsubscribe(),

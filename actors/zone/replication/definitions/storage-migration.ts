@@ -59,7 +59,7 @@ export function forgetVersions(view: ObjectView, kind: KindId): readonly ObjectW
 }
 
 /** The migration with its updated status. */
-export function toldMigration(
+export function withMigrationStatus(
   migration: Migration,
   type: 'Running' | 'Succeeded' | 'Failed',
   message: string,

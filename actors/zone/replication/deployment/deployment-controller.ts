@@ -12,7 +12,7 @@ import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { withReadyElsewhere } from '../remote-readiness.ts';
 import { isPodActive, isPodReady, isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { keepOwnCounts } from '../../../objects/federation/zone-records.ts';
+import { updateOwnCounts } from '../../../objects/federation/zone-records.ts';
 import type { Budget } from './budget.ts';
 import { partOfBudget, rolloutBudget } from './budget.ts';
 import { countsHere, deadlineInMs, deploymentStatus } from './deployment-status.ts';
@@ -28,8 +28,8 @@ import {
 } from './revisions.ts';
 import type { NextSizes, SetSize } from './rolling-update.ts';
 import { rollingStep } from './rolling-update.ts';
-import { partOf, sharedName, watchShares } from './shared-deployment.ts';
-import type { Part } from './shared-deployment.ts';
+import { partOf, sharedName, watchDistribution } from './shared-deployment.ts';
+import type { ZonePart } from './shared-deployment.ts';
 import { templateHash } from './template-hash.ts';
 
 const DEFAULT_HISTORY_LIMIT = 10;
@@ -38,7 +38,7 @@ const DEFAULT_HISTORY_LIMIT = 10;
 interface Rollout {
   readonly deployment: Deployment;
   /** This zone's part; undefined if only this zone has the Deployment. */
-  readonly part: Part | undefined;
+  readonly part: ZonePart | undefined;
   /** This zone's budget. */
   readonly budget: Budget;
   readonly current: ReplicaSet | undefined;
@@ -255,7 +255,7 @@ function plan(rollout: Rollout, records: Records): Plan {
   return {
     writes,
     notes,
-    also: { compare: [], success: keepOwnCounts(records, sharedName(namespace, name), counts) },
+    also: { compare: [], success: updateOwnCounts(records, sharedName(namespace, name), counts) },
     requeueAfterMs: deadlineInMs(deployment, status, moment.nowMs),
   };
 }
@@ -272,7 +272,7 @@ function reconcileDeployment(
   const { namespace, name } = parseWorkKey(key);
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined) {
-    const success = keepOwnCounts(records, sharedName(namespace, name), undefined);
+    const success = updateOwnCounts(records, sharedName(namespace, name), undefined);
     return { writes: [], also: { compare: [], success } };
   }
   if (deployment.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
@@ -320,7 +320,7 @@ export const deploymentController = (store: Pick<Store, 'view' | 'watch'>): Cont
   },
   kinds: ['Deployment', 'ReplicaSet', 'Pod'],
   keysOf,
-  watchRecords: (view, concerned) => watchShares(store, view, concerned),
+  watchRecords: (view, concerned) => watchDistribution(store, view, concerned),
   allKeys: (view) =>
     view.list('Deployment').map(({ metadata }) => workKey(metadata?.namespace, metadata?.name)),
   reconcile: (view, key, moment) => reconcileDeployment(view, store.view, key, moment),

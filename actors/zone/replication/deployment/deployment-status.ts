@@ -11,7 +11,7 @@ import type {
 } from 'kubernetes-types/apps/v1.d.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
-import type { Counts } from '../../../objects/federation/zone-records.ts';
+import type { ZoneCounts } from '../../../objects/federation/zone-records.ts';
 import type { Budget } from './budget.ts';
 import { wholeOf } from './shared-deployment.ts';
 
@@ -30,7 +30,7 @@ export interface StatusInput {
   /** Whether this plan creates the current set. */
   readonly isCreating: boolean;
   /** The counts of other zones; undefined if only this zone has the Deployment. */
-  readonly elsewhere: Counts | undefined;
+  readonly elsewhere: ZoneCounts | undefined;
   /** The ready pods of this zone. The status of its ReplicaSets counts those of all zones. */
   readonly ready: number;
   readonly nowMs: number;
@@ -54,7 +54,7 @@ export const countsHere = ({
   sets,
   current,
   ready,
-}: Pick<StatusInput, 'deployment' | 'sets' | 'current' | 'ready'>): Counts => ({
+}: Pick<StatusInput, 'deployment' | 'sets' | 'current' | 'ready'>): ZoneCounts => ({
   generation: deployment.metadata?.generation ?? 0,
   replicas: sumOf(sets, ({ status }) => status?.replicas),
   updated: current?.status?.replicas ?? 0,
@@ -62,7 +62,7 @@ export const countsHere = ({
   available: sumOf(sets, ({ status }) => status?.availableReplicas),
 });
 
-function numbersOf({ sets, budget, elsewhere }: StatusInput, all: Counts): Numbers {
+function numbersOf({ sets, budget, elsewhere }: StatusInput, all: ZoneCounts): Numbers {
   const wanted =
     elsewhere === undefined ? sumOf(sets, ({ spec }) => spec?.replicas) : budget.desired;
   return {

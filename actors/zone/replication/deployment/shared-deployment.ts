@@ -14,21 +14,21 @@ import {
   sharingOf,
   zonesPrefix,
 } from '../../../objects/federation/charter.ts';
-import { coveringOrder } from '../../../objects/federation/failover-order.ts';
-import { copiesHere, divide } from '../../../objects/federation/local-replicas.ts';
+import { failoverOrder } from '../../../objects/federation/failover-order.ts';
+import { localReplicas, divideReplicas } from '../../../objects/federation/local-replicas.ts';
 import { originOf } from '../../../objects/federation/mirror-origins.ts';
 import {
   countsOf,
   countsPrefix,
   sharedNameOf,
-  sharesOf,
+  distributionOf,
 } from '../../../objects/federation/zone-records.ts';
-import type { Counts, SharedName } from '../../../objects/federation/zone-records.ts';
+import type { ZoneCounts, SharedName } from '../../../objects/federation/zone-records.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 
 /** The part of this zone. */
-export interface Part {
+export interface ZonePart {
   /** How many pods run here. */
   readonly desired: number;
   /** How many of these pods remain once other zones have their replacements. */
@@ -36,7 +36,7 @@ export interface Part {
   /**
    * The sum of the other zones' reported counts. Unreachable zones are left out, since their replicas have failed over.
    */
-  readonly elsewhere: Counts;
+  readonly elsewhere: ZoneCounts;
   /** Whether pods with a former template may run in another zone. */
   readonly hasOldElsewhere: boolean;
   /** Whether all zones before this one have the present template. */
@@ -61,24 +61,24 @@ export function partOf(
   records: Pick<StoreView, 'get'>,
   deployment: Deployment,
   sets: readonly ReplicaSet[],
-): Part | 'alone' | 'undecided' {
+): ZonePart | 'alone' | 'undecided' {
   const { namespace = '', name = '' } = deployment.metadata ?? {};
   const sharing = sharingOf(records, namespace);
   const at = storeKey({ kind: 'Deployment', namespace, name });
   // A leftover mirrored Deployment is deleted soon, and must not scale up to the full size before that.
   if (sharing === undefined) return originOf(records, at) === undefined ? 'alone' : 'undecided';
   const shared = sharedName(namespace, name);
-  const shares = sharesOf(records, shared);
+  const shares = distributionOf(records, shared);
   if (shares === undefined) return 'undecided';
   const { self } = sharing;
   const zones = Object.keys(shares.copies);
-  const absences = absencesOf(records, zones, coveringOrder(view, deployment));
+  const absences = absencesOf(records, zones, failoverOrder(view, deployment));
   const told = new Map(
     zones
       .filter((zone) => zone !== self && absences.get(zone)?.state !== 'silent')
       .map((zone) => [zone, countsOf(records, zone, shared)]),
   );
-  const desired = copiesHere(shares, self, absences, {
+  const desired = localReplicas(shares, self, absences, {
     here: decidedUntilNow(sets),
     // Replicas that a zone is about to remove do not count as replacements.
     availableIn: (zone) => {
@@ -86,15 +86,15 @@ export function partOf(
       return Math.min(available, wanted);
     },
   });
-  const division = divide(shares, self, absences);
+  const division = divideReplicas(shares, self, absences);
   const elsewhere = [...told].flatMap(([zone, counts]) => {
     if (counts !== undefined && counts.replicas > 0) return [counts];
     return (division.get(zone) ?? 0) > 0 ? [counts ?? NOTHING] : [];
   });
   const { generation = 0 } = deployment.metadata ?? {};
-  const isOld = (counts: Counts | undefined): boolean =>
+  const isOld = (counts: ZoneCounts | undefined): boolean =>
     counts !== undefined && counts.replicas > (counts.generation < generation ? 0 : counts.updated);
-  const isDone = (zone: string, counts: Counts = NOTHING): boolean =>
+  const isDone = (zone: string, counts: ZoneCounts = NOTHING): boolean =>
     !isOld(counts) && counts.available >= (division.get(zone) ?? 0);
   return {
     desired,
@@ -118,10 +118,10 @@ export function availableElsewhere(records: Pick<StoreView, 'get'>, key: string)
 }
 
 /** The counts of a zone that has not reported yet. */
-const NOTHING: Counts = { generation: 0, replicas: 0, updated: 0, ready: 0, available: 0 };
-const NO_ZONE: Counts = { ...NOTHING, generation: Infinity };
+const NOTHING: ZoneCounts = { generation: 0, replicas: 0, updated: 0, ready: 0, available: 0 };
+const NO_ZONE: ZoneCounts = { ...NOTHING, generation: Infinity };
 
-const plus = (one: Counts, other: Counts): Counts => ({
+const plus = (one: ZoneCounts, other: ZoneCounts): ZoneCounts => ({
   generation: Math.min(one.generation, other.generation),
   replicas: one.replicas + other.replicas,
   updated: one.updated + other.updated,
@@ -133,7 +133,7 @@ const plus = (one: Counts, other: Counts): Counts => ({
  * The counts of all zones. Up-to-date pods that run only until a zone has fully returned are left out, so that a client
  * that waits for the desired number does not wait for them to end.
  */
-export function wholeOf(own: Counts, elsewhere: Counts, desired: number): Counts {
+export function wholeOf(own: ZoneCounts, elsewhere: ZoneCounts, desired: number): ZoneCounts {
   const all = plus(own, elsewhere);
   const replicas = all.replicas - Math.max(0, all.updated - desired);
   return {
@@ -146,7 +146,7 @@ export function wholeOf(own: Counts, elsewhere: Counts, desired: number): Counts
 }
 
 /** Reports the Deployments affected by a change of replica distributions, counts, failover states or the charter. */
-export function watchShares(
+export function watchDistribution(
   store: Pick<Store, 'view' | 'watch'>,
   view: ObjectView,
   concerned: (keys: readonly string[]) => void,

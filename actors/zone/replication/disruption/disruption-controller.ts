@@ -14,7 +14,7 @@ import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { isPodReady, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { availableElsewhere, watchShares } from '../deployment/shared-deployment.ts';
+import { availableElsewhere, watchDistribution } from '../deployment/shared-deployment.ts';
 import { shareOf } from '../int-or-percent.ts';
 import { expectedScale } from './expected-scale.ts';
 
@@ -173,7 +173,7 @@ export const disruptionController = (store: Pick<Store, 'view' | 'watch'>): Cont
   ],
   keysOf,
   watchRecords: (view, concerned) =>
-    watchShares(store, view, (deployments) => {
+    watchDistribution(store, view, (deployments) => {
       for (const { namespace, name } of deployments.map(parseWorkKey)) {
         const uid = view.get('Deployment', namespace, name)?.metadata?.uid ?? '';
         concerned(keysSelecting('PodDisruptionBudget', namespace, podsBelow(view, uid), view));

@@ -20,7 +20,7 @@ const [[MANAGED_LABEL, MANAGER]] = Object.entries(MANAGED) as [[string, string]]
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';
 
 /** Whether this controller created the Endpoints, and not a user. */
-export const isKeptByController = ({ metadata }: Stored<'Endpoints'>): boolean =>
+export const isManagedByController = ({ metadata }: Stored<'Endpoints'>): boolean =>
   metadata?.labels?.[MANAGED_LABEL] === MANAGER;
 
 const hasEndpoints = ({ metadata, spec }: Stored<'Service'>): boolean =>
@@ -63,7 +63,7 @@ export function reconcileCoreEndpoints(view: ObjectView, key: string, moment: Mo
   const old = view.get('Endpoints', namespace, name);
   if (service === undefined || !hasEndpoints(service)) {
     // Without a selector, the Endpoints are managed by somebody else.
-    if (old === undefined || !isKeptByController(old)) return NO_PLAN;
+    if (old === undefined || !isManagedByController(old)) return NO_PLAN;
     return { writes: [{ type: 'delete', kind: 'Endpoints', object: old }] };
   }
   const object = endpointsFor(view, service, old, moment);

@@ -10,7 +10,7 @@ import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
-import { isKeptByController } from './core-endpoints-controller.ts';
+import { isManagedByController } from './core-endpoints-controller.ts';
 import type { Backend } from './endpoint.ts';
 import { MANAGED_BY_LABEL, removals, slicingPlan } from './endpoints-controller.ts';
 
@@ -58,7 +58,7 @@ export function reconcileMirror(view: ObjectView, key: string, moment: Moment): 
     service !== undefined &&
     selectorOfLabels(service.spec?.selector) === undefined &&
     endpoints !== undefined &&
-    !isKeptByController(endpoints);
+    !isManagedByController(endpoints);
   if (!isByHand || !isMirrored(endpoints)) return burstOf(removals(slices));
   const owner = {
     reference: controllerReference('Endpoints', endpoints),

@@ -4,7 +4,11 @@ import type { Event } from 'kubernetes-types/core/v1.d.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { BURST_LIMIT } from '../../duties/plan-size.ts';
-import { EVENT_KEPT_MS, isEventExpired, lastWrittenMs } from '../../../objects/event-recording.ts';
+import {
+  EVENT_RETENTION_MS,
+  isEventExpired,
+  lastWrittenMs,
+} from '../../../objects/event-recording.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 /** The Events of one minute are deleted together, in few transactions. */
@@ -13,14 +17,14 @@ const BUCKET_MS = 60_000;
 const KEY = 'oldest';
 
 const dueMsOf = (event: Event): number =>
-  (Math.floor(lastWrittenMs(event) / BUCKET_MS) + 1) * BUCKET_MS + EVENT_KEPT_MS;
+  (Math.floor(lastWrittenMs(event) / BUCKET_MS) + 1) * BUCKET_MS + EVENT_RETENTION_MS;
 
 function reconcileEvents(view: ObjectView, _key: string, { nowMs }: Moment): Plan {
   const [oldest] = view.oldestEvents(1);
   if (oldest === undefined) return NO_PLAN;
   const waitMs = dueMsOf(oldest) - nowMs;
   // A client may have set a time in the far future.
-  if (waitMs > 0) return { writes: [], requeueAfterMs: Math.min(waitMs, EVENT_KEPT_MS) };
+  if (waitMs > 0) return { writes: [], requeueAfterMs: Math.min(waitMs, EVENT_RETENTION_MS) };
   const due = view.oldestEvents(BURST_LIMIT).filter((event) => isEventExpired(event, nowMs));
   return {
     writes: due.map((object) => ({ type: 'delete', kind: 'Event', object })),

@@ -4,7 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Controller, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { isOnlyKept } from '../../../objects/finalizers.ts';
+import { isHeldByFinalizer } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import { releasePods } from '../../../objects/containers/pod-release.ts';
@@ -18,7 +18,7 @@ const createdMs = (pod: Pod): number => Date.parse(pod.metadata?.creationTimesta
 
 /** Deletes the oldest finished pod beyond `limit`. */
 export function reconcileFinished(view: ObjectView, records: StoreView, limit: number): Plan {
-  const finished = view.endedPods().filter((pod) => !isOnlyKept(pod));
+  const finished = view.endedPods().filter((pod) => !isHeldByFinalizer(pod));
   const excess = finished.length - limit;
   if (excess <= 0) return NO_PLAN;
   const [oldest] = finished.sort((a, b) => createdMs(a) - createdMs(b));

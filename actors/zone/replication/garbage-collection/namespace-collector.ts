@@ -24,7 +24,7 @@ const contentKinds = (view: ObjectView): readonly KindId[] => {
 };
 
 /** Most namespaces disappear before anybody could read this status. */
-const TELL_AFTER_MS = 1_000;
+const REPORT_AFTER_MS = 1_000;
 
 const contentOf = (view: ObjectView, kind: KindId, namespace: string): readonly KindAndObject[] =>
   view.list(kind, namespace).map((object: Stored<KindId>) => ({ kind, object }));
@@ -34,7 +34,7 @@ export function reconcileNamespace(view: ObjectView, name: string, moment: Momen
   const namespace = view.get('Namespace', '', name);
   if (namespace?.metadata?.deletionTimestamp === undefined) return NO_PLAN;
   const content = contentKinds(view).flatMap((kind) => contentOf(view, kind, name));
-  if (content.length === 0) return letGo(namespace);
+  if (content.length === 0) return removeFinalizer(namespace);
   // The volumes and settings of pods must stay until the pods have ended.
   const pods = content.filter(({ kind }) => kind === 'Pod');
   const due = (pods.length > 0 ? pods : content)
@@ -42,20 +42,22 @@ export function reconcileNamespace(view: ObjectView, name: string, moment: Momen
     .filter(({ kind, object }) => kind !== 'Pod' || !isEnding(object))
     .map(({ kind, object }) => deletion(kind, object, moment.nowMs));
   const { writes } = burstOf(due);
-  return writes.length > 0 ? { writes, requeueAfterMs: 0 } : tell(namespace, content, moment.nowMs);
+  return writes.length > 0
+    ? { writes, requeueAfterMs: 0 }
+    : reportRemaining(namespace, content, moment.nowMs);
 }
 
 const deletion = (kind: KindId, object: Stored<KindId>, nowMs: number): ObjectWrite =>
   kind === 'Pod' ? podDeletion(object as Pod, nowMs) : { type: 'delete', kind, object };
 
 /** All remaining objects wait for something else. The status says for what. */
-function tell(
+function reportRemaining(
   namespace: Stored<'Namespace'>,
   content: readonly KindAndObject[],
   nowMs: number,
 ): Plan {
   const sinceMs = parseTimestamp(namespace.metadata?.deletionTimestamp) ?? 0;
-  const waitMs = sinceMs + TELL_AFTER_MS - nowMs;
+  const waitMs = sinceMs + REPORT_AFTER_MS - nowMs;
   if (waitMs > 0) return { writes: [], requeueAfterMs: waitMs };
   const told = withDeletionConditions(namespace, content, nowMs);
   if (told === namespace) return NO_PLAN;
@@ -63,7 +65,7 @@ function tell(
 }
 
 /** The namespace is empty. Removes the zone's own finalizer, so that it disappears unless another finalizer keeps it. */
-function letGo(namespace: Stored<'Namespace'>): Plan {
+function removeFinalizer(namespace: Stored<'Namespace'>): Plan {
   const finalizers = (namespace.spec?.finalizers ?? []).filter((one) => one !== FINALIZER);
   const isHeld = finalizers.length > 0 || (namespace.metadata?.finalizers ?? []).length > 0;
   if (!isHeld) return { writes: [{ type: 'delete', kind: 'Namespace', object: namespace }] };

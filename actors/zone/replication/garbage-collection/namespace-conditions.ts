@@ -9,9 +9,9 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import { finalizersOf } from '../../../objects/finalizers.ts';
 import type { KindAndObject } from '../../../objects/objects.ts';
 
-type Said = Pick<NamespaceCondition, 'type' | 'status' | 'reason' | 'message'>;
+type DeletionCondition = Pick<NamespaceCondition, 'type' | 'status' | 'reason' | 'message'>;
 
-const well = (type: string, reason: string, message: string): Said => ({
+const well = (type: string, reason: string, message: string): DeletionCondition => ({
   type,
   status: 'False',
   reason,
@@ -19,7 +19,7 @@ const well = (type: string, reason: string, message: string): Said => ({
 });
 
 /** These can only fail if kinds are discovered over a network. */
-const ALWAYS_WELL: readonly Said[] = [
+const ALWAYS_HEALTHY: readonly DeletionCondition[] = [
   well(
     'NamespaceDeletionDiscoveryFailure',
     'ResourcesDiscovered',
@@ -47,7 +47,7 @@ function countOf(what: readonly string[], sentence: (name: string, count: number
     .join(', ');
 }
 
-function remaining(content: readonly KindAndObject[]): Said {
+function remaining(content: readonly KindAndObject[]): DeletionCondition {
   const type = 'NamespaceContentRemaining';
   if (content.length === 0) return well(type, 'ContentRemoved', 'All content successfully removed');
   const resources = content.map(({ kind }) => {
@@ -60,7 +60,7 @@ function remaining(content: readonly KindAndObject[]): Said {
   return { type, status: 'True', reason: 'SomeResourcesRemain', message };
 }
 
-function kept(content: readonly KindAndObject[]): Said {
+function kept(content: readonly KindAndObject[]): DeletionCondition {
   const type = 'NamespaceFinalizersRemaining';
   const finalizers = content.flatMap(({ object }) => finalizersOf(object));
   if (finalizers.length === 0) {
@@ -77,9 +77,9 @@ export function withDeletionConditions(
   content: readonly KindAndObject[],
   nowMs: number,
 ): Stored<'Namespace'> {
-  const before = (namespace.status?.conditions ?? []) as readonly Said[];
+  const before = (namespace.status?.conditions ?? []) as readonly DeletionCondition[];
   const now = timestamp(nowMs);
-  const after = [...ALWAYS_WELL, remaining(content), kept(content)].reduce(
+  const after = [...ALWAYS_HEALTHY, remaining(content), kept(content)].reduce(
     (conditions, said) => withCondition(conditions, said, now),
     before,
   );

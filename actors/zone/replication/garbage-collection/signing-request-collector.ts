@@ -7,8 +7,8 @@ import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 const HOUR_MS = 3_600_000;
-const ANSWERED_KEPT_MS = HOUR_MS;
-const OPEN_KEPT_MS = 24 * HOUR_MS;
+const ANSWERED_RETENTION_MS = HOUR_MS;
+const OPEN_RETENTION_MS = 24 * HOUR_MS;
 
 /** By the wall clock. An approval alone is not an answer, since the certificate may still be signed. */
 function dueMs({ metadata, status }: CertificateSigningRequest): number {
@@ -17,9 +17,9 @@ function dueMs({ metadata, status }: CertificateSigningRequest): number {
     (status?.certificate ?? '') !== '' ||
     conditions.some(({ type }) => type === 'Denied' || type === 'Failed');
   const createdMs = parseTimestamp(metadata?.creationTimestamp) ?? 0;
-  if (!isAnswered) return createdMs + OPEN_KEPT_MS;
+  if (!isAnswered) return createdMs + OPEN_RETENTION_MS;
   const saidMs = conditions.map((one) => parseTimestamp(one.lastUpdateTime) ?? createdMs);
-  return Math.max(createdMs, ...saidMs) + ANSWERED_KEPT_MS;
+  return Math.max(createdMs, ...saidMs) + ANSWERED_RETENTION_MS;
 }
 
 /** A key is the name of a request. */

@@ -16,7 +16,7 @@ import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { isPodActive } from '../../../kinds/pod/pod-status.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
-import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
+import { createPods, RETRY_MS } from '../pod-creation.ts';
 import { jobNotes } from './job-events.ts';
 import { isTracked, TRACKING, withoutCounted } from './job-pods.ts';
 import { changePods } from './job-pod-changes.ts';
@@ -37,7 +37,7 @@ const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) 
 /** Deletes a finished Job, after its pods, when its ttlSecondsAfterFinished are over. */
 function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number): Plan {
   const tracked = view.listOwnedBy('Pod', job.metadata?.uid ?? '').filter(isTracked);
-  if (tracked.length > 0 && isManagedHere(job)) return letGo(tracked);
+  if (tracked.length > 0 && isManagedHere(job)) return releasePods(tracked);
   const seconds = job.spec?.ttlSecondsAfterFinished;
   const endedMs = parseTimestamp(endOf(job)?.lastTransitionTime);
   if (seconds === undefined || endedMs === undefined || isEnding(job)) return NO_PLAN;
@@ -49,7 +49,7 @@ function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number):
 }
 
 /** Removes the finalizer of pods that no Job will count. */
-const letGo = (pods: readonly Pod[]): Plan =>
+const releasePods = (pods: readonly Pod[]): Plan =>
   burstOf(pods.map((pod) => withoutFinalizer('Pod', pod, TRACKING)));
 
 /** A pod that the Job adopts is counted from then on; one that it releases is not. */
@@ -88,7 +88,7 @@ function advance(
   const lookAtMs = Math.min(
     step.createAtMs ?? Infinity,
     outcome === undefined ? deadlineAtMs(job, nowMs) : Infinity,
-    created.refusal === undefined ? Infinity : nowMs + LOOK_AGAIN_MS,
+    created.refusal === undefined ? Infinity : nowMs + RETRY_MS,
   );
   return {
     writes: [
@@ -114,7 +114,7 @@ export function reconcileJob(view: ObjectView, key: string, moment: Moment): Pla
   if (kind === 'Pod') {
     const pod = view.get('Pod', namespace, name);
     return pod !== undefined && isTracked(pod) && jobOf(view, pod) === undefined
-      ? letGo([pod])
+      ? releasePods([pod])
       : NO_PLAN;
   }
   const job = view.get('Job', namespace, name);

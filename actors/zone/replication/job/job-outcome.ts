@@ -14,25 +14,25 @@ import { hasFailed } from './job-pods.ts';
 import type { Progress } from './job-progress.ts';
 import { rulingOn } from './pod-failure-policy.ts';
 
-export interface Verdict {
+export interface JobVerdict {
   readonly type: 'FailureTarget' | 'SuccessCriteriaMet';
   readonly reason: string;
   readonly message: string;
 }
 
-const failure = (reason: string, message: string): Verdict => ({
+const failure = (reason: string, message: string): JobVerdict => ({
   type: 'FailureTarget',
   reason,
   message,
 });
 
-const success = (reason: string, message: string): Verdict => ({
+const success = (reason: string, message: string): JobVerdict => ({
   type: 'SuccessCriteriaMet',
   reason,
   message,
 });
 
-function earlierVerdict({ status }: Readonly<Job>): Verdict | undefined {
+function earlierVerdict({ status }: Readonly<Job>): JobVerdict | undefined {
   for (const type of ['SuccessCriteriaMet', 'FailureTarget'] as const) {
     const condition = findCondition(status?.conditions, type);
     if (condition?.status !== 'True') continue;
@@ -69,7 +69,7 @@ function failureOf(
   pods: readonly Pod[],
   { failed, failedIndexes = [], succeededIndexes }: Progress,
   nowMs: number,
-): Verdict | undefined {
+): JobVerdict | undefined {
   const { backoffLimit = 0, maxFailedIndexes = Infinity, completions = 0 } = job.spec ?? {};
   const ruling = pods
     .filter((pod) => hasFailed(job, pod))
@@ -93,7 +93,10 @@ function failureOf(
 }
 
 /** Applies the successPolicy: its first rule that is met decides. */
-function successOf({ spec }: Readonly<Job>, { succeededIndexes }: Progress): Verdict | undefined {
+function successOf(
+  { spec }: Readonly<Job>,
+  { succeededIndexes }: Progress,
+): JobVerdict | undefined {
   const rule = (spec?.successPolicy?.rules ?? []).findIndex((one) => {
     const wanted =
       one.succeededIndexes === undefined
@@ -112,7 +115,7 @@ export const verdictOf = (
   pods: readonly Pod[],
   progress: Progress,
   nowMs: number,
-): Verdict | undefined =>
+): JobVerdict | undefined =>
   earlierVerdict(job) ?? failureOf(job, pods, progress, nowMs) ?? successOf(job, progress);
 
 /** Whether enough pods have succeeded; without a number, one is enough once the others have ended. */
@@ -120,7 +123,7 @@ export const completionOf = (
   { spec }: Readonly<Job>,
   { succeeded }: Progress,
   active: number,
-): Verdict | undefined =>
+): JobVerdict | undefined =>
   active === 0 && succeeded >= (spec?.completions ?? 1)
     ? success('CompletionsReached', 'Reached expected number of succeeded pods')
     : undefined;

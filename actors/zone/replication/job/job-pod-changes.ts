@@ -13,7 +13,7 @@ import { hasFailed, hasSucceeded, indexOf, isIndexed, isTracked, TRACKING } from
 import type { Progress } from './job-progress.ts';
 import { notedPods } from './job-progress.ts';
 import { awaitingSuccessors } from './job-step.ts';
-import type { Verdict } from './job-outcome.ts';
+import type { JobVerdict } from './job-outcome.ts';
 import { rulingOn } from './pod-failure-policy.ts';
 
 export interface PodChanges {
@@ -40,7 +40,11 @@ function writeOf(pod: Pod, isDeleted: boolean, isCounted: boolean, nowMs: number
 }
 
 /** How the pod counts once its finalizer is removed. Pods that are deleted because the Job has failed count as failed. */
-function accountOf(job: Job, pod: Pod, verdict: Verdict | undefined): 'succeeded' | 'failed' | '' {
+function accountOf(
+  job: Job,
+  pod: Pod,
+  verdict: JobVerdict | undefined,
+): 'succeeded' | 'failed' | '' {
   if (isIndexed(job) && indexOf(job, pod) === undefined) return '';
   if (hasSucceeded(pod)) return 'succeeded';
   const isFailure = hasFailed(job, pod) || verdict?.type === 'FailureTarget';
@@ -53,7 +57,7 @@ export function changePods(
   pods: readonly Stored<'Pod'>[],
   end: readonly Pod[],
   progress: Progress,
-  verdict: Verdict | undefined,
+  verdict: JobVerdict | undefined,
   limit: number,
   nowMs: number,
 ): PodChanges {

@@ -2,7 +2,7 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { finalizersOf, isOnlyKept } from '../../../objects/finalizers.ts';
+import { finalizersOf, isHeldByFinalizer } from '../../../objects/finalizers.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
@@ -43,7 +43,7 @@ export const waitsForEnds = ({ spec }: Readonly<Job>): boolean =>
   spec?.podReplacementPolicy === 'Failed' || spec?.podFailurePolicy !== undefined;
 
 /** Whether nothing of the pod runs any more. On a lost node, how the pod ended is unknown. */
-const hasEnded = (pod: Readonly<Pod>): boolean => isPodTerminal(pod) || isOnlyKept(pod);
+const hasEnded = (pod: Readonly<Pod>): boolean => isPodTerminal(pod) || isHeldByFinalizer(pod);
 
 /** Whether the pod is being deleted and may still run. */
 export const isStillEnding = (pod: Readonly<Pod>): boolean =>

@@ -8,7 +8,7 @@ import { formatIndexSet } from './index-set.ts';
 import { isIndexed, isStillEnding, isTracked } from './job-pods.ts';
 import type { PodChanges } from './job-pod-changes.ts';
 import type { Progress } from './job-progress.ts';
-import type { Verdict } from './job-outcome.ts';
+import type { JobVerdict } from './job-outcome.ts';
 
 /** The condition that says that nothing more happens to the Job. */
 export const endOf = ({ status }: Readonly<Job>): JobCondition | undefined =>
@@ -40,7 +40,7 @@ const isSettled = ({ pods, hasMore, noted }: PodChanges): boolean =>
 function conditionsOf(
   job: Job,
   changes: PodChanges,
-  verdict: Verdict | undefined,
+  verdict: JobVerdict | undefined,
   now: string,
 ): readonly JobCondition[] {
   const old = job.status?.conditions ?? [];
@@ -67,7 +67,7 @@ export function jobStatus(
   job: Job,
   changes: PodChanges,
   progress: Progress,
-  verdict: Verdict | undefined,
+  verdict: JobVerdict | undefined,
   nowMs: number,
 ): JobStatus {
   const now = timestamp(nowMs);

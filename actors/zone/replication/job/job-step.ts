@@ -19,7 +19,7 @@ import {
 import type { Progress } from './job-progress.ts';
 
 /** A pod to be created. */
-export interface Seat {
+export interface PodSlot {
   /** Undefined for Jobs without indexes. */
   readonly index?: number;
   /** The failed pod with the same index whose failures the new one adds to its own. */
@@ -28,7 +28,7 @@ export interface Seat {
 
 export interface JobStep {
   readonly end: readonly Pod[];
-  readonly create: readonly Seat[];
+  readonly create: readonly PodSlot[];
   /** When more pods may be created; they wait because others have failed. */
   readonly createAtMs?: number;
 }
@@ -116,7 +116,7 @@ export function nextStep(
   const ending = waitsForEnds(job) ? pods.filter(isStillEnding).length : 0;
   const missing = Math.min(wanted - active.length - ending, limit);
   if (missing <= 0) return { end, create: [] };
-  const seats: readonly Seat[] = isIndexed(job)
+  const seats: readonly PodSlot[] = isIndexed(job)
     ? freeIndexes(job, pods, progress, missing).map((index) => ({ index }))
     : Array.from({ length: missing }, () => ({}));
   if (progress.failedIndexes === undefined) {

@@ -4,7 +4,7 @@ import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Moment } from '../../duties/controller.ts';
-import { wishesOf } from '../../../kinds/batch/batch-options.ts';
+import { batchAnnotationsOf } from '../../../kinds/batch/batch-options.ts';
 import { generatedName, randomNameSuffix, timestamp } from '../../../kinds/meta/meta.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import {
@@ -14,7 +14,7 @@ import {
   INDEX_IGNORED_FAILURES,
   TRACKING,
 } from './job-pods.ts';
-import type { Seat } from './job-step.ts';
+import type { PodSlot } from './job-step.ts';
 import { rulingOn } from './pod-failure-policy.ts';
 
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
@@ -48,14 +48,14 @@ function failuresBefore(job: Job, replaced: Pod | undefined): Record<string, str
   };
 }
 
-export function newJobPod(job: Job, { index, replaces }: Seat, moment: Moment): Pod {
+export function newJobPod(job: Job, { index, replaces }: PodSlot, moment: Moment): Pod {
   const { metadata, spec = { containers: [] } } = job.spec!.template;
   const name = job.metadata?.name ?? '';
   const end = index === undefined ? '-' : `-${index}-`;
   const generateName = name.slice(0, PREFIX_LIMIT - end.length) + end;
   const indexText = index === undefined ? {} : { [INDEX]: String(index) };
   const annotations = {
-    ...wishesOf(job),
+    ...batchAnnotationsOf(job),
     ...metadata?.annotations,
     ...indexText,
     ...failuresBefore(job, replaces),

@@ -2,7 +2,7 @@
 
 import type { Job, PodFailurePolicyRule } from 'kubernetes-types/batch/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { hasMadeRoom } from '../../../kinds/batch/batch-options.ts';
+import { hasYielded } from '../../../kinds/batch/batch-options.ts';
 import { wasLostWithNode } from '../../../kinds/pod/disruption.ts';
 
 type ExitCodes = NonNullable<PodFailurePolicyRule['onExitCodes']>;
@@ -44,5 +44,5 @@ export function rulingOn({ spec }: Readonly<Job>, pod: Readonly<Pod>): Ruling {
     const message = `${cause} matching ${rule.action} rule at index ${at}`;
     return { action: rule.action as Ruling['action'], message };
   }
-  return { action: hasMadeRoom(pod) || wasLostWithNode(pod) ? 'Ignore' : 'Count', message: '' };
+  return { action: hasYielded(pod) || wasLostWithNode(pod) ? 'Ignore' : 'Count', message: '' };
 }

@@ -7,9 +7,9 @@ import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts'
 import { NO_PLAN } from '../../duties/controller.ts';
 import { PLAN_LIMIT, takeBurst } from '../../duties/plan-size.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { allocationKey, hasRoom } from '../../../objects/scheduling/allocation.ts';
+import { allocationKey, hasAllocation } from '../../../objects/scheduling/allocation.ts';
 import { evictionPolicy, evictionPolicyKey } from '../../../objects/replication/eviction-policy.ts';
-import { isOnlyKept } from '../../../objects/finalizers.ts';
+import { isHeldByFinalizer } from '../../../objects/finalizers.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
@@ -38,7 +38,7 @@ import { datedNode } from './tolerance.ts';
  */
 const BURST_LIMIT = PLAN_LIMIT / 2;
 /** The end of a lease does not change any object, so it is checked this often while something waits for it. */
-const LEASE_LOOK_MS = 200;
+const LEASE_POLL_INTERVAL_MS = 200;
 
 /** A pod that stays on a lost node for now: marked as not ready, for endpoints and rollouts. */
 function unready(pod: Pod, nowMs: number): Pod {
@@ -96,7 +96,7 @@ export function reconcileEviction(
   const fates = pods
     .filter((pod) => !isPodTerminal(pod) || isUnattended(pod, node))
     // If only a finalizer keeps a pod, the node has nothing left to do but release its resources.
-    .filter((pod) => !isOnlyKept(pod) || hasRoom(record, uidOf(pod)))
+    .filter((pod) => !isHeldByFinalizer(pod) || hasAllocation(record, uidOf(pod)))
     .map((pod) => fateOf(pod, situation));
   const unattended = fates.filter(({ pod }) => isUnattended(pod, node));
   const attended = fates.filter(({ pod }) => !isUnattended(pod, node));
@@ -192,7 +192,7 @@ function planUnattended(
       ],
       success: released.success,
     },
-    requeueAfterMs: hasMore ? 0 : isLeased ? LEASE_LOOK_MS : undefined,
+    requeueAfterMs: hasMore ? 0 : isLeased ? LEASE_POLL_INTERVAL_MS : undefined,
   };
 }
 
@@ -215,7 +215,7 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
   const isNews =
     before?.spec?.nodeName !== node ||
     isPodTerminating(before) !== isPodTerminating(now) ||
-    isOnlyKept(before) !== isOnlyKept(now) ||
+    isHeldByFinalizer(before) !== isHeldByFinalizer(now) ||
     (isSuperseded(now) && isPodReady(now));
   return isNews ? [node] : [];
 }

@@ -15,12 +15,12 @@
 const SLOW_MS = 10_000;
 const SLOWEST_MS = 100_000;
 
-const SILENT_LEAST = 3;
-const SILENT_SHARE = 1 / 3;
+const UNREACHABLE_LEAST = 3;
+const UNREACHABLE_SHARE = 1 / 3;
 /** The value of Kubernetes' --unhealthy-zone-threshold. */
 const SEVERE_SHARE = 0.55;
 
-export interface NodeStanding {
+export interface NodeHealth {
   readonly name: string;
   /** The failure domain: its nodes may well fail together. */
   readonly domain: string;
@@ -41,16 +41,16 @@ export interface EvictionTurn {
 }
 
 /** The time between evictions of two nodes in a domain. */
-function intervalMs(nodes: readonly NodeStanding[], isEverywhere: boolean): number {
+function intervalMs(nodes: readonly NodeHealth[], isEverywhere: boolean): number {
   const silent = nodes.filter(({ isSilent }) => isSilent).length;
   const share = silent / nodes.length;
-  if (silent < SILENT_LEAST || share < SILENT_SHARE) return 0;
+  if (silent < UNREACHABLE_LEAST || share < UNREACHABLE_SHARE) return 0;
   if (share === 1) return isEverywhere ? Infinity : SLOW_MS;
   return share >= SEVERE_SHARE ? SLOWEST_MS : SLOW_MS;
 }
 
-function byDomain(nodes: readonly NodeStanding[]): ReadonlyMap<string, readonly NodeStanding[]> {
-  const domains = new Map<string, NodeStanding[]>();
+function byDomain(nodes: readonly NodeHealth[]): ReadonlyMap<string, readonly NodeHealth[]> {
+  const domains = new Map<string, NodeHealth[]>();
   for (const node of nodes) {
     const domain = domains.get(node.domain) ?? [];
     domain.push(node);
@@ -60,7 +60,7 @@ function byDomain(nodes: readonly NodeStanding[]): ReadonlyMap<string, readonly 
 }
 
 /** Chooses the lost nodes whose pods are evicted now. */
-export function takeTurn(nodes: readonly NodeStanding[], nowMs: number): EvictionTurn {
+export function takeTurn(nodes: readonly NodeHealth[], nowMs: number): EvictionTurn {
   const evict = new Set<string>();
   const held: string[] = [];
   let retryAfterMs = Infinity;

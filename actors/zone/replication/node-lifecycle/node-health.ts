@@ -24,7 +24,10 @@ export const isLost = (node: Node): boolean =>
   (node.spec?.taints ?? []).some(({ key }) => key === UNREACHABLE);
 
 /** What to do about a node. A suspected peer changes nothing. */
-export function judge(node: Node, status: MemberStatus | 'unknown'): 'lose' | 'return' | 'leave' {
+export function evaluateNode(
+  node: Node,
+  status: MemberStatus | 'unknown',
+): 'lose' | 'return' | 'leave' {
   if (status === 'alive') return isLost(node) ? 'return' : 'leave';
   if (status === 'suspect') return 'leave';
   return isLost(node) ? 'leave' : 'lose';

@@ -11,8 +11,8 @@ import { peerOfNode } from '../../../objects/node-member.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { AWAITED, evictedNode, lostNode, returnedNode } from './node-health.ts';
-import { judgeNodes } from './node-updates.ts';
-import type { NodeCase, Verdict } from './node-updates.ts';
+import { evaluateNodes } from './node-updates.ts';
+import type { NodeCase, NodeVerdict } from './node-updates.ts';
 
 /** When a new leader has led for this long without hearing of a node's peer, the node counts as lost. */
 export const UNKNOWN_GRACE_MS = 10_000;
@@ -38,7 +38,7 @@ interface NodeLifecycleState {
   /** Since when this peer leads, by the monotonic clock. */
   readonly leadsSinceMs: number | undefined;
   /** Decisions that are being written to the log. */
-  readonly writing: ReadonlyMap<string, Verdict>;
+  readonly writing: ReadonlyMap<string, NodeVerdict>;
   /** How many lost nodes keep their pods for now. */
   readonly held: number;
   readonly unsubscribe: () => void;
@@ -46,7 +46,7 @@ interface NodeLifecycleState {
 
 type NodeLifecycleContext = Context<NodeLifecycleMessage>;
 
-const NOTES: Readonly<Record<Verdict, readonly [string, string, (name: string) => string]>> = {
+const NOTES: Readonly<Record<NodeVerdict, readonly [string, string, (name: string) => string]>> = {
   lose: ['Warning', 'NodeNotReady', (name) => `Node ${name} is lost`],
   hold: [
     'Warning',
@@ -58,7 +58,7 @@ const NOTES: Readonly<Record<Verdict, readonly [string, string, (name: string) =
   return: ['Normal', 'NodeReady', (name) => `Node ${name} is back`],
 };
 
-function nodeAfter(node: Stored<'Node'>, verdict: Verdict, nowMs: number): Node {
+function nodeAfter(node: Stored<'Node'>, verdict: NodeVerdict, nowMs: number): Node {
   switch (verdict) {
     case 'lose':
       return lostNode(node, nowMs, true);
@@ -76,7 +76,7 @@ function nodeAfter(node: Stored<'Node'>, verdict: Verdict, nowMs: number): Node 
 function write(
   state: NodeLifecycleState,
   node: Stored<'Node'>,
-  verdict: Verdict,
+  verdict: NodeVerdict,
   peer: string | undefined,
   ctx: NodeLifecycleContext,
 ): void {
@@ -109,7 +109,7 @@ function write(
   );
 }
 
-function look(state: NodeLifecycleState, ctx: NodeLifecycleContext): NodeLifecycleState {
+function checkNodes(state: NodeLifecycleState, ctx: NodeLifecycleContext): NodeLifecycleState {
   const { store } = state.args;
   const status = store.status();
   if (status.role !== 'leader') return { ...state, leadsSinceMs: undefined };
@@ -123,11 +123,11 @@ function look(state: NodeLifecycleState, ctx: NodeLifecycleContext): NodeLifecyc
   if (!isSettled) {
     ctx.after('settled', UNKNOWN_GRACE_MS - (nowMs - leadsSinceMs), { type: 'look' });
   }
-  return judgeAll({ ...state, leadsSinceMs }, isSettled, ctx);
+  return evaluateAll({ ...state, leadsSinceMs }, isSettled, ctx);
 }
 
 /** `isSettled` is true when this leader has led for long enough to know which peers are missing. */
-function judgeAll(
+function evaluateAll(
   state: NodeLifecycleState,
   isSettled: boolean,
   ctx: NodeLifecycleContext,
@@ -143,7 +143,7 @@ function judgeAll(
     const { returnsWithinMs } = member?.facts ?? {};
     return { node, status, returnsWithinMs, onItsWay: state.writing.get(name) };
   });
-  const { verdicts, held, retryAfterMs } = judgeNodes(cases, ctx.clock.wallMs());
+  const { verdicts, held, retryAfterMs } = evaluateNodes(cases, ctx.clock.wallMs());
   if (retryAfterMs !== undefined) ctx.after('turn', retryAfterMs, { type: 'look' });
   const writing = new Map(state.writing);
   for (const { node, verdict } of verdicts) {
@@ -193,13 +193,13 @@ export const nodeLifecycleActor: Actor<
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'look':
-        return look(state, ctx);
+        return checkNodes(state, ctx);
       case 'written': {
         const { outcome } = message;
         const writing = new Map(state.writing);
         writing.delete(message.node);
         const next = { ...state, writing };
-        if (outcome.ok) return look(next, ctx);
+        if (outcome.ok) return checkNodes(next, ctx);
         const { code, message: error } = outcome.error;
         ctx.log.warn('a verdict on a node was not written', {
           node: message.node,

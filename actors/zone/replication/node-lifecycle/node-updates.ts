@@ -3,8 +3,8 @@
 import type { MemberStatus } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { takeTurn } from './eviction-rate-limit.ts';
-import type { NodeStanding } from './eviction-rate-limit.ts';
-import { evictedSinceMs, isLost, judge, lostSinceMs } from './node-health.ts';
+import type { NodeHealth } from './eviction-rate-limit.ts';
+import { evictedSinceMs, isLost, evaluateNode, lostSinceMs } from './node-health.ts';
 
 /** The label with a node's failure domain inside the zone. */
 const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
@@ -13,7 +13,7 @@ const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
  * `hold`: the node is lost, but its pods stay until its turn for eviction, which is `evict`. `await`: the same for a
  * node whose peer announced its return, until the announced time is over.
  */
-export type Verdict = 'lose' | 'hold' | 'await' | 'evict' | 'return';
+export type NodeVerdict = 'lose' | 'hold' | 'await' | 'evict' | 'return';
 
 export interface NodeCase {
   readonly node: Stored<'Node'>;
@@ -22,11 +22,11 @@ export interface NodeCase {
   /** The node's peer has stopped, and announced that it returns within this many milliseconds. */
   readonly returnsWithinMs?: number | undefined;
   /** The decision that is being written. */
-  readonly onItsWay: Verdict | undefined;
+  readonly onItsWay: NodeVerdict | undefined;
 }
 
-export interface Verdicts {
-  readonly verdicts: readonly { readonly node: Stored<'Node'>; readonly verdict: Verdict }[];
+export interface NodeVerdicts {
+  readonly verdicts: readonly { readonly node: Stored<'Node'>; readonly verdict: NodeVerdict }[];
   /** How many lost nodes keep their pods for now. */
   readonly held: number;
   /** When the next of them may be evicted. */
@@ -34,9 +34,9 @@ export interface Verdicts {
 }
 
 /** `nowMs` is the time since the Unix epoch. */
-export function judgeNodes(cases: readonly NodeCase[], nowMs: number): Verdicts {
+export function evaluateNodes(cases: readonly NodeCase[], nowMs: number): NodeVerdicts {
   const { evict, held, retryAfterMs } = takeTurn(
-    cases.map((one) => standingOf(one, nowMs)),
+    cases.map((one) => healthOf(one, nowMs)),
     nowMs,
   );
   const verdicts = cases.flatMap((one) => {
@@ -61,10 +61,10 @@ function verdictOn(
   { node, status, onItsWay }: NodeCase,
   evict: ReadonlySet<string>,
   isReturning: boolean,
-): Verdict | undefined {
+): NodeVerdict | undefined {
   if (onItsWay !== undefined || status === undefined) return undefined;
   const isItsTurn = status === 'left' || evict.has(nameOf(node));
-  const verdict = judge(node, status);
+  const verdict = evaluateNode(node, status);
   if (verdict === 'return') return 'return';
   if (verdict === 'lose') return isReturning ? 'await' : isItsTurn ? 'lose' : 'hold';
   const isWaiting = isLost(node) && evictedSinceMs(node) === undefined;
@@ -83,7 +83,7 @@ function returnsInMs(
   return leftMs > 0 ? leftMs : undefined;
 }
 
-function standingOf(one: NodeCase, nowMs: number): NodeStanding {
+function healthOf(one: NodeCase, nowMs: number): NodeHealth {
   const { node, status, onItsWay } = one;
   const isReturning = returnsInMs(one, nowMs) !== undefined;
   const isEvicting = onItsWay === 'lose' || onItsWay === 'evict';

@@ -4,7 +4,7 @@ import type { Node, Pod, Taint, Toleration } from 'kubernetes-types/core/v1.d.ts
 import { tolerates } from '../../../kinds/pod/tolerations.ts';
 
 /** How long these tolerations tolerate a taint: Infinity for ever, 0 not at all. */
-function bearableMs(taint: Taint, tolerations: readonly Toleration[]): number {
+function toleratedMs(taint: Taint, tolerations: readonly Toleration[]): number {
   const matching = tolerations.filter((toleration) => tolerates(toleration, taint));
   if (matching.length === 0) return 0;
   const limits = matching.map(({ tolerationSeconds }) =>
@@ -21,7 +21,7 @@ export function evictionDueMs(pod: Pod, taints: readonly Taint[], nowMs: number)
   const dues = taints
     .filter(({ effect }) => effect === 'NoExecute')
     .map((taint) => {
-      const bearMs = bearableMs(taint, pod.spec?.tolerations ?? []);
+      const bearMs = toleratedMs(taint, pod.spec?.tolerations ?? []);
       const addedMs = Date.parse(taint.timeAdded ?? '');
       return (Number.isNaN(addedMs) ? nowMs : addedMs) + bearMs;
     });
@@ -40,7 +40,7 @@ export function datedNode<N extends Node>(
   const lacksTime = (taint: Taint): boolean =>
     taint.effect === 'NoExecute' &&
     taint.timeAdded === undefined &&
-    pods.some((pod) => Number.isFinite(bearableMs(taint, pod.spec?.tolerations ?? [])));
+    pods.some((pod) => Number.isFinite(toleratedMs(taint, pod.spec?.tolerations ?? [])));
   const taints = node.spec?.taints ?? [];
   if (!taints.some(lacksTime)) return undefined;
   const dated = taints.map((taint) => (lacksTime(taint) ? { ...taint, timeAdded: now } : taint));

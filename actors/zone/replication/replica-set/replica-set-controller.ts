@@ -20,7 +20,7 @@ import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { isPodLive, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
-import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
+import { createPods, RETRY_MS } from '../pod-creation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { podsNote } from '../pod-events.ts';
 import { deletionOrder } from './deletion-order.ts';
@@ -171,7 +171,7 @@ export function reconcileReplicas(
   const waits = scaling.pods
     .map((pod) => podAvailability(pod, minReadySeconds, moment.nowMs).inMs)
     .filter((inMs) => inMs !== undefined);
-  if (scaling.refusal !== undefined) waits.push(LOOK_AGAIN_MS);
+  if (scaling.refusal !== undefined) waits.push(RETRY_MS);
   const requeueAfterMs = waits.length === 0 ? undefined : Math.min(...waits);
   return { writes, requeueAfterMs, notes: scaling.notes };
 }

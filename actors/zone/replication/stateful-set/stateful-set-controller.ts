@@ -14,7 +14,7 @@ import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { isPodTerminal, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
-import { createPods, LOOK_AGAIN_MS } from '../pod-creation.ts';
+import { createPods, RETRY_MS } from '../pod-creation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { podAvailability } from '../replica-set/replica-set-status.ts';
 import { templateOf, templateRevisions } from '../revisions/template-revisions.ts';
@@ -188,7 +188,7 @@ function plan(
   const waits = pods
     .map((pod) => podAvailability(pod, set.spec?.minReadySeconds ?? 0, nowMs).inMs)
     .filter((inMs) => inMs !== undefined);
-  if (made.isShort) waits.push(LOOK_AGAIN_MS);
+  if (made.isShort) waits.push(RETRY_MS);
   if (states.some(({ isUpdated }) => !isUpdated)) {
     waits.push(...pods.map((pod) => recoveryMs(pod, nowMs)).filter((inMs) => inMs > 0));
   }

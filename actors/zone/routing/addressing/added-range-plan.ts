@@ -13,7 +13,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { finalizersOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
 import { addedRanges, addedRangesKey } from '../../../objects/routing/added-ranges.ts';
 import { isInPool } from '../../../objects/routing/address-pool.ts';
-import { contains, doMeet, familyOf } from '../../../objects/routing/range-rules.ts';
+import { contains, doOverlap, familyOf } from '../../../objects/routing/range-rules.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressKey } from '../../../objects/routing/service-addresses.ts';
@@ -24,8 +24,8 @@ import type { Moment, Plan } from '../../duties/controller.ts';
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 const OWN = 'kubernetes';
 /** This controller is not notified when Services are deleted. */
-const LOOK_AGAIN_MS = 5_000;
-const LEVEL_LOOK_MS = 30_000;
+const CHECK_INTERVAL_MS = 5_000;
+const LEVEL_CHECK_INTERVAL_MS = 30_000;
 /**
  * The shortest and longest prefix length. Beyond them a range has more addresses than can be used, or too few for one
  * Service.
@@ -51,7 +51,7 @@ function problemOf(one: Range, records: StoreView, view: ObjectView): string | u
     if (bits < least || bits > most) {
       return `${range} must have a prefix from /${least} to /${most}`;
     }
-    const met = pods.find((other) => doMeet(range, other));
+    const met = pods.find((other) => doOverlap(range, other));
     if (met !== undefined) return `${range} meets ${met}, where pods are: name another`;
     // All machines would treat the range as a Service range, and could no longer reach a machine inside it.
     const isNew = addedRanges(records)[range] === undefined;
@@ -80,7 +80,7 @@ function heldIn(one: Range, others: readonly string[], records: StoreView): read
     .filter((address) => has(rangesOf(one), address) && !has(others, address));
 }
 
-export function keepAddedRange(
+export function reconcileAddedRange(
   view: ObjectView,
   records: StoreView,
   name: string,
@@ -112,7 +112,7 @@ export function keepAddedRange(
   return {
     writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
     also,
-    ...(held.length > 0 && { requeueAfterMs: LOOK_AGAIN_MS }),
+    ...(held.length > 0 && { requeueAfterMs: CHECK_INTERVAL_MS }),
   };
 }
 
@@ -123,7 +123,7 @@ function untilUpgraded(known: Range | undefined, nowMs: number): Plan {
   const next = shown(known, problem, [], nowMs);
   return {
     writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
-    requeueAfterMs: LEVEL_LOOK_MS,
+    requeueAfterMs: LEVEL_CHECK_INTERVAL_MS,
   };
 }
 

@@ -20,8 +20,8 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import {
-  freeOfPool,
-  heldOfPool,
+  firstFreePoolAddress,
+  poolAllocations,
   isInPool,
   LOAD_BALANCER_DUTY,
   poolKey,
@@ -108,7 +108,7 @@ function shareOf(
     const asked = wanted.find((address) => familyOf(address) === family);
     const kept = own.find((address) => familyOf(address) === family);
     if (asked === undefined) {
-      const found = kept ?? freeOfPool(pool, family, isTaken);
+      const found = kept ?? firstFreePoolAddress(pool, family, isTaken);
       return found === undefined ? [] : [found];
     }
     const holder = held.get(asked) ?? key;
@@ -173,7 +173,7 @@ function reconcile(
   const isOurs = service !== undefined && isBalancedHere(service, records);
   const hasPool = network.pool.length > 0;
   const asking = isOurs && hasPool ? service : undefined;
-  const share = shareOf(asking, key, network.pool, heldOfPool(records), takenByMachines(view));
+  const share = shareOf(asking, key, network.pool, poolAllocations(records), takenByMachines(view));
   const also = { compare: share.compare, success: share.success };
   if (service === undefined) return share.success.length === 0 ? NO_PLAN : { writes: [], also };
   // No other controller removes the addresses from a Service whose type has changed.
@@ -248,7 +248,7 @@ export const loadBalancerController = (
   allKeys: (view) => [
     ORDER,
     CONFLICTS,
-    ...new Set([...balanced(view).map(keyOf), ...heldOfPool(store.view).values()]),
+    ...new Set([...balanced(view).map(keyOf), ...poolAllocations(store.view).values()]),
   ],
   reconcile: (view, key, moment) => {
     const peerPorts = [...ownPorts, networkOf(store.view).podPort];

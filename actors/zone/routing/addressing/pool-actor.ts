@@ -7,7 +7,7 @@ import type { Actor, ActorRef, Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
-import { heldOfPool, poolPrefix } from '../../../objects/routing/address-pool.ts';
+import { poolAllocations, poolPrefix } from '../../../objects/routing/address-pool.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
 import { parseWorkKey } from '../../duties/controller.ts';
@@ -53,8 +53,8 @@ export type PoolMessage =
   | { readonly type: 'try-again'; readonly address: string };
 
 /** A machine that could not claim an address leaves it to the others, for longer each time. They may fail too. */
-const TRY_AGAIN_MS = 5_000;
-const TRY_AGAIN_LIMIT_MS = 60_000;
+const RETRY_MS = 5_000;
+const RETRY_LIMIT_MS = 60_000;
 /** After this time, a failure is unrelated to the previous one. */
 const FORGET_MS = 600_000;
 
@@ -126,9 +126,9 @@ function dutyOf(
   };
 }
 
-function look(state: PoolState, ctx: Context<PoolMessage>): void {
+function reconcileAddresses(state: PoolState, ctx: Context<PoolMessage>): void {
   const { seats, store, mesh } = state;
-  const held = heldOfPool(store.view);
+  const held = poolAllocations(store.view);
   const wanted = new Map([...held].map(([address, service]) => [`${address} ${service}`, address]));
   for (const [key, seat] of seats) {
     if (wanted.has(key)) continue;
@@ -165,7 +165,7 @@ export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
     const { refusals, unable, listeners } = state;
     switch (message.type) {
       case 'look':
-        look(state, ctx);
+        reconcileAddresses(state, ctx);
         return state;
       case 'unable': {
         const { address, why } = message;
@@ -175,7 +175,7 @@ export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
         }
         const atMs = ctx.clock.monotonicMs();
         const isNext = last !== undefined && atMs - last.atMs < FORGET_MS;
-        const pauseMs = isNext ? Math.min(last.pauseMs * 2, TRY_AGAIN_LIMIT_MS) : TRY_AGAIN_MS;
+        const pauseMs = isNext ? Math.min(last.pauseMs * 2, RETRY_LIMIT_MS) : RETRY_MS;
         refusals.set(address, { why, atMs, pauseMs });
         unable.add(address);
         ctx.after(`try ${address}`, pauseMs, { type: 'try-again', address });

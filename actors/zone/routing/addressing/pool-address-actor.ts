@@ -9,14 +9,14 @@ import type { AddressAnnouncer } from '../../../objects/routing/address-announce
 
 /** How long a machine whose peer was killed still answers for the address. Its rules keep routing to pods. */
 const HELD_SECONDS = 20;
-const KEEP_EVERY_MS = 6_000;
+const RENEW_INTERVAL_MS = 6_000;
 /** Few enough failures that the kernel still has the address when another machine takes over. */
 const FAILURES_LIMIT = 3;
 /** How long the address stays after the duty has ended, so that clients are served until they know the next machine. */
 const LEFT_SECONDS = 3;
 /** Neighbours may miss an announcement, and switches forget. */
 const ANNOUNCED_AT_MS: readonly number[] = [0, 1_000, 4_000];
-const ANNOUNCE_EVERY_MS = 60_000;
+const ANNOUNCE_INTERVAL_MS = 60_000;
 
 export interface PoolAddressOptions {
   readonly address: string;
@@ -49,16 +49,19 @@ type PoolAddressContext = Context<PoolAddressMessage>;
 const isLost = ({ clock, untilMs }: PoolAddressState): boolean =>
   untilMs !== undefined && clock.monotonicMs() >= untilMs;
 
-function keep({ announcer, address, clock }: PoolAddressState, ctx: PoolAddressContext): void {
+function renewAddress(
+  { announcer, address, clock }: PoolAddressState,
+  ctx: PoolAddressContext,
+): void {
   const askedAtMs = clock.monotonicMs();
   ctx.run<void>(
     () => announcer.hold(address, HELD_SECONDS),
     (outcome) => ({ type: 'kept', outcome, askedAtMs }),
   );
-  ctx.after('keep', KEEP_EVERY_MS, { type: 'keep' });
+  ctx.after('keep', RENEW_INTERVAL_MS, { type: 'keep' });
 }
 
-function kept(
+function handleRenewal(
   state: PoolAddressState,
   { outcome, askedAtMs }: Extract<PoolAddressMessage, { type: 'kept' }>,
   ctx: PoolAddressContext,
@@ -92,13 +95,13 @@ export const poolAddressActor: Actor<PoolAddressMessage, PoolAddressState, PoolA
     }
     switch (message.type) {
       case 'keep':
-        keep(state, ctx);
+        renewAddress(state, ctx);
         return state;
       case 'kept':
-        return kept(state, message, ctx);
+        return handleRenewal(state, message, ctx);
       case 'announce':
         state.announcer.announce(state.address);
-        ctx.after('announce', ANNOUNCE_EVERY_MS, { type: 'announce' });
+        ctx.after('announce', ANNOUNCE_INTERVAL_MS, { type: 'announce' });
         return state;
       case 'changed':
         if (!state.mayServe()) ctx.stop(ctx.self);

@@ -10,12 +10,16 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { SERVICE_RANGE_DUTY } from '../../../objects/routing/added-ranges.ts';
-import { keepAddedRange } from './added-range-plan.ts';
+import { reconcileAddedRange } from './added-range-plan.ts';
 
 /** Its ranges are those that the zone was created with. */
 const NAME = 'kubernetes';
 
-function keepOwnRange(view: ObjectView, { nowMs, random }: Moment, cidrs: readonly string[]): Plan {
+function reconcileOwnRange(
+  view: ObjectView,
+  { nowMs, random }: Moment,
+  cidrs: readonly string[],
+): Plan {
   const known = view.get('ServiceCIDR', '', NAME);
   if (findCondition(known?.status?.conditions, 'Ready')?.status === 'True') return NO_PLAN;
   const ready = {
@@ -45,6 +49,6 @@ export const serviceRangeController = (records: StoreView): Controller => ({
   ],
   reconcile: (view, key, moment) =>
     key === NAME
-      ? keepOwnRange(view, moment, networkOf(records).services)
-      : keepAddedRange(view, records, key, moment),
+      ? reconcileOwnRange(view, moment, networkOf(records).services)
+      : reconcileAddedRange(view, records, key, moment),
 });

@@ -1,9 +1,9 @@
 // Creates the definition of ClusterNetworkPolicy once per zone.
 
-import type { Founding } from '../../duties/bootstrap-controller.ts';
+import type { BootstrapObject } from '../../duties/bootstrap-controller.ts';
 import { clusterPolicyDefinition } from './cluster-policy-definition.ts';
 
-export const clusterPolicyFounding: Founding<'CustomResourceDefinition'> = {
+export const clusterPolicyBootstrap: BootstrapObject<'CustomResourceDefinition'> = {
   duty: 'cluster-network-policy',
   key: '/skein/policies/founded',
   kind: 'CustomResourceDefinition',

@@ -11,76 +11,76 @@ import type { Labels } from '../../../kinds/values/label-selectors.ts';
 import { pendingPod } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { CORDON, matchesSelectors } from '../filters.ts';
-import type { Seat } from '../node-state.ts';
-import type { Census, Counts } from './pod-counts.ts';
+import type { NodeState } from '../node-state.ts';
+import type { PodCounts, Counts } from './pod-counts.ts';
 import { inAll } from './pod-counts.ts';
-import { createCrowd, placesOf } from './domain-counts.ts';
-import type { Crowd, Places } from './domain-counts.ts';
-import { isMeant } from './terms.ts';
-import type { PodSet, Spread, StandingTerm, Term } from './terms.ts';
+import { createDomainCounts, topologyDomainsOf } from './domain-counts.ts';
+import type { DomainCounts, TopologyDomains } from './domain-counts.ts';
+import { isInPodSet } from './terms.ts';
+import type { PodSet, SpreadConstraint, ExistingPodTerm, Term } from './terms.ts';
 
-export interface CompanyRules {
+export interface AffinityRules {
   /** The topology keys that divide the nodes into domains. */
   readonly dividedBy: string;
   /** Equal for nodes that are in the same topology domain by these keys. */
-  readonly placeOf: (seat: Seat) => string;
+  readonly placeOf: (seat: NodeState) => string;
   /** Whether the pod is currently refused by every node of this topology domain. */
-  readonly refusesPlace: (seat: Seat) => boolean;
+  readonly refusesPlace: (seat: NodeState) => boolean;
   /** Whether individual nodes may be refused within a domain that is not. */
   readonly dependsOnNode: boolean;
   /** Why the pod cannot be on this node now, in Kubernetes' words; undefined when it can. */
-  readonly refuses: (seat: Seat) => string | undefined;
+  readonly refuses: (seat: NodeState) => string | undefined;
   /** Whether `likings` depends on the topology domain at all. */
   readonly hasWishes: boolean;
   /** How much the pod prefers each of these domains, from 0 to 1 for each kind of preference. */
-  readonly likings: (seats: readonly Seat[]) => readonly number[];
+  readonly likings: (seats: readonly NodeState[]) => readonly number[];
 }
 
 /** The affinity and spread rules among the pods of a batch, and between them and running pods. */
-export interface CompanyOfBatch {
+export interface BatchAffinity {
   /** Equal for pods that the same rules apply to; '' for pods without any. */
   readonly likenessOf: (pending: PendingPod) => string;
   /** Undefined when no rule concerns the pod. */
-  readonly rulesFor: (pending: PendingPod) => CompanyRules | undefined;
+  readonly rulesFor: (pending: PendingPod) => AffinityRules | undefined;
   /** Counts a placement. */
-  readonly settle: (pending: PendingPod, seat: Seat) => void;
+  readonly settle: (pending: PendingPod, seat: NodeState) => void;
   /** The result of `look` if these running pods were gone from the node. */
-  readonly without: <T>(gone: readonly Stored<'Pod'>[], seat: Seat, look: () => T) => T;
+  readonly without: <T>(gone: readonly Stored<'Pod'>[], seat: NodeState, look: () => T) => T;
 }
 
 const SPREAD = "node(s) didn't match pod topology spread constraints";
 const SPREAD_LABEL = `${SPREAD} (missing required label)`;
-const NEAR = "node(s) didn't match pod affinity rules";
-const APART = "node(s) didn't match pod anti-affinity rules";
-const SHUNNED = "node(s) didn't satisfy existing pods anti-affinity rules";
+const AFFINITY_REASON = "node(s) didn't match pod affinity rules";
+const ANTI_AFFINITY_REASON = "node(s) didn't match pod anti-affinity rules";
+const EXISTING_ANTI_AFFINITY_REASON = "node(s) didn't satisfy existing pods anti-affinity rules";
 
 /** Domain counts that are updated while the batch is decided. */
-interface OpenCrowd {
-  readonly crowd: Crowd;
+interface OpenDomainCounts {
+  readonly crowd: DomainCounts;
   readonly isAbout: (pending: PendingPod) => boolean;
 }
 
 interface Batch {
-  readonly census: Census;
-  readonly seats: readonly Seat[];
-  readonly seatOf: (node: string) => Seat | undefined;
+  readonly census: PodCounts;
+  readonly seats: readonly NodeState[];
+  readonly seatOf: (node: string) => NodeState | undefined;
   readonly labelsOf: (namespace: string) => Labels;
-  readonly placesBy: (topologyKey: string) => Places;
-  readonly open: OpenCrowd[];
+  readonly placesBy: (topologyKey: string) => TopologyDomains;
+  readonly open: OpenDomainCounts[];
   /** The placements so far. */
-  readonly settled: (readonly [PendingPod, Seat])[];
+  readonly settled: (readonly [PendingPod, NodeState])[];
 }
 
-export function companyOfBatch(
-  census: Census,
+export function batchAffinity(
+  census: PodCounts,
   labelsOf: (namespace: string) => Labels,
-  seats: readonly Seat[],
+  seats: readonly NodeState[],
   pods: readonly PendingPod[],
-): CompanyOfBatch {
+): BatchAffinity {
   const byName = new Map(seats.map((seat) => [seat.node.traits.name, seat]));
-  const places = new Map<string, Places>();
-  const placesBy = (key: string): Places => {
-    const found = places.get(key) ?? placesOf(seats, key);
+  const places = new Map<string, TopologyDomains>();
+  const placesBy = (key: string): TopologyDomains => {
+    const found = places.get(key) ?? topologyDomainsOf(seats, key);
     places.set(key, found);
     return found;
   };
@@ -97,11 +97,12 @@ export function companyOfBatch(
     pods.flatMap(({ company }) => company.standing.map((term) => [term.text, term])),
   );
   /** The terms of other pods that match this pod, with the pods that have them. */
-  const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [StandingTerm, Counts]> => {
-    const found = new Map<string, [StandingTerm, Counts]>();
+  const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [ExistingPodTerm, Counts]> => {
+    const found = new Map<string, [ExistingPodTerm, Counts]>();
     for (const { term, counts } of census.termsAbout(pod)) found.set(term.text, [term, counts]);
     for (const [text, term] of coming) {
-      if (!found.has(text) && isMeant(term.pods, pod, labelsOf)) found.set(text, [term, new Map()]);
+      if (!found.has(text) && isInPodSet(term.pods, pod, labelsOf))
+        found.set(text, [term, new Map()]);
     }
     return found;
   };
@@ -110,7 +111,9 @@ export function companyOfBatch(
       const { near, spreads, text } = pending.company;
       const others = [...termsAbout(pending).keys()];
       if (text === '' && others.length === 0) return '';
-      const isOwn = [...near, ...spreads].map((term) => isMeant(term.pods, pending.pod, labelsOf));
+      const isOwn = [...near, ...spreads].map((term) =>
+        isInPodSet(term.pods, pending.pod, labelsOf),
+      );
       return JSON.stringify([text, isOwn, others]);
     },
     rulesFor: (pending) => {
@@ -137,26 +140,27 @@ export function companyOfBatch(
 }
 
 interface Rule {
-  readonly refuses: (seat: Seat) => string | undefined;
+  readonly refuses: (seat: NodeState) => string | undefined;
   /** The rule's result is the same for nodes that share a domain in all of these topologies. */
-  readonly places: readonly Places[];
+  readonly places: readonly TopologyDomains[];
 }
 
 /** Up to this number of domains, each domain is evaluated, however few nodes there are. */
-const FEW_PLACES = 64;
+const FEW_DOMAINS = 64;
 /** With more nodes per domain than this, it pays to evaluate the domain first. */
-const LARGE_PLACE = 8;
+const LARGE_DOMAIN = 8;
 
 function rulesOf(
   batch: Batch,
   pending: PendingPod,
-  others: readonly (readonly [StandingTerm, Counts])[],
-): CompanyRules {
+  others: readonly (readonly [ExistingPodTerm, Counts])[],
+): AffinityRules {
   const { company } = pending;
-  const about = (sets: readonly PodSet[], term: Term): Crowd => crowdOf(batch, sets, term);
+  const about = (sets: readonly PodSet[], term: Term): DomainCounts =>
+    countsOfTerm(batch, sets, term);
   const standing = others.map(([term, counts]) => ({
     weight: term.weight,
-    crowd: crowdOfHolders(batch, term, counts),
+    crowd: countsOfHolders(batch, term, counts),
   }));
   const apart = company.apart.map((term) => about([term.pods], term));
   const shunned = standing.flatMap(({ weight, crowd }) => (weight === undefined ? [crowd] : []));
@@ -168,7 +172,7 @@ function rulesOf(
   const soft = company.spreads.filter(({ isRequired }) => !isRequired);
   const spreads = soft.map((spread) => ({
     spread,
-    crowd: crowdOfSpread(batch, pending, spread, soft),
+    crowd: countsOfSpread(batch, pending, spread, soft),
   }));
   const hasWishes = wishes.length + spreads.length > 0;
   const terms = [...company.near, ...company.apart, ...company.wishes, ...company.spreads];
@@ -176,19 +180,19 @@ function rulesOf(
   const isDividing = (key: string): boolean => {
     const { count } = batch.placesBy(key);
     // A pod's preferences are normalised across all domains.
-    return hasWishes || count <= Math.max(FEW_PLACES, batch.seats.length / LARGE_PLACE);
+    return hasWishes || count <= Math.max(FEW_DOMAINS, batch.seats.length / LARGE_DOMAIN);
   };
   const dividing = keys.filter(isDividing);
   const places = dividing.map(batch.placesBy);
-  const noneNear = (crowd: Crowd, reason: string): Rule => ({
+  const noneNear = (crowd: DomainCounts, reason: string): Rule => ({
     refuses: (seat) => (crowd.near(seat) > 0 ? reason : undefined),
     places: [crowd.places],
   });
   const rules: readonly Rule[] = [
     ...required.map((spread) => spreadRule(batch, pending, spread, required)),
-    nearRule(batch, pending),
-    ...apart.map((crowd) => noneNear(crowd, APART)),
-    ...shunned.map((crowd) => noneNear(crowd, SHUNNED)),
+    affinityRule(batch, pending),
+    ...apart.map((crowd) => noneNear(crowd, ANTI_AFFINITY_REASON)),
+    ...shunned.map((crowd) => noneNear(crowd, EXISTING_ANTI_AFFINITY_REASON)),
   ];
   const ofPlaces = rules.filter((rule) => rule.places.every((one) => places.includes(one)));
   return {
@@ -210,7 +214,7 @@ function rulesOf(
   };
 }
 
-function firstReason(rules: readonly Rule[], seat: Seat): string | undefined {
+function firstReason(rules: readonly Rule[], seat: NodeState): string | undefined {
   for (const rule of rules) {
     const reason = rule.refuses(seat);
     if (reason !== undefined) return reason;
@@ -230,8 +234,8 @@ function scaled(values: readonly number[]): readonly number[] {
  * one of the labels is the worst.
  */
 function evenness(
-  seats: readonly Seat[],
-  spreads: readonly { readonly spread: Spread; readonly crowd: Crowd }[],
+  seats: readonly NodeState[],
+  spreads: readonly { readonly spread: SpreadConstraint; readonly crowd: DomainCounts }[],
 ): readonly number[] {
   const costs = seats.map((seat) =>
     spreads.reduce((sum, { spread, crowd }) => {
@@ -249,35 +253,45 @@ function evenness(
 }
 
 /** Adds the placements so far, and all that follow. */
-function opened(batch: Batch, crowd: Crowd, isAbout: OpenCrowd['isAbout']): Crowd {
+function opened(
+  batch: Batch,
+  crowd: DomainCounts,
+  isAbout: OpenDomainCounts['isAbout'],
+): DomainCounts {
   for (const [pending, seat] of batch.settled) if (isAbout(pending)) crowd.add(seat, 1);
   batch.open.push({ crowd, isAbout });
   return crowd;
 }
 
 /** Counts the pods that are in all of these sets, by the term's topology domains. */
-function crowdOf(batch: Batch, sets: readonly PodSet[], { topologyKey }: Term): Crowd {
+function countsOfTerm(batch: Batch, sets: readonly PodSet[], { topologyKey }: Term): DomainCounts {
   const counts = batch.census.count(inAll(sets, true));
-  const crowd = createCrowd({ ...batch, places: batch.placesBy(topologyKey), counts });
-  return opened(batch, crowd, ({ pod }) => sets.every((set) => isMeant(set, pod, batch.labelsOf)));
+  const crowd = createDomainCounts({ ...batch, places: batch.placesBy(topologyKey), counts });
+  return opened(batch, crowd, ({ pod }) =>
+    sets.every((set) => isInPodSet(set, pod, batch.labelsOf)),
+  );
 }
 
 /** The pods that have this term. */
-function crowdOfHolders(batch: Batch, { topologyKey, text }: StandingTerm, counts: Counts): Crowd {
-  const crowd = createCrowd({ ...batch, places: batch.placesBy(topologyKey), counts });
+function countsOfHolders(
+  batch: Batch,
+  { topologyKey, text }: ExistingPodTerm,
+  counts: Counts,
+): DomainCounts {
+  const crowd = createDomainCounts({ ...batch, places: batch.placesBy(topologyKey), counts });
   return opened(batch, crowd, ({ company }) => company.standing.some((term) => term.text === text));
 }
 
 /** Counts only nodes that have the labels of all these constraints and that the constraint's policies include. */
-function crowdOfSpread(
+function countsOfSpread(
   batch: Batch,
   { demand }: PendingPod,
-  { pods, topologyKey, honorsAffinity, honorsTaints }: Spread,
-  together: readonly Spread[],
-): Crowd {
+  { pods, topologyKey, honorsAffinity, honorsTaints }: SpreadConstraint,
+  together: readonly SpreadConstraint[],
+): DomainCounts {
   const { labelsOf, placesBy } = batch;
   const needed = together.map((spread) => placesBy(spread.topologyKey));
-  const isTolerated = ({ node: { traits } }: Seat): boolean =>
+  const isTolerated = ({ node: { traits } }: NodeState): boolean =>
     (traits.isCordoned ? [CORDON, ...traits.taints] : traits.taints).every(
       (taint) =>
         taint.effect === 'PreferNoSchedule' ||
@@ -291,19 +305,24 @@ function crowdOfSpread(
   );
   const counts = batch.census.count(inAll([pods], false));
   const places = placesBy(topologyKey);
-  const crowd = createCrowd({ ...batch, places, counts, counted: ({ at }) => isCounted[at]! });
-  return opened(batch, crowd, ({ pod }) => isPodActive(pod) && isMeant(pods, pod, labelsOf));
+  const crowd = createDomainCounts({
+    ...batch,
+    places,
+    counts,
+    counted: ({ at }) => isCounted[at]!,
+  });
+  return opened(batch, crowd, ({ pod }) => isPodActive(pod) && isInPodSet(pods, pod, labelsOf));
 }
 
 function spreadRule(
   batch: Batch,
   pending: PendingPod,
-  spread: Spread,
-  together: readonly Spread[],
+  spread: SpreadConstraint,
+  together: readonly SpreadConstraint[],
 ): Rule {
-  const crowd = crowdOfSpread(batch, pending, spread, together);
-  const itself = isMeant(spread.pods, pending.pod, batch.labelsOf) ? 1 : 0;
-  const refuses = (seat: Seat): string | undefined => {
+  const crowd = countsOfSpread(batch, pending, spread, together);
+  const itself = isInPodSet(spread.pods, pending.pod, batch.labelsOf) ? 1 : 0;
+  const refuses = (seat: NodeState): string | undefined => {
     if (crowd.places.of[seat.at]! < 0) return SPREAD_LABEL;
     const least = crowd.size < spread.minDomains ? 0 : crowd.least();
     return crowd.near(seat) + itself - least > spread.maxSkew ? SPREAD : undefined;
@@ -315,15 +334,15 @@ function spreadRule(
  * Required pod affinity: the domain must have pods that match all terms. The first of several pods that match each
  * other may go anywhere.
  */
-function nearRule(batch: Batch, { company, pod }: PendingPod): Rule {
+function affinityRule(batch: Batch, { company, pod }: PendingPod): Rule {
   const sets = company.near.map(({ pods }) => pods);
-  const crowds = company.near.map((term) => crowdOf(batch, sets, term));
-  const isItself = sets.every((set) => isMeant(set, pod, batch.labelsOf));
-  const refuses = (seat: Seat): string | undefined => {
+  const crowds = company.near.map((term) => countsOfTerm(batch, sets, term));
+  const isItself = sets.every((set) => isInPodSet(set, pod, batch.labelsOf));
+  const refuses = (seat: NodeState): string | undefined => {
     if (crowds.every((crowd) => crowd.near(seat) > 0)) return undefined;
     const hasPlaces = crowds.every(({ places }) => places.of[seat.at]! >= 0);
     const isFirst = crowds.every((crowd) => crowd.total() === 0);
-    return hasPlaces && isFirst && isItself ? undefined : NEAR;
+    return hasPlaces && isFirst && isItself ? undefined : AFFINITY_REASON;
   };
   return { refuses, places: crowds.map(({ places }) => places) };
 }

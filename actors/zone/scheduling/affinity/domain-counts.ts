@@ -1,15 +1,18 @@
 // Counts pods by topology domain: all nodes with the same value of a topology key.
 
-import type { Seat } from '../node-state.ts';
+import type { NodeState } from '../node-state.ts';
 import type { Counts } from './pod-counts.ts';
 
-export interface Places {
+export interface TopologyDomains {
   /** The domain index of each node, from 0; -1 for nodes without the label. */
   readonly of: Int32Array;
   readonly count: number;
 }
 
-export function placesOf(seats: readonly Seat[], topologyKey: string): Places {
+export function topologyDomainsOf(
+  seats: readonly NodeState[],
+  topologyKey: string,
+): TopologyDomains {
   const known = new Map<string, number>();
   const of = new Int32Array(seats.length);
   for (const [at, { node }] of seats.entries()) {
@@ -25,35 +28,41 @@ export function placesOf(seats: readonly Seat[], topologyKey: string): Places {
   return { of, count: known.size };
 }
 
-export interface Crowd {
-  readonly places: Places;
+export interface DomainCounts {
+  readonly places: TopologyDomains;
   /** The number of pods in this node's domain; 0 for nodes without the label. */
-  readonly near: (seat: Seat) => number;
+  readonly near: (seat: NodeState) => number;
   readonly total: () => number;
   /** The lowest count among the eligible domains; Infinity when there are none. */
   readonly least: () => number;
   /** The number of eligible domains. */
   readonly size: number;
-  readonly add: (seat: Seat, pods: number) => void;
+  readonly add: (seat: NodeState, pods: number) => void;
 }
 
-export interface CrowdOptions {
-  readonly places: Places;
-  readonly seatOf: (node: string) => Seat | undefined;
+export interface DomainCountsOptions {
+  readonly places: TopologyDomains;
+  readonly seatOf: (node: string) => NodeState | undefined;
   readonly counts: Counts;
   /** Selects the nodes whose pods and domains count. Default: all. */
-  readonly counted?: (seat: Seat) => boolean;
-  readonly seats: readonly Seat[];
+  readonly counted?: (seat: NodeState) => boolean;
+  readonly seats: readonly NodeState[];
 }
 
-export function createCrowd({ places, seatOf, counts, counted, seats }: CrowdOptions): Crowd {
+export function createDomainCounts({
+  places,
+  seatOf,
+  counts,
+  counted,
+  seats,
+}: DomainCountsOptions): DomainCounts {
   const pods = new Int32Array(places.count);
   const isOpen = new Uint8Array(places.count);
-  const isCounted = (seat: Seat): boolean =>
+  const isCounted = (seat: NodeState): boolean =>
     places.of[seat.at]! >= 0 && (counted === undefined || counted(seat));
   let total = 0;
   let least: number | undefined;
-  const add = (seat: Seat, more: number): void => {
+  const add = (seat: NodeState, more: number): void => {
     if (!isCounted(seat)) return;
     pods[places.of[seat.at]!]! += more;
     total += more;

@@ -11,20 +11,20 @@ import type { Labels, Selector } from '../../../kinds/values/label-selectors.ts'
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { createTermIndex } from '../../../objects/store/term-index.ts';
 import { firmnessOf } from '../priority.ts';
-import { companyOf, isMeant } from './terms.ts';
-import type { NamespaceLabels, PodSet, StandingTerm } from './terms.ts';
+import { affinityTermsOf, isInPodSet } from './terms.ts';
+import type { NamespaceLabels, PodSet, ExistingPodTerm } from './terms.ts';
 
 type Pod = Stored<'Pod'>;
 
 /** The number of pods by node. */
 export type Counts = ReadonlyMap<string, number>;
 
-export interface Question {
+export interface PodQuery {
   /** Equal for equal queries. */
   readonly text: string;
   readonly isAbout: (pod: Pod, labelsOf: NamespaceLabels) => boolean;
   /** Finds all pods that may match. */
-  readonly candidates: (view: CensusView) => readonly Pod[];
+  readonly candidates: (view: PodCountsView) => readonly Pod[];
   /** Lists of index marks, such as `app=web`. Each matching pod has one mark of each list. */
   readonly marks: readonly (readonly string[])[];
   /** Whether the labels of namespaces matter. */
@@ -34,15 +34,15 @@ export interface Question {
 }
 
 export interface HeldTerm {
-  readonly term: StandingTerm;
+  readonly term: ExistingPodTerm;
   /** The pods that have this term. */
   readonly counts: Counts;
 }
 
-export type CensusView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'listSelected'>;
+export type PodCountsView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'listSelected'>;
 
-export interface Census {
-  readonly count: (question: Question) => Counts;
+export interface PodCounts {
+  readonly count: (question: PodQuery) => Counts;
   /** The terms of running pods that match this pod. */
   readonly termsAbout: (pod: Pod) => readonly HeldTerm[];
   /** The firmness of the running pod that is easiest to preempt; Infinity when no pod runs. */
@@ -52,7 +52,7 @@ export interface Census {
 }
 
 /** The maximum number of cached queries; beyond it, the least recently used one is evicted. */
-const QUESTIONS_LIMIT = 4_096;
+const QUERIES_LIMIT = 4_096;
 
 /** A superseded pod must not keep its own replacement out of its topology domain. */
 const isPresent = (pod: Pod): boolean => isPodHolding(pod) && !isSuperseded(pod);
@@ -60,7 +60,7 @@ const isPresent = (pod: Pod): boolean => isPodHolding(pod) && !isSuperseded(pod)
 const ownerMark = (uid: string): string => `owner ${uid}`;
 
 /** Pods of a controller that have not ended and are not terminating. */
-export const ownedBy = (uid: string): Question => ({
+export const ownedBy = (uid: string): PodQuery => ({
   text: ownerMark(uid),
   isAbout: (pod) => isPodActive(pod) && controllerOf(pod)?.uid === uid,
   candidates: (view) => view.listOwnedBy('Pod', uid),
@@ -70,11 +70,12 @@ export const ownedBy = (uid: string): Question => ({
 });
 
 /** Pods that are in all of these sets. `countsEnding` includes those that are being deleted. */
-export function inAll(sets: readonly PodSet[], countsEnding: boolean): Question {
+export function inAll(sets: readonly PodSet[], countsEnding: boolean): PodQuery {
   const isCounted = countsEnding ? isPresent : isPodActive;
   return {
     text: JSON.stringify([countsEnding, sets]),
-    isAbout: (pod, labelsOf) => isCounted(pod) && sets.every((set) => isMeant(set, pod, labelsOf)),
+    isAbout: (pod, labelsOf) =>
+      isCounted(pod) && sets.every((set) => isInPodSet(set, pod, labelsOf)),
     candidates: (view) => candidatesOf(view, sets[0]!),
     marks: sets.flatMap(({ selector }) => marksOf(selector)),
     readsNamespaces: sets.some(({ namespaceSelector }) => namespaceSelector !== undefined),
@@ -82,7 +83,7 @@ export function inAll(sets: readonly PodSet[], countsEnding: boolean): Question 
   };
 }
 
-function candidatesOf(view: CensusView, set: PodSet): readonly Pod[] {
+function candidatesOf(view: PodCountsView, set: PodSet): readonly Pod[] {
   const { namespaces, namespaceSelector, selector } = set;
   const selected = view
     .list('Namespace')
@@ -146,13 +147,13 @@ function add(tally: Tally, node: string, change: number): void {
   else tally.set(node, next);
 }
 
-interface Answer {
-  readonly question: Question;
+interface QueryResult {
+  readonly question: PodQuery;
   readonly tally: Tally;
 }
 
 interface Held {
-  readonly term: StandingTerm;
+  readonly term: ExistingPodTerm;
   readonly counts: Tally;
 }
 
@@ -168,8 +169,8 @@ const isAlike = (before: Pod, now: Pod): boolean =>
   JSON.stringify(before.metadata?.labels) === JSON.stringify(now.metadata?.labels);
 
 /** Follows the view from now on, through `follow`. */
-export function createCensus(view: CensusView): Census {
-  const answers = createFinder<Answer>();
+export function createPodCounts(view: PodCountsView): PodCounts {
+  const answers = createFinder<QueryResult>();
   const held = createFinder<Held>();
   const firmness = new Map<number, number>();
   const labelsOf: NamespaceLabels = (name) =>
@@ -182,7 +183,7 @@ export function createCensus(view: CensusView): Census {
     const count = (firmness.get(firm) ?? 0) + change;
     if (count === 0) firmness.delete(firm);
     else firmness.set(firm, count);
-    for (const term of companyOf(pod).standing) {
+    for (const term of affinityTermsOf(pod).standing) {
       const known = held.get(term.text) ?? { term, counts: new Map<string, number>() };
       if (known.counts.size === 0) held.put(term.text, marksOf(term.pods.selector), known);
       add(known.counts, nodeOf(pod), change);
@@ -231,7 +232,7 @@ export function createCensus(view: CensusView): Census {
         answers.renew(question.text, known);
         return known.tally;
       }
-      if (answers.size() >= QUESTIONS_LIMIT) answers.delete(answers.first()!);
+      if (answers.size() >= QUERIES_LIMIT) answers.delete(answers.first()!);
       const tally: Tally = new Map();
       for (const pod of question.candidates(view)) {
         if (nodeOf(pod) !== '' && question.isAbout(pod, labelsOf)) add(tally, nodeOf(pod), 1);
@@ -242,7 +243,7 @@ export function createCensus(view: CensusView): Census {
     termsAbout: (pod) =>
       held
         .withAny(marksIn(pod.metadata?.labels))
-        .filter(({ term }) => isMeant(term.pods, pod, labelsOf)),
+        .filter(({ term }) => isInPodSet(term.pods, pod, labelsOf)),
     lowestFirmness: () => Math.min(...firmness.keys()),
     follow: (change) =>
       change.kind === 'Pod'

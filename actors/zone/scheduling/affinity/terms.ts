@@ -19,12 +19,12 @@ export interface Term {
   readonly topologyKey: string;
 }
 
-export interface Wish extends Term {
+export interface PreferredTerm extends Term {
   /** Negative for preferred anti-affinity. */
   readonly weight: number;
 }
 
-export interface Spread extends Term {
+export interface SpreadConstraint extends Term {
   /** Whether the pod waits when no node satisfies it. */
   readonly isRequired: boolean;
   readonly maxSkew: number;
@@ -36,25 +36,25 @@ export interface Spread extends Term {
 }
 
 /** A term of a running pod that constrains the pods scheduled after it. */
-export interface StandingTerm extends Term {
+export interface ExistingPodTerm extends Term {
   /** Equal for equal terms. */
   readonly text: string;
   /** Undefined for required anti-affinity: the pods may not share a domain. */
   readonly weight: number | undefined;
 }
 
-export interface Company {
+export interface AffinityTerms {
   readonly near: readonly Term[];
   readonly apart: readonly Term[];
-  readonly wishes: readonly Wish[];
-  readonly spreads: readonly Spread[];
-  readonly standing: readonly StandingTerm[];
+  readonly wishes: readonly PreferredTerm[];
+  readonly spreads: readonly SpreadConstraint[];
+  readonly standing: readonly ExistingPodTerm[];
   /** Equal for pods with the same terms. */
   readonly text: string;
 }
 
 /** Shared by the many pods that have no terms. */
-export const NO_COMPANY: Company = {
+export const NO_AFFINITY_TERMS: AffinityTerms = {
   near: [],
   apart: [],
   wishes: [],
@@ -68,7 +68,7 @@ const REQUIRED_WEIGHT = 1;
 
 export type NamespaceLabels = (namespace: string) => Labels;
 
-export function isMeant(pods: PodSet, { metadata }: Pod, labelsOf: NamespaceLabels): boolean {
+export function isInPodSet(pods: PodSet, { metadata }: Pod, labelsOf: NamespaceLabels): boolean {
   const namespace = metadata?.namespace ?? '';
   return (
     matchesLabels(pods.selector, metadata?.labels) &&
@@ -78,10 +78,11 @@ export function isMeant(pods: PodSet, { metadata }: Pod, labelsOf: NamespaceLabe
   );
 }
 
-export function companyOf(pod: Pod): Company {
+export function affinityTermsOf(pod: Pod): AffinityTerms {
   const { affinity, topologySpreadConstraints = [] } = pod.spec ?? {};
   const { podAffinity, podAntiAffinity } = affinity ?? {};
-  if (!podAffinity && !podAntiAffinity && topologySpreadConstraints.length === 0) return NO_COMPANY;
+  if (!podAffinity && !podAntiAffinity && topologySpreadConstraints.length === 0)
+    return NO_AFFINITY_TERMS;
   const term = (one: PodAffinityTerm): Term => termOf(pod, one);
   const near = (podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map(term);
   const apart = (podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map(term);
@@ -95,15 +96,15 @@ export function companyOf(pod: Pod): Company {
   ];
   const spreads = topologySpreadConstraints.map((one) => spreadOf(pod, one));
   const standing = [
-    ...apart.map((one) => standingTerm(one, undefined)),
-    ...wishes.map((one) => standingTerm(one, one.weight)),
-    ...near.map((one) => standingTerm(one, REQUIRED_WEIGHT)),
+    ...apart.map((one) => existingPodTerm(one, undefined)),
+    ...wishes.map((one) => existingPodTerm(one, one.weight)),
+    ...near.map((one) => existingPodTerm(one, REQUIRED_WEIGHT)),
   ];
   const text = JSON.stringify([near, apart, wishes, spreads]);
   return { near, apart, wishes, spreads, standing, text };
 }
 
-function standingTerm({ pods, topologyKey }: Term, weight: number | undefined): StandingTerm {
+function existingPodTerm({ pods, topologyKey }: Term, weight: number | undefined): ExistingPodTerm {
   return { pods, topologyKey, weight, text: JSON.stringify([weight, topologyKey, pods]) };
 }
 
@@ -124,7 +125,7 @@ function termOf(pod: Pod, term: PodAffinityTerm): Term {
   };
 }
 
-function spreadOf(pod: Pod, constraint: TopologySpreadConstraint): Spread {
+function spreadOf(pod: Pod, constraint: TopologySpreadConstraint): SpreadConstraint {
   const { topologyKey, maxSkew, minDomains = 1, whenUnsatisfiable } = constraint;
   const { labelSelector, matchLabelKeys = [] } = constraint;
   const selector = withOwnLabels(selectorOf(labelSelector), pod, { in: matchLabelKeys });

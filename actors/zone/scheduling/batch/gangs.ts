@@ -21,7 +21,7 @@ export interface JobView {
 
 const uidOfJob = (pod: Pod): string => jobOf(pod)?.uid ?? '';
 
-interface Stand {
+interface GangProgress {
   /** Whether some of its pods have a node. */
   readonly hasBegun: boolean;
   /** How many of its pods wait for a node. Pods with scheduling gates do not count. */
@@ -29,26 +29,26 @@ interface Stand {
 }
 
 /** A view is a snapshot, so each Job is evaluated once per view. */
-const stands = new WeakMap<JobView, Map<string, Stand>>();
+const progressByView = new WeakMap<JobView, Map<string, GangProgress>>();
 
-function standOf(view: JobView, uid: string): Stand {
-  const known = stands.get(view) ?? new Map<string, Stand>();
-  stands.set(view, known);
+function gangProgressOf(view: JobView, uid: string): GangProgress {
+  const known = progressByView.get(view) ?? new Map<string, GangProgress>();
+  progressByView.set(view, known);
   const stand = known.get(uid) ?? countPods(view.podsOfJob(uid));
   known.set(uid, stand);
   return stand;
 }
 
-const countPods = (pods: readonly Stored<'Pod'>[]): Stand => ({
+const countPods = (pods: readonly Stored<'Pod'>[]): GangProgress => ({
   hasBegun: pods.some((pod) => isPodActive(pod) && isPodHolding(pod)),
   waiting: pods.filter(isPending).length,
 });
 
-export const hasBegun = (view: JobView, uid: string): boolean => standOf(view, uid).hasBegun;
+export const hasBegun = (view: JobView, uid: string): boolean => gangProgressOf(view, uid).hasBegun;
 
 /** How many pods a gang still lacks before it can start; 0 when it is complete or has begun. */
 export function missingPods(view: JobView, uid: string): number {
-  const { hasBegun, waiting } = standOf(view, uid);
+  const { hasBegun, waiting } = gangProgressOf(view, uid);
   const job = view.job(uid);
   return hasBegun || job === undefined ? 0 : Math.max(0, podsAtOnce(job) - waiting);
 }
@@ -73,7 +73,7 @@ export function rivalsOf(view: JobView, pending: Pod): ((pod: Pod) => boolean) |
     }
     const laterMs = jobSinceMs(view, pod) - sinceMs;
     const isLater = laterMs > 0 || (laterMs === 0 && uidOfJob(pod) > uid);
-    return isLater && standOf(view, uidOfJob(pod)).waiting > 0;
+    return isLater && gangProgressOf(view, uidOfJob(pod)).waiting > 0;
   };
 }
 

@@ -11,7 +11,7 @@ import type { ClusterView } from '../cluster-view.ts';
 import { isPending } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { explainPod } from '../explanation.ts';
-import type { Explanation, QueuePlace } from '../explanation.ts';
+import type { Explanation, QueuePosition } from '../explanation.ts';
 import { priorityOf, rankOf } from '../priority.ts';
 import { explain, tally } from '../reasons.ts';
 import { schedule } from '../schedule.ts';
@@ -25,9 +25,9 @@ type Pod = Stored<'Pod'>;
 /** The maximum number of Jobs ahead of it to list. */
 const NAMES_LIMIT = 20;
 /** The maximum number of those Jobs to name in the summary. */
-const SPOKEN_LIMIT = 3;
+const SUMMARY_NAMES_LIMIT = 3;
 
-export interface JobQuestion {
+export interface JobExplanationRequest {
   readonly view: ClusterView;
   /** All pods of the zone. */
   readonly pods: readonly Pod[];
@@ -36,7 +36,7 @@ export interface JobQuestion {
   readonly maySee: (namespace: string) => boolean;
 }
 
-export function explainJob(question: JobQuestion, job: Stored<'Job'>): Explanation {
+export function explainJob(question: JobExplanationRequest, job: Stored<'Job'>): Explanation {
   const { view } = question;
   const settled = settledSummary(job);
   if (settled !== undefined) return { summary: settled, nodes: [] };
@@ -45,7 +45,7 @@ export function explainJob(question: JobQuestion, job: Stored<'Job'>): Explanati
   const first = waiting[0];
   const progress = progressText(job, active);
   if (first === undefined) return { summary: progress, nodes: [] };
-  const queue = placeOf(question, job);
+  const queue = queuePositionOf(question, job);
   const { nodes } = explainPod(view, question.pendingPod(first));
   const reasons = nodes.flatMap(({ reason }) => (reason === undefined ? [] : [reason]));
   const free = nodes.length - reasons.length;
@@ -58,7 +58,7 @@ export function explainJob(question: JobQuestion, job: Stored<'Job'>): Explanati
     queueText(queue),
     ...(isInGang(first) ? [gangText(question, job, waiting)] : []),
     room,
-    ...keptTexts(question, waiting),
+    ...reservationTexts(question, waiting),
   ];
   return { summary: texts.join(' '), nodes, queue };
 }
@@ -99,7 +99,7 @@ function progressText(job: Stored<'Job'>, active: readonly Pod[]): string {
 }
 
 function gangText(
-  { view, pendingPod }: JobQuestion,
+  { view, pendingPod }: JobExplanationRequest,
   job: Stored<'Job'>,
   waiting: readonly Pod[],
 ): string {
@@ -118,7 +118,10 @@ function gangText(
 const nominatedNode = ({ status }: Pod): string => status?.nominatedNodeName ?? '';
 
 /** Describes the capacity that is reserved for this Job, or withheld from it. */
-function keptTexts({ pods }: JobQuestion, waiting: readonly Pod[]): readonly string[] {
+function reservationTexts(
+  { pods }: JobExplanationRequest,
+  waiting: readonly Pod[],
+): readonly string[] {
   const own = new Set(waiting.map(nominatedNode).filter((node) => node !== ''));
   const uid = jobOf(waiting[0]!)?.uid;
   const others = pods.filter(
@@ -129,7 +132,8 @@ function keptTexts({ pods }: JobQuestion, waiting: readonly Pod[]): readonly str
       rankOf(pod) >= rankOf(waiting[0]!),
   );
   const namesOf = (nodes: ReadonlySet<string>): string =>
-    [...nodes].slice(0, SPOKEN_LIMIT).join(', ') + (nodes.size > SPOKEN_LIMIT ? ' and others' : '');
+    [...nodes].slice(0, SUMMARY_NAMES_LIMIT).join(', ') +
+    (nodes.size > SUMMARY_NAMES_LIMIT ? ' and others' : '');
   return [
     ...(own.size > 0 ? [`Room is kept for it on ${namesOf(own)}.`] : []),
     ...(others.length > 0
@@ -139,7 +143,10 @@ function keptTexts({ pods }: JobQuestion, waiting: readonly Pod[]): readonly str
 }
 
 /** The Job's position among all waiting Jobs, as the scheduler sees it. */
-function placeOf({ view, pods, maySee }: JobQuestion, job: Stored<'Job'>): QueuePlace {
+function queuePositionOf(
+  { view, pods, maySee }: JobExplanationRequest,
+  job: Stored<'Job'>,
+): QueuePosition {
   const jobs = new Map<string, WaitingJob & { readonly name: string }>();
   for (const pod of pods) {
     const owner = jobOf(pod);
@@ -166,10 +173,12 @@ function placeOf({ view, pods, maySee }: JobQuestion, job: Stored<'Job'>): Queue
   };
 }
 
-function queueText({ place, length, before }: QueuePlace): string {
+function queueText({ place, length, before }: QueuePosition): string {
   if (length === 1) return 'It is alone in the queue.';
   if (place === 1) return `It is the first of ${length} in the queue.`;
-  const names = before.slice(0, SPOKEN_LIMIT).map(({ namespace, name }) => `${namespace}/${name}`);
+  const names = before
+    .slice(0, SUMMARY_NAMES_LIMIT)
+    .map(({ namespace, name }) => `${namespace}/${name}`);
   const others = place - 1 - names.length;
   const all = [...names, ...(others > 0 ? [`${others} other${others === 1 ? '' : 's'}`] : [])];
   const last = all.pop();

@@ -10,17 +10,17 @@ import type { Amounts } from './dominant-share.ts';
 import { NOTHING, plus } from './dominant-share.ts';
 import type { WaitingJob } from './job-order.ts';
 
-const FIRST_REST_MS = 50;
-const LAST_REST_MS = 10_000;
+const FIRST_BACKOFF_MS = 50;
+const BACKOFF_LIMIT_MS = 10_000;
 /**
  * After this time, the Jobs are tried even if nothing has changed, since some decisions depend on how long they have
  * waited.
  */
-const LONGEST_REST_MS = 60_000;
+const RECHECK_INTERVAL_MS = 60_000;
 /**
  * In a long queue, a pass tries this many Jobs in order, and as many others in rotation, so that every Job is tried.
  */
-export const LOOK_LIMIT = 100;
+export const PASS_LIMIT = 100;
 
 /** The data about its Job that a waiting pod provides. */
 export interface JobOfPod extends Omit<WaitingJob, 'asked'> {
@@ -99,11 +99,11 @@ export function createJobQueue(): JobQueue {
   };
   const begin = (order: Order): void => {
     const open = [...jobs.values()].filter(isOpen);
-    const first = order(open, LOOK_LIMIT);
+    const first = order(open, PASS_LIMIT);
     const known = new Set(first);
     const others = open.filter((job) => !known.has(job)).sort((a, b) => a.triedAt - b.triedAt);
-    look = [...first, ...others.slice(0, LOOK_LIMIT)];
-    isStirred = others.length > LOOK_LIMIT;
+    look = [...first, ...others.slice(0, PASS_LIMIT)];
+    isStirred = others.length > PASS_LIMIT;
   };
   /** Skips Jobs that have been placed, or tried since the pass began. */
   const head = (): Entry | undefined => {
@@ -125,7 +125,7 @@ export function createJobQueue(): JobQueue {
   const dueMs = (nowMs: number): number | undefined => {
     if (jobs.size === 0) return undefined;
     if (fresh > 0 || head() !== undefined) return nowMs;
-    return isStirred ? rest.untilMs : rest.fromMs + LONGEST_REST_MS;
+    return isStirred ? rest.untilMs : rest.fromMs + RECHECK_INTERVAL_MS;
   };
 
   return {
@@ -184,10 +184,10 @@ export function createJobQueue(): JobQueue {
       rest.refused += uids.size;
       if (head() !== undefined) return;
       rest.inVain = rest.helped > 0 ? 0 : rest.inVain + 1;
-      const restMs = Math.max(FIRST_REST_MS, rest.refused) * 2 ** Math.max(0, rest.inVain - 1);
+      const restMs = Math.max(FIRST_BACKOFF_MS, rest.refused) * 2 ** Math.max(0, rest.inVain - 1);
       Object.assign(rest, {
         fromMs: nowMs,
-        untilMs: nowMs + Math.min(restMs, LAST_REST_MS),
+        untilMs: nowMs + Math.min(restMs, BACKOFF_LIMIT_MS),
         helped: 0,
         refused: 0,
       });

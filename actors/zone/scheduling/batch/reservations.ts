@@ -15,23 +15,24 @@ export const PASSING_LIMIT_MS = 60_000;
 export const hasWaitedLong = (pod: Pod, nowMs: number): boolean =>
   (parseTimestamp(pod.metadata?.creationTimestamp) ?? nowMs) + PASSING_LIMIT_MS <= nowMs;
 
-export interface KeptRoom {
+export interface JobReservations {
   readonly mayKeep: (pod: Pod) => boolean;
   readonly keep: (pod: Pod) => void;
 }
 
 /** All pods of a gang need capacity at the same time. Any other Job makes progress with a single pod. */
-const keeperOf = (pod: Pod): string => (isInGang(pod) ? jobOf(pod)?.uid : pod.metadata?.uid) ?? '';
+const reservationHolderOf = (pod: Pod): string =>
+  (isInGang(pod) ? jobOf(pod)?.uid : pod.metadata?.uid) ?? '';
 
 /** `nominated` lists the waiting pods that already have a reservation. */
-export function createKeptRoom(
+export function createJobReservations(
   view: JobView & { readonly nowMs: number },
   nominated: readonly Pod[],
-): KeptRoom {
+): JobReservations {
   /** The holder of the reservation, by rank. */
   const keepers = new Map<number, string>();
   const keep = (pod: Pod): void => {
-    if (jobOf(pod) !== undefined) keepers.set(rankOf(pod), keeperOf(pod));
+    if (jobOf(pod) !== undefined) keepers.set(rankOf(pod), reservationHolderOf(pod));
   };
   nominated.forEach(keep);
   return {
@@ -39,7 +40,7 @@ export function createKeptRoom(
       const job = jobOf(pod);
       if (job === undefined || !hasWaitedLong(pod, view.nowMs)) return false;
       const isFirst = [...keepers].every(
-        ([rank, keeper]) => rank < rankOf(pod) || keeper === keeperOf(pod),
+        ([rank, keeper]) => rank < rankOf(pod) || keeper === reservationHolderOf(pod),
       );
       return isFirst && (isInGang(pod) || !hasBegun(view, job.uid));
     },

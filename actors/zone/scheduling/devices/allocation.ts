@@ -11,7 +11,7 @@ import type {
   DeviceAttribute,
   DeviceConstraint,
   DeviceRequest,
-  DeviceWish,
+  DeviceRequestOption,
 } from '../../../kinds/resource/device-kinds.ts';
 import { domainAndName } from '../../../kinds/resource/seen-device.ts';
 import { candidatesOf, Unfulfillable } from './candidates.ts';
@@ -31,7 +31,7 @@ interface Option {
   /** REQUEST, or REQUEST/ALTERNATIVE. */
   readonly name: string;
   readonly request: string;
-  readonly wish: DeviceWish;
+  readonly wish: DeviceRequestOption;
   readonly deviceClass: Stored<'DeviceClass'>;
   readonly isAdmin: boolean;
   readonly isAll: boolean;

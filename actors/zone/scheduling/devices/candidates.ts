@@ -5,7 +5,7 @@ import type {
   Device,
   DeviceTaint,
   DeviceToleration,
-  DeviceWish,
+  DeviceRequestOption,
 } from '../../../kinds/resource/device-kinds.ts';
 import { compileSelector } from '../../../kinds/resource/device-selector.ts';
 import { parseQuantity } from '../../../values/quantity.ts';
@@ -42,7 +42,7 @@ function ask(expression: string, driver: string, device: Readonly<Device>): bool
 
 /** Throws Unfulfillable when a selector cannot be evaluated, such as for a missing attribute. */
 function isSelected(
-  { selectors = [] }: Pick<DeviceWish, 'selectors'>,
+  { selectors = [] }: Pick<DeviceRequestOption, 'selectors'>,
   offered: OfferedDevice,
   whose: string,
 ): boolean {
@@ -63,7 +63,10 @@ const toleratesTaint = (
   (key === '' || key === taint.key) &&
   (operator === 'Exists' || (operator === 'Equal' && value === (taint.value ?? '')));
 
-const isTolerated = ({ taints }: OfferedDevice, { tolerations = [] }: DeviceWish): boolean =>
+const isTolerated = (
+  { taints }: OfferedDevice,
+  { tolerations = [] }: DeviceRequestOption,
+): boolean =>
   taints.every(
     (taint) => taint.effect === 'None' || tolerations.some((one) => toleratesTaint(one, taint)),
   );
@@ -72,7 +75,7 @@ const isTolerated = ({ taints }: OfferedDevice, { tolerations = [] }: DeviceWish
 const isWhole = ({ consumesCounters = [], bindingConditions = [] }: Device): boolean =>
   consumesCounters.length === 0 && bindingConditions.length === 0;
 
-const hasCapacity = ({ capacity = {} }: Device, wish: DeviceWish): boolean =>
+const hasCapacity = ({ capacity = {} }: Device, wish: DeviceRequestOption): boolean =>
   Object.entries(wish.capacity?.requests ?? {}).every(([name, amount]) => {
     const there = Object.hasOwn(capacity, name) ? parseQuantity(capacity[name]!.value) : undefined;
     return (there?.nanos ?? -1n) >= (parseQuantity(amount)?.nanos ?? 0n);
@@ -80,7 +83,7 @@ const hasCapacity = ({ capacity = {} }: Device, wish: DeviceWish): boolean =>
 
 /** `whose` names the request in errors. */
 export function candidatesOf(
-  wish: DeviceWish,
+  wish: DeviceRequestOption,
   deviceClass: Stored<'DeviceClass'>,
   pools: readonly Pool[],
   whose: string,

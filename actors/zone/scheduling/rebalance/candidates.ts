@@ -6,19 +6,19 @@ import type { Objects } from '../../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../../objects/containers/runtime-handler.ts';
 import { createClusterReader } from '../cluster-reader.ts';
 import type { ClusterView } from '../cluster-view.ts';
-import { createCensus } from '../affinity/pod-counts.ts';
+import { createPodCounts } from '../affinity/pod-counts.ts';
 import { pendingPod } from '../demand.ts';
 import type { PendingPod } from '../demand.ts';
 import { isMovable } from './movable.ts';
 
-export interface CandidateParts {
+export interface CandidateDependencies {
   readonly store: Pick<Store, 'view'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
 }
 
 export function movablePods(
-  { store, objects, mesh }: CandidateParts,
+  { store, objects, mesh }: CandidateDependencies,
   nowMs: number,
 ): { readonly view: ClusterView; readonly pods: readonly PendingPod[] } {
   const { view } = objects;
@@ -26,7 +26,7 @@ export function movablePods(
     objects: view,
     records: store.view,
     mesh,
-    census: createCensus(view),
+    census: createPodCounts(view),
     nominated: () => [],
   });
   const pods = view

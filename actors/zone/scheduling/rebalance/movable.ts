@@ -5,7 +5,7 @@ import type { KindName, KubernetesObject, Stored } from '../../../kinds/kinds.ts
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodActive, isPodAvailable } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
-import { askBudget } from '../../../objects/replication/disruption-budget.ts';
+import { checkBudget } from '../../../objects/replication/disruption-budget.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 
 type Pod = Stored<'Pod'>;
@@ -70,5 +70,5 @@ export function isMovable(view: ObjectView, pod: Pod, nowMs: number): boolean {
   if (!isPodActive(pod) || !isPodAvailable(pod, SETTLED_SECONDS, nowMs)) return false;
   if (isSingleWriter(pod) || !keepsNothing(pod)) return false;
   const owner = ownerOf(view, pod);
-  return owner !== undefined && isCalm(view, owner) && askBudget(view, pod).type === 'allowed';
+  return owner !== undefined && isCalm(view, owner) && checkBudget(view, pod).type === 'allowed';
 }

@@ -12,7 +12,7 @@ import type { ClusterView } from '../cluster-view.ts';
 import type { PendingPod } from '../demand.ts';
 import type { Appraisal } from './node-scores.ts';
 import { appraise } from './node-scores.ts';
-import type { Seat } from '../node-state.ts';
+import type { NodeState } from '../node-state.ts';
 import { SETTLED_SECONDS } from './movable.ts';
 
 export interface Move {
@@ -48,7 +48,7 @@ export function findMove(view: ClusterView, pending: PendingPod): Move | undefin
 }
 
 /** A node that has just joined may soon be gone again. */
-function isSettled({ node }: Seat, nowMs: number): boolean {
+function isSettled({ node }: NodeState, nowMs: number): boolean {
   const ready = findCondition(node.node.status?.conditions, 'Ready');
   const sinceMs = parseTimestamp(ready?.lastTransitionTime) ?? 0;
   return sinceMs + SETTLED_SECONDS * 1_000 <= nowMs;

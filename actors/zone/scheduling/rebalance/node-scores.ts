@@ -3,14 +3,14 @@
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import type { PendingPod } from '../demand.ts';
-import { openBatch, refusedForGood } from '../open-batch.ts';
+import { openBatch, refusedPermanently } from '../open-batch.ts';
 import { domainCost, refusedBy } from '../schedule.ts';
-import type { Verdict } from '../schedule.ts';
-import { NODE_POINTS, PREFERENCE_POINTS, roomPoints, traitPoints } from '../scores.ts';
-import type { Seat } from '../node-state.ts';
+import type { FilterVerdict } from '../schedule.ts';
+import { NODE_POINTS, PREFERENCE_POINTS, resourcePoints, traitPoints } from '../scores.ts';
+import type { NodeState } from '../node-state.ts';
 import { useWithout } from './use.ts';
 
-export interface Appraisal extends Verdict {
+export interface Appraisal extends FilterVerdict {
   /** Whether the reason for the refusal holds whichever pods leave the node. */
   readonly isForGood: boolean;
   /** The score for the pod's own node and pod affinity preferences. */
@@ -33,7 +33,7 @@ export function appraise(view: ClusterView, pending: PendingPod): readonly Appra
   add(name, domain, -1);
   return batch.company.without([pod], home, () => {
     const reasons = batch.seats.map((seat) => refusedBy(batch, pending, rules, seat));
-    const likings = new Map<Seat, number>();
+    const likings = new Map<NodeState, number>();
     if (rules?.hasWishes === true) {
       const open = batch.seats.filter((_seat, at) => reasons[at] === undefined);
       rules.likings(open).forEach((liking, at) => likings.set(open[at]!, liking));
@@ -45,10 +45,10 @@ export function appraise(view: ClusterView, pending: PendingPod): readonly Appra
       return {
         seat,
         reason: reasons[at],
-        isForGood: refusedForGood(batch, pending, seat) !== undefined,
+        isForGood: refusedPermanently(batch, pending, seat) !== undefined,
         wishes: idle + PREFERENCE_POINTS * (likings.get(seat) ?? 0),
         spread: -NODE_POINTS * onNode(traits.name) - costOf(inDomain.get(traits.domain) ?? 0),
-        room: roomPoints(demand, seat),
+        room: resourcePoints(demand, seat),
         load: traitPoints(demand, seat.node) - idle,
       };
     });

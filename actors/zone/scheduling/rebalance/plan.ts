@@ -1,7 +1,7 @@
 // Plans rebalancing moves one after another, each on the state that the earlier ones leave, until no pod would gain.
 
 import type { ClusterView } from '../cluster-view.ts';
-import type { Census, Counts } from '../affinity/pod-counts.ts';
+import type { PodCounts, Counts } from '../affinity/pod-counts.ts';
 import type { PendingPod } from '../demand.ts';
 import type { Move } from './move.ts';
 import { findMove } from './move.ts';
@@ -61,15 +61,15 @@ function afterMove(view: ClusterView, pending: PendingPod, { from, to }: Move): 
     if (name === from) return { ...one, use: useWithout(one.use, allocation) };
     return name === to ? { ...one, use: useWith(one.use, allocation) } : one;
   });
-  return { ...view, nodes, census: censusAfter(view, pending, from, to) };
+  return { ...view, nodes, census: podCountsAfter(view, pending, from, to) };
 }
 
-function censusAfter(
+function podCountsAfter(
   { census, labelsOfNamespace }: ClusterView,
   { pod, company }: PendingPod,
   from: string,
   to: string,
-): Census {
+): PodCounts {
   const moved = (counts: Counts): Counts =>
     new Map(counts).set(from, (counts.get(from) ?? 0) - 1).set(to, (counts.get(to) ?? 0) + 1);
   return {

@@ -9,7 +9,7 @@ import type { Mesh } from '../../../../mesh/index.ts';
 import { shuffled } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { disrupted } from '../../../kinds/pod/disruption.ts';
-import { askBudget } from '../../../objects/replication/disruption-budget.ts';
+import { checkBudget } from '../../../objects/replication/disruption-budget.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import type { Note } from '../../duties/controller.ts';
@@ -32,19 +32,19 @@ import {
 import type { PastMove } from './setting.ts';
 
 /** How often the duty looks for a move. */
-const LOOK_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 /** How long the next move waits for the previous pod's replacement. By then something else is wrong with it. */
-const PATIENCE_MS = 600_000;
+const REPLACEMENT_TIMEOUT_MS = 600_000;
 /** The number of evaluations of a pod on a node per turn, which take some tens of milliseconds. */
-const JUDGEMENTS = 10_000;
+const EVALUATIONS_LIMIT = 10_000;
 
-export interface RebalanceParts {
+export interface RebalanceDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
 }
 
-interface RebalanceArguments extends RebalanceParts {
+interface RebalanceArguments extends RebalanceDependencies {
   readonly fence: Fence;
 }
 
@@ -64,21 +64,21 @@ interface RebalanceState extends RebalanceArguments {
 
 type RebalanceContext = Context<RebalanceMessage>;
 
-const LOOK: RebalanceMessage = { type: 'look' };
+const CHECK: RebalanceMessage = { type: 'look' };
 
 /** Whether the successor of the last pod is still awaited. */
 function isMoving({ store, objects }: RebalanceArguments, nowMs: number): boolean {
   const last = pastMoves(store.view).at(-1);
-  if (last === undefined || last.atMs + PATIENCE_MS < nowMs) return false;
+  if (last === undefined || last.atMs + REPLACEMENT_TIMEOUT_MS < nowMs) return false;
   const kind = last.kind as Owner['kind'];
   const object = objects.view.get(kind, last.namespace, last.name);
   return object !== undefined && !isCalm(objects.view, { kind, object });
 }
 
-function look(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
+function checkForMove(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
   const { objects, store } = state;
   if (state.isBusy) return state;
-  ctx.after('look', LOOK_MS, LOOK);
+  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   const revision = store.view.revision();
   const monotonicMs = ctx.clock.monotonicMs();
   const isNew = revision !== state.revision;
@@ -87,7 +87,7 @@ function look(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
   const nowMs = ctx.clock.wallMs();
   if (isMoving(state, nowMs)) return next;
   const { view, pods } = movablePods(state, nowMs);
-  const limits = { moves: 1, judgements: JUDGEMENTS };
+  const limits = { moves: 1, judgements: EVALUATIONS_LIMIT };
   const { moves, isWhole } = planMoves(view, shuffled(ctx.random, pods), limits);
   const [move] = moves;
   if (move === undefined) {
@@ -95,7 +95,7 @@ function look(state: RebalanceState, ctx: RebalanceContext): RebalanceState {
     const isOld = monotonicMs - next.sinceMs > SETTLED_SECONDS * 1_000;
     return { ...next, isAtRest: isWhole && isOld };
   }
-  const budget = askBudget(objects.view, move.pod);
+  const budget = checkBudget(objects.view, move.pod);
   const owner = ownerOf(objects.view, move.pod);
   if (budget.type !== 'allowed' || owner === undefined) return next;
   ctx.run(
@@ -163,7 +163,7 @@ function written(
   else if (outcome.error.code !== 'conflict') {
     ctx.log.warn('a pod was not moved', { ...told, why: outcome.error.message });
   }
-  ctx.after('look', LOOK_MS, LOOK);
+  ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   return { ...state, isBusy: false };
 }
 
@@ -172,13 +172,13 @@ const watchSetting = ({ watch, view }: Store, changed: () => void): (() => void)
 
 const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments> = {
   start: (args, ctx) => {
-    const stop = watchSetting(args.store, () => ctx.self.tell(LOOK));
-    ctx.self.tell(LOOK);
+    const stop = watchSetting(args.store, () => ctx.self.tell(CHECK));
+    ctx.self.tell(CHECK);
     return { ...args, isBusy: false, revision: -1, sinceMs: 0, isAtRest: false, stop };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'written') return written(state, message, ctx);
-    if (isRebalanced(state.store.view)) return look(state, ctx);
+    if (isRebalanced(state.store.view)) return checkForMove(state, ctx);
     // The duty ends with its work, and no peer takes it until rebalancing is enabled again.
     if (!state.isBusy) ctx.stop(ctx.self);
     return state;
@@ -186,7 +186,7 @@ const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments
   stopped: ({ stop }) => stop(),
 };
 
-export const rebalanceDuty = (parts: RebalanceParts): DutyDefinition => ({
+export const rebalanceDuty = (parts: RebalanceDependencies): DutyDefinition => ({
   name: REBALANCE_DUTY,
   writes: { Pod: ['update-status', 'delete'], PodDisruptionBudget: ['update-status'] },
   need: {

@@ -24,7 +24,7 @@ import {
   holdersOf,
   isCutOff,
   isForManyNodes,
-  isSaidOff,
+  isDeclaredOff,
   withHolders,
 } from '../../../objects/storage/volume-holders.ts';
 import { claimNamesOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
@@ -60,7 +60,7 @@ const hasDriver = (view: ObjectView, { spec }: StorageVolume, node: string): boo
 /** The same object if no machine was declared off. */
 function withoutMachinesOff(view: ObjectView, volume: StorageVolume): StorageVolume {
   const holders = holdersOf(volume);
-  const left = holders.filter((node) => !isSaidOff(view, volume, node));
+  const left = holders.filter((node) => !isDeclaredOff(view, volume, node));
   return left.length === holders.length ? volume : withHolders(volume, left);
 }
 

@@ -4,9 +4,9 @@ import {
   REPLICATED_CLASS,
   REPLICATED_PROVISIONER,
 } from '../../../objects/storage/replicated-volumes.ts';
-import type { Founding } from '../../duties/bootstrap-controller.ts';
+import type { BootstrapObject } from '../../duties/bootstrap-controller.ts';
 
-export const replicatedClassFounding: Founding<'StorageClass'> = {
+export const replicatedClassBootstrap: BootstrapObject<'StorageClass'> = {
   duty: 'replicated-class',
   key: '/skein/storage/replicated-founded',
   kind: 'StorageClass',

@@ -5,11 +5,11 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { bytesQuantity } from '../../../values/quantity.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isReplicated, makesClones } from '../../../objects/storage/replicated-volumes.ts';
-import { allCopies, readCopies } from '../../../objects/storage/volume-replicas.ts';
+import { allVolumeReplicas, readVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import { storageBytes } from '../../../objects/storage/volume-claims.ts';
 import { getContent, getSnapshot } from '../snapshots/snapshot-kinds.ts';
 
-export interface FirstData {
+export interface InitialData {
   /** The replicated volume that has the data. */
   readonly volume: string;
   readonly sizeBytes: number;
@@ -20,11 +20,11 @@ export interface FirstData {
 type View = Pick<ObjectView, 'get' | 'list'>;
 
 /** Undefined for a claim that starts empty. Returns an error message if the source does not exist. */
-export function firstData(
+export function initialData(
   view: View,
   records: StoreView,
   claim: Stored<'PersistentVolumeClaim'>,
-): FirstData | string | undefined {
+): InitialData | string | undefined {
   const source = claim.spec?.dataSourceRef ?? claim.spec?.dataSource;
   if (source === undefined) return undefined;
   const namespace = claim.metadata?.namespace ?? '';
@@ -58,8 +58,8 @@ function volumeOfSnapshot(view: View, namespace: string, name: string): string |
 }
 
 /** Returns an error message if the volume cannot be cloned. */
-export function dataOf(view: View, records: StoreView, volume: string): FirstData | string {
-  const { copies } = readCopies(records, volume) ?? {};
+export function dataOf(view: View, records: StoreView, volume: string): InitialData | string {
+  const { copies } = readVolumeReplicas(records, volume) ?? {};
   if (copies === undefined) return `there is no volume ${volume} of the class replicated`;
   if (!copies.isFormatted || copies.source !== undefined) return 'no pod has used it yet';
   const nodes = copies.current.filter((name) => {
@@ -72,4 +72,4 @@ export function dataOf(view: View, records: StoreView, volume: string): FirstDat
 
 /** Whether another volume is cloned from this one, and does not have the data yet. */
 export const isBeingCopied = (records: StoreView, volume: string): boolean =>
-  [...allCopies(records).values()].some(({ copies }) => copies.source === volume);
+  [...allVolumeReplicas(records).values()].some(({ copies }) => copies.source === volume);

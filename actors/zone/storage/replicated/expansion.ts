@@ -7,7 +7,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { localCapacityBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import type { VolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import { storageBytes, storageClassOf } from '../../../objects/storage/volume-claims.ts';
 import type { Note } from '../../duties/controller.ts';
 
@@ -15,7 +15,7 @@ type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
 export interface Grown {
-  readonly copies: VolumeCopies;
+  readonly copies: VolumeReplicas;
   readonly volume: StorageVolume;
   readonly claim: Claim;
   readonly notes: readonly Note[];
@@ -62,7 +62,7 @@ export function grow(
 
 function whyNot(
   view: ObjectView,
-  { copies, sizeBytes }: VolumeCopies,
+  { copies, sizeBytes }: VolumeReplicas,
   claim: Claim,
   wantedBytes: number,
 ): string | undefined {
@@ -87,7 +87,7 @@ const withCapacity = (volume: StorageVolume, storage: string): StorageVolume => 
 /** Space that the zone counts as free may be used by images, logs, or anything else on the disk. */
 function progress(
   claim: Claim,
-  { full }: VolumeCopies,
+  { full }: VolumeReplicas,
   nowMs: number,
 ): Pick<Grown, 'claim' | 'notes'> {
   const before = findCondition(claim.status?.conditions, RESIZING);

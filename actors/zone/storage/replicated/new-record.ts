@@ -6,24 +6,24 @@ import { randomHex } from '../../../../runtime/index.ts';
 import type { Random } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
-  allCopies,
-  copiesKey,
-  COPIES_PREFIX,
-  encodeCopies,
+  allVolumeReplicas,
+  volumeReplicasKey,
+  VOLUME_REPLICAS_PREFIX,
+  encodeVolumeReplicas,
   REPLICATED_VOLUMES_LIMIT,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import type { VolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import type { Plan } from '../../duties/controller.ts';
-import type { FirstData } from './data-source.ts';
+import type { InitialData } from './data-source.ts';
 
-export const copyId = (random: Random): string => randomHex(random, 4);
+export const replicaId = (random: Random): string => randomHex(random, 4);
 
 export interface NewVolume {
   readonly name: string;
   readonly sizeBytes: number;
   /** If there is a data source, the first node has it. */
   readonly nodes: readonly [string, string];
-  readonly data: FirstData | undefined;
+  readonly data: InitialData | undefined;
 }
 
 /** The operations to write with the volume, or why no further volume can be created. */
@@ -33,36 +33,38 @@ export function newRecord(
   { name, sizeBytes, nodes, data }: NewVolume,
   random: Random,
 ): NonNullable<Plan['also']> | string {
-  const taken = new Set([...allCopies(records).values()].map(({ copies }) => copies.number));
+  const taken = new Set(
+    [...allVolumeReplicas(records).values()].map(({ copies }) => copies.number),
+  );
   const number = firstFree(taken);
   if (number === undefined) {
     return `the zone has ${REPLICATED_VOLUMES_LIMIT} replicated volumes, which is the most`;
   }
   const isLarger = data !== undefined && sizeBytes > data.sizeBytes;
-  const copies: VolumeCopies = {
+  const copies: VolumeReplicas = {
     number,
     sizeBytes: data?.sizeBytes ?? sizeBytes,
     secret: randomHex(random, 16),
     isFormatted: data !== undefined,
-    copies: nodes.map((node) => ({ node, id: copyId(random) })),
+    copies: nodes.map((node) => ({ node, id: replicaId(random) })),
     current: data === undefined ? [...nodes] : [nodes[0]],
     ...(isLarger && { growsTo: sizeBytes }),
     ...(data !== undefined && { source: data.volume }),
   };
-  const key = copiesKey(name);
+  const key = volumeReplicasKey(name);
   return {
     compare: [
       { target: 'create', key, is: '=', to: 0 },
       // Another volume that is created concurrently may have the same number.
       {
         target: 'create',
-        key: COPIES_PREFIX,
-        end: prefixEnd(COPIES_PREFIX),
+        key: VOLUME_REPLICAS_PREFIX,
+        end: prefixEnd(VOLUME_REPLICAS_PREFIX),
         is: '<',
         to: view.revision() + 1,
       },
     ],
-    success: [{ type: 'put', key, value: encodeCopies(copies) }],
+    success: [{ type: 'put', key, value: encodeVolumeReplicas(copies) }],
   };
 }
 

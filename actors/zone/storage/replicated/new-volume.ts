@@ -9,8 +9,8 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
   affinityTo,
-  COPIES_FINALIZER,
-  COPIES_ON_KEY,
+  REPLICAS_FINALIZER,
+  REPLICAS_ON_KEY,
   REPLICATED_PROVISIONER,
   replicatedPath,
   replicatedRefusal,
@@ -27,15 +27,15 @@ import {
 } from '../../../objects/storage/volume-claims.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
-import { copyPlaces, freeStorage, obstacle } from './replica-placement.ts';
-import { firstData } from './data-source.ts';
-import type { FirstData } from './data-source.ts';
+import { replicaCandidates, freeStorage, obstacle } from './replica-placement.ts';
+import { initialData } from './data-source.ts';
+import type { InitialData } from './data-source.ts';
 import { newRecord } from './new-record.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 
 /** Changes of machines and disks do not trigger this claim's reconciliation. */
-const LOOK_AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 
 /** Whether the claim waits for a replicated volume. */
 export function isOpenClaim(view: Pick<ObjectView, 'get'>, claim: Claim): boolean {
@@ -56,10 +56,10 @@ export function provide(
   const name = localVolumeName(claim);
   const node = claim.metadata?.annotations?.[SELECTED_NODE];
   if (node === undefined || view.get('PersistentVolume', '', name) !== undefined) return NO_PLAN;
-  const data = firstData(view, records, claim);
+  const data = initialData(view, records, claim);
   if (typeof data === 'string') return refuse(claim, data);
   const sizeBytes = storageBytes(claim.spec?.resources?.requests);
-  const chosen = placesFor(view, records, node, sizeBytes, data);
+  const chosen = nodesFor(view, records, node, sizeBytes, data);
   if (typeof chosen === 'string') return refuse(claim, chosen);
   const also = newRecord(view, records, { name, sizeBytes, nodes: chosen, data }, random);
   if (typeof also === 'string') return refuse(claim, also);
@@ -90,12 +90,12 @@ export function provide(
 }
 
 /** The machine of the first pod, and another one. If there is a data source, the first machine already has it. */
-function placesFor(
+function nodesFor(
   view: ObjectView,
   records: StoreView,
   node: string,
   sizeBytes: number,
-  data: FirstData | undefined,
+  data: InitialData | undefined,
 ): readonly [string, string] | string {
   const freeOn = freeStorage(view, records);
   const whyNot = (name: string): string | undefined => {
@@ -112,7 +112,7 @@ function placesFor(
       ? `${data.nodes.join(' and ')}, where its data is, can have no copy: ${whyNot(data.nodes[0]!)}`
       : [first, node];
   }
-  const { nodes, others } = copyPlaces(view, records, sizeBytes, node);
+  const { nodes, others } = replicaCandidates(view, records, sizeBytes, node);
   const [other] = nodes;
   if (other !== undefined) return [node, other];
   const words = others === '' ? 'there is no other machine' : others;
@@ -130,7 +130,7 @@ const refuse = (about: Claim, message: string): Plan => ({
       message,
     },
   ],
-  requeueAfterMs: LOOK_AGAIN_MS,
+  requeueAfterMs: RETRY_MS,
 });
 
 const volumeFor = (
@@ -145,9 +145,9 @@ const volumeFor = (
     name: localVolumeName(claim),
     annotations: {
       [PROVISIONED_BY]: REPLICATED_PROVISIONER,
-      [COPIES_ON_KEY]: nodes.join(),
+      [REPLICAS_ON_KEY]: nodes.join(),
     },
-    finalizers: [VOLUME_PROTECTION, COPIES_FINALIZER],
+    finalizers: [VOLUME_PROTECTION, REPLICAS_FINALIZER],
   },
   spec: {
     capacity: { storage: claim.spec?.resources?.requests?.['storage'] ?? '0' },

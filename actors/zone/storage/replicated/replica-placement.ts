@@ -5,15 +5,18 @@ import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { localCapacityBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { COPIES_MISSING_KEY, copiesAddress } from '../../../objects/storage/replicated-volumes.ts';
-import { allCopies } from '../../../objects/storage/volume-replicas.ts';
+import {
+  REPLICAS_MISSING_KEY,
+  replicationAddress,
+} from '../../../objects/storage/replicated-volumes.ts';
+import { allVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 
 /** The label of machines that fail together, such as those of one rack or building. */
 const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
 /** A message names at most this many machines. */
-const TOLD_LIMIT = 5;
+const NAMED_LIMIT = 5;
 
-export interface CopyPlaces {
+export interface ReplicaCandidates {
   /** The nodes that can host a replica, the best first. */
   readonly nodes: readonly string[];
   /** Why the other nodes cannot; empty when there are no others. */
@@ -29,7 +32,7 @@ export function freeStorage(
   records: StoreView,
 ): (node: Stored<'Node'>) => number {
   const promised = promisedStorage(view);
-  for (const [name, { copies }] of allCopies(records)) {
+  for (const [name, { copies }] of allVolumeReplicas(records)) {
     const second = copies.copies.at(-1)!.node;
     if (view.get('PersistentVolume', '', name) !== undefined) continue;
     promised.set(second, (promised.get(second) ?? 0) + copies.sizeBytes);
@@ -38,12 +41,12 @@ export function freeStorage(
 }
 
 /** `besides` already has the first replica, or is about to get it. */
-export function copyPlaces(
+export function replicaCandidates(
   view: Pick<ObjectView, 'get' | 'list'>,
   records: StoreView,
   sizeBytes: number,
   besides: string,
-): CopyPlaces {
+): ReplicaCandidates {
   const freeOn = freeStorage(view, records);
   const domainOf = (node: Stored<'Node'> | undefined): string | undefined =>
     node?.metadata?.labels?.[FAILURE_DOMAIN];
@@ -60,19 +63,20 @@ export function copyPlaces(
     else reasons.push(`${name}: ${why}`);
   }
   offers.sort((a, b) => Number(b.isApart) - Number(a.isApart) || b.leftBytes - a.leftBytes);
-  const more = reasons.length > TOLD_LIMIT ? [`and ${reasons.length - TOLD_LIMIT} more`] : [];
+  const more = reasons.length > NAMED_LIMIT ? [`and ${reasons.length - NAMED_LIMIT} more`] : [];
   return {
     nodes: offers.map(({ name }) => name),
-    others: [...reasons.slice(0, TOLD_LIMIT), ...more].join('; '),
+    others: [...reasons.slice(0, NAMED_LIMIT), ...more].join('; '),
   };
 }
 
 /** Why a node cannot host a new replica; undefined when it can. */
 export function obstacle(node: Stored<'Node'>, hasRoom: boolean): string | undefined {
   if (!isNodeSchedulable(node)) return 'it is not ready, or cordoned';
-  if (copiesAddress(node) === undefined) {
+  if (replicationAddress(node) === undefined) {
     return (
-      node.metadata?.annotations?.[COPIES_MISSING_KEY] ?? 'it does not say that it can keep copies'
+      node.metadata?.annotations?.[REPLICAS_MISSING_KEY] ??
+      'it does not say that it can keep copies'
     );
   }
   return hasRoom ? undefined : 'it has not enough free storage';

@@ -7,50 +7,59 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
-  copiesKey,
-  encodeCopies,
-  unchangedCopies,
+  volumeReplicasKey,
+  encodeVolumeReplicas,
+  unchangedVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { ReadCopies, VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import type {
+  ReadVolumeReplicas,
+  VolumeReplicas,
+} from '../../../objects/storage/volume-replicas.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
-import { copyPlaces } from './replica-placement.ts';
-import { copyId } from './new-record.ts';
+import { replicaCandidates } from './replica-placement.ts';
+import { replicaId } from './new-record.ts';
 
 /** Most machines return within this time, and then need only an incremental resync. */
 const LOSS_MS = 10 * 60_000;
 /** Without data, nothing is lost by choosing another machine. */
 const EMPTY_LOSS_MS = 30_000;
-const LOOK_AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 
 /** Returns the same replicas if none is given up now. If one is lost, `requeueAfterMs` then says when it may be. */
 export function replaceLost(
   view: ObjectView,
   records: StoreView,
-  copies: VolumeCopies,
+  copies: VolumeReplicas,
   { nowMs, random }: Moment,
-): { readonly copies: VolumeCopies; readonly requeueAfterMs?: number } {
-  const lost = lostCopy(view, copies, nowMs);
+): { readonly copies: VolumeReplicas; readonly requeueAfterMs?: number } {
+  const lost = lostReplica(view, copies, nowMs);
   if (lost === undefined) return { copies };
   if (lost.inMs > 0) return { copies, requeueAfterMs: lost.inMs };
   const moved = elsewhere(view, records, copies, lost.node, random);
-  return moved === undefined ? { copies, requeueAfterMs: LOOK_AGAIN_MS } : { copies: moved };
+  return moved === undefined ? { copies, requeueAfterMs: RETRY_MS } : { copies: moved };
 }
 
 /** Writes the record, unless it is the one that was read. */
-export const recording = (name: string, read: ReadCopies, copies: VolumeCopies): Plan['also'] =>
+export const recording = (
+  name: string,
+  read: ReadVolumeReplicas,
+  copies: VolumeReplicas,
+): Plan['also'] =>
   copies === read.copies
     ? undefined
     : {
-        compare: [unchangedCopies(name, read)],
-        success: [{ type: 'put', key: copiesKey(name), value: encodeCopies(copies) }],
+        compare: [unchangedVolumeReplicas(name, read)],
+        success: [
+          { type: 'put', key: volumeReplicasKey(name), value: encodeVolumeReplicas(copies) },
+        ],
       };
 
 /**
  * A replica whose machine is unreachable while the other replica is current, and the milliseconds until it is given up.
  */
-function lostCopy(
+function lostReplica(
   view: ObjectView,
-  { copies, current, isFormatted }: VolumeCopies,
+  { copies, current, isFormatted }: VolumeReplicas,
   nowMs: number,
 ): { readonly node: string; readonly inMs: number } | undefined {
   const limitMs = isFormatted ? LOSS_MS : EMPTY_LOSS_MS;
@@ -70,20 +79,20 @@ function lostCopy(
 function elsewhere(
   view: ObjectView,
   records: StoreView,
-  before: VolumeCopies,
+  before: VolumeReplicas,
   lost: string,
   random: Random,
-): VolumeCopies | undefined {
+): VolumeReplicas | undefined {
   // The new replica has the size that all replicas have.
   const { writer, grown: _grown, full: _full, ...rest } = before;
   const kept = before.copies.find(({ node }) => node !== lost)!;
-  const place = copyPlaces(view, records, before.sizeBytes, kept.node).nodes.find(
+  const place = replicaCandidates(view, records, before.sizeBytes, kept.node).nodes.find(
     (node) => node !== lost,
   );
   if (place === undefined) return undefined;
   return {
     ...rest,
-    copies: [kept, { node: place, id: copyId(random) }],
+    copies: [kept, { node: place, id: replicaId(random) }],
     current: [kept.node],
     ...(writer !== undefined && writer !== lost && { writer }),
   };

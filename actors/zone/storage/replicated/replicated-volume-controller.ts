@@ -6,20 +6,20 @@ import { isNodeSchedulable } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { watchAlways } from '../../../objects/store/resumable-watch.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
-import { COPIES_DUTY } from '../../../objects/storage/replica-decisions.ts';
+import { VOLUME_REPLICAS_DUTY } from '../../../objects/storage/replica-decisions.ts';
 import {
-  copiesAddress,
+  replicationAddress,
   isReplicated,
   makesClones,
   REPLICATED_PROVISIONER,
 } from '../../../objects/storage/replicated-volumes.ts';
-import { COPIES_PREFIX } from '../../../objects/storage/volume-replicas.ts';
+import { VOLUME_REPLICAS_PREFIX } from '../../../objects/storage/volume-replicas.ts';
 import type { Controller } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { CONTENT, getContent } from '../snapshots/snapshot-kinds.ts';
 import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
-import { keepSnapshot } from './snapshots.ts';
-import { keepVolume } from './volume-maintenance.ts';
+import { reconcileReplicatedSnapshot } from './snapshots.ts';
+import { maintainVolume } from './volume-maintenance.ts';
 import { isOpenClaim, provide } from './new-volume.ts';
 
 /**
@@ -67,15 +67,15 @@ function keysOf(
         const one = node as Stored<'Node'> | undefined;
         return one === undefined
           ? ''
-          : `${isNodeSchedulable(one)} ${copiesAddress(one)} ${makesClones(one)}`;
+          : `${isNodeSchedulable(one)} ${replicationAddress(one)} ${makesClones(one)}`;
       };
       return kind === 'Node' && said(object) === said(previous) ? [] : allKeys(view);
     }
   }
 }
 
-export const copiesController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
-  name: COPIES_DUTY,
+export const replicatedVolumeController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
+  name: VOLUME_REPLICAS_DUTY,
   writes: {
     PersistentVolume: ['create', 'update', 'delete'],
     PersistentVolumeClaim: ['update-status'],
@@ -85,10 +85,10 @@ export const copiesController = (store: Pick<Store, 'view' | 'watch'>): Controll
   kinds: ['PersistentVolumeClaim', 'PersistentVolume', 'StorageClass', 'Node', CONTENT],
   keysOf,
   watchRecords: (view, concerned) =>
-    watchAlways(store, COPIES_PREFIX, prefixEnd(COPIES_PREFIX), {
+    watchAlways(store, VOLUME_REPLICAS_PREFIX, prefixEnd(VOLUME_REPLICAS_PREFIX), {
       events: (events) =>
         concerned([
-          ...events.map(({ kv }) => workKey('', kv.key.slice(COPIES_PREFIX.length))),
+          ...events.map(({ kv }) => workKey('', kv.key.slice(VOLUME_REPLICAS_PREFIX.length))),
           ...snapshots(view).map(({ metadata }) => snapshotKey(metadata?.name)),
         ]),
       skipped: () => concerned(allKeys(view)),
@@ -103,10 +103,10 @@ export const copiesController = (store: Pick<Store, 'view' | 'watch'>): Controll
     if (name.startsWith(SNAPSHOT_MARK)) {
       const content = getContent(view, name.slice(SNAPSHOT_MARK.length));
       const isOurs = content?.spec.driver === REPLICATED_PROVISIONER;
-      return isOurs ? keepSnapshot(view, store.view, content, moment) : NO_PLAN;
+      return isOurs ? reconcileReplicatedSnapshot(view, store.view, content, moment) : NO_PLAN;
     }
     const volume = view.get('PersistentVolume', '', name);
     if (volume === undefined || !isReplicated(volume)) return NO_PLAN;
-    return keepVolume(view, store.view, volume, moment);
+    return maintainVolume(view, store.view, volume, moment);
   },
 });

@@ -6,31 +6,31 @@ import { timestamp } from '../../../kinds/meta/meta.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import {
-  copiesKey,
-  readCopies,
+  volumeReplicasKey,
+  readVolumeReplicas,
   SNAPSHOT_PREFIX,
-  unchangedCopies,
+  unchangedVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
 import type { Moment, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
 import { CONTENT } from '../snapshots/snapshot-kinds.ts';
 import type { SnapshotContent } from '../snapshots/snapshot-kinds.ts';
-import { copyPlaces } from './replica-placement.ts';
+import { replicaCandidates } from './replica-placement.ts';
 import { dataOf, isBeingCopied } from './data-source.ts';
 import { recording, replaceLost } from './replica-replacement.ts';
 import { newRecord } from './new-record.ts';
 
 /** Changes of machines and disks do not trigger the snapshot's reconciliation. */
-const LOOK_AGAIN_MS = 60_000;
+const RETRY_MS = 60_000;
 
-export function keepSnapshot(
+export function reconcileReplicatedSnapshot(
   view: ObjectView,
   records: StoreView,
   content: SnapshotContent,
   moment: Moment,
 ): Plan {
   const name = content.status?.snapshotHandle ?? `${SNAPSHOT_PREFIX}${content.metadata?.uid}`;
-  const read = readCopies(records, name);
+  const read = readVolumeReplicas(records, name);
   if (isEnding(content)) {
     // Each change of a record triggers another reconciliation.
     if (isBeingCopied(records, name)) return NO_PLAN;
@@ -39,8 +39,8 @@ export function keepSnapshot(
       metadata: { ...content.metadata, finalizers: [] },
     };
     const also = read && {
-      compare: [unchangedCopies(name, read)],
-      success: [{ type: 'delete', key: copiesKey(name) } as const],
+      compare: [unchangedVolumeReplicas(name, read)],
+      success: [{ type: 'delete', key: volumeReplicasKey(name) } as const],
     };
     return { writes: [{ type: 'delete', kind: CONTENT, object }], also };
   }
@@ -76,12 +76,12 @@ function begin(
     ...(content.status?.error?.message === message
       ? NO_PLAN
       : say(content, { readyToUse: false, error: { message, time: timestamp(nowMs) } })),
-    requeueAfterMs: LOOK_AGAIN_MS,
+    requeueAfterMs: RETRY_MS,
   });
   if (typeof data === 'string') return refuse(data);
   const { sizeBytes, nodes } = data;
   const first = nodes[0]!;
-  const places = copyPlaces(view, records, sizeBytes, first);
+  const places = replicaCandidates(view, records, sizeBytes, first);
   const [other] = places.nodes;
   if (other === undefined) return refuse(`a snapshot needs two machines. ${places.others}`);
   const also = newRecord(view, records, { name, sizeBytes, nodes: [first, other], data }, random);

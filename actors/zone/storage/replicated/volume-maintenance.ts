@@ -11,16 +11,19 @@ import { deletionOf, finalizersOf, isEnding } from '../../../objects/finalizers.
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import {
   affinityTo,
-  COPIES_FINALIZER,
-  COPIES_ON_KEY,
+  REPLICAS_FINALIZER,
+  REPLICAS_ON_KEY,
   REPLICATED,
 } from '../../../objects/storage/replicated-volumes.ts';
 import {
-  copiesKey,
-  readCopies,
-  unchangedCopies,
+  volumeReplicasKey,
+  readVolumeReplicas,
+  unchangedVolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
-import type { ReadCopies, VolumeCopies } from '../../../objects/storage/volume-replicas.ts';
+import type {
+  ReadVolumeReplicas,
+  VolumeReplicas,
+} from '../../../objects/storage/volume-replicas.ts';
 import { isBoundTo, VOLUME_PROTECTION } from '../../../objects/storage/volume-claims.ts';
 import type { Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN } from '../../duties/controller.ts';
@@ -34,14 +37,14 @@ type StorageVolume = Stored<'PersistentVolume'>;
 /** How often a deletion that waits for a clone is retried. A machine makes the clone as soon as it is there. */
 const COPYING_MS = 2_000;
 
-export function keepVolume(
+export function maintainVolume(
   view: ObjectView,
   records: StoreView,
   volume: StorageVolume,
   moment: Moment,
 ): Plan {
   const { name = '' } = volume.metadata ?? {};
-  const read = readCopies(records, name);
+  const read = readVolumeReplicas(records, name);
   const ref = volume.spec?.claimRef;
   const found = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
   const claim = found !== undefined && isBoundTo(volume, found) ? found : undefined;
@@ -50,23 +53,27 @@ export function keepVolume(
   if (claim === undefined && isToGo) {
     return !keepsData && isBeingCopied(records, name)
       ? { ...NO_PLAN, requeueAfterMs: COPYING_MS }
-      : letGo(volume, keepsData ? undefined : read, moment);
+      : releaseVolume(volume, keepsData ? undefined : read, moment);
   }
   if (read === undefined) return NO_PLAN;
   const { copies: placed, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
   const before = { copies: placed, volume };
   const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
   const { copies } = grown ?? before;
-  const told = tell(view, { volume, claim }, grown ?? { ...before, claim }, moment.nowMs);
+  const told = reportLocation(view, { volume, claim }, grown ?? { ...before, claim }, moment.nowMs);
   const notes = [...(grown?.notes ?? []), ...(told.notes ?? [])];
   return { ...told, notes, also: recording(name, read, copies), requeueAfterMs };
 }
 
 /** The machines delete their replicas once the record is gone. */
-function letGo(volume: StorageVolume, read: ReadCopies | undefined, { nowMs }: Moment): Plan {
-  if (!finalizersOf(volume).includes(COPIES_FINALIZER)) return NO_PLAN;
+function releaseVolume(
+  volume: StorageVolume,
+  read: ReadVolumeReplicas | undefined,
+  { nowMs }: Moment,
+): Plan {
+  if (!finalizersOf(volume).includes(REPLICAS_FINALIZER)) return NO_PLAN;
   const finalizers = finalizersOf(volume).filter(
-    (one) => one !== COPIES_FINALIZER && one !== VOLUME_PROTECTION,
+    (one) => one !== REPLICAS_FINALIZER && one !== VOLUME_PROTECTION,
   );
   const object = { ...volume, metadata: { ...volume.metadata, finalizers } };
   const name = volume.metadata?.name ?? '';
@@ -76,26 +83,26 @@ function letGo(volume: StorageVolume, read: ReadCopies | undefined, { nowMs }: M
       read === undefined
         ? undefined
         : {
-            compare: [unchangedCopies(name, read)],
-            success: [{ type: 'delete', key: copiesKey(name) }],
+            compare: [unchangedVolumeReplicas(name, read)],
+            success: [{ type: 'delete', key: volumeReplicasKey(name) }],
           },
   };
 }
 
-interface Told {
+interface LocationReport {
   readonly volume: StorageVolume;
   readonly claim: Claim | undefined;
 }
 
 /** Records in the volume and the claim where the data is, so that pods are scheduled there. */
-function tell(
+function reportLocation(
   view: ObjectView,
-  before: Told,
-  { volume, claim, copies }: Told & { readonly copies: VolumeCopies },
+  before: LocationReport,
+  { volume, claim, copies }: LocationReport & { readonly copies: VolumeReplicas },
   nowMs: number,
 ): Plan {
   const nodes = copies.copies.map(({ node }) => node);
-  const annotations = { ...volume.metadata?.annotations, [COPIES_ON_KEY]: nodes.join() };
+  const annotations = { ...volume.metadata?.annotations, [REPLICAS_ON_KEY]: nodes.join() };
   const nodeAffinity = affinityTo(copies.current);
   const next: StorageVolume = {
     ...volume,
@@ -105,7 +112,8 @@ function tell(
   const writes: ObjectWrite[] = sameValue(next, before.volume)
     ? []
     : [{ type: 'update', kind: 'PersistentVolume', object: next }];
-  const said = claim?.status?.phase === 'Bound' ? sayWhere(view, claim, copies, nowMs) : undefined;
+  const said =
+    claim?.status?.phase === 'Bound' ? withLocation(view, claim, copies, nowMs) : undefined;
   const object = said?.claim ?? claim;
   if (object !== undefined && object !== before.claim) {
     writes.push({ type: 'update', kind: 'PersistentVolumeClaim', object });
@@ -114,10 +122,10 @@ function tell(
 }
 
 /** Undefined if the claim says so already. */
-function sayWhere(
+function withLocation(
   view: ObjectView,
   claim: Claim,
-  copies: VolumeCopies,
+  copies: VolumeReplicas,
   nowMs: number,
 ): { readonly claim: Claim; readonly note: Note } | undefined {
   const condition = conditionOf(view, copies);
@@ -132,7 +140,7 @@ function sayWhere(
   };
 }
 
-function conditionOf(view: ObjectView, { copies, current }: VolumeCopies) {
+function conditionOf(view: ObjectView, { copies, current }: VolumeReplicas) {
   const behind = copies.find(({ node }) => !current.includes(node))?.node;
   if (behind === undefined) {
     const message = `the data is on ${current.join(' and ')}`;

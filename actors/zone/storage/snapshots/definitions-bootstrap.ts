@@ -3,14 +3,17 @@
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import type { Controller } from '../../duties/controller.ts';
-import { definitionsFounder } from '../../duties/definitions-bootstrap.ts';
-import { foundingRule } from '../../duties/bootstrap-controller.ts';
+import { definitionsBootstrapController } from '../../duties/definitions-bootstrap.ts';
+import { bootstrapRule } from '../../duties/bootstrap-controller.ts';
 import { SNAPSHOT_DEFINITIONS } from './definitions.generated.ts';
 
 const DUTY = 'snapshot-definitions';
 const PREFIX = '/skein/snapshots/';
 
-export const snapshotRule: RecordRule = foundingRule({ duty: DUTY, key: PREFIX });
+export const snapshotRule: RecordRule = bootstrapRule({ duty: DUTY, key: PREFIX });
 
 export const snapshotDefinitions = (records: Pick<StoreView, 'get'>): Controller =>
-  definitionsFounder({ duty: DUTY, prefix: PREFIX, definitions: SNAPSHOT_DEFINITIONS }, records);
+  definitionsBootstrapController(
+    { duty: DUTY, prefix: PREFIX, definitions: SNAPSHOT_DEFINITIONS },
+    records,
+  );

@@ -7,7 +7,7 @@ import { localApiServices } from '../../../../actors/api/aggregation/local-api-s
 import { mergedCatalog } from '../../../../actors/api/aggregation/merged-catalog.ts';
 import type { GroupVersion } from '../../../../actors/api/discovery/catalog.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import type { AskService } from '../../../../actors/objects/routing/services/service-client.ts';
+import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createTestClock, settle } from '../api-fixture.ts';
@@ -43,7 +43,7 @@ const setUp = () => {
   const clock = createTestClock();
   const asked: string[] = [];
   const away = new Set<string>();
-  const ask: AskService = async ({ path, service }) => {
+  const ask: CallService = async ({ path, service }) => {
     asked.push(path);
     if (away.has(service.name)) return failed(new SkeinError('unavailable', 'gone'));
     const document = '/openapi/v3/apis/birds.example/v1';

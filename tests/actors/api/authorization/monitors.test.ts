@@ -1,7 +1,7 @@
 // Who may have peers send requests to the pods of other namespaces, by a PodMonitor or ServiceMonitor.
 
 import assert from 'node:assert/strict';
-import { createUserJudge } from '../../../../actors/api/authorization/user-writes.ts';
+import { createUserWriteGuard } from '../../../../actors/api/authorization/user-writes.ts';
 import type { ProposedObject } from '../../../../actors/objects/store/proposed-writes.ts';
 import { createDefiningFixture, version } from '../definition-fixture.ts';
 import { as } from '../api-fixture.ts';
@@ -78,7 +78,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
 
     it('is judged by the leader too', async () => {
       const { authorization, objects } = (await world()).options;
-      const { refuseWrite } = createUserJudge(authorization, objects.view.kinds);
+      const { refuseWrite } = createUserWriteGuard(authorization, objects.view.kinds);
       const place = { namespace: 'default', name: 'all' };
       const deed = { verb: 'create', group: GROUP, resource: plural, subresource: '', ...place };
       const written: ProposedObject = {

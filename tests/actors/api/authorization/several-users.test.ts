@@ -1,7 +1,7 @@
 // Several users at one gateway: what they may, what they may grant, whom they may act as, what they are told.
 
 import assert from 'node:assert/strict';
-import { createGateway } from '../../../../actors/api/api-server.ts';
+import { createApiHandler } from '../../../../actors/api/api-server.ts';
 import { bodyOf } from '../../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
 import type { Fixture } from '../api-fixture.ts';
@@ -217,7 +217,7 @@ describe('a peer whose roles are old', () => {
     const { options } = await withBob();
     const authorize = () => ({ allowed: true, reason: '' });
     const authorization = { ...options.authorization, authorize };
-    const behind = createGateway({ ...options, authorization });
+    const behind = createApiHandler({ ...options, authorization });
     const body = { metadata: { name: 'c' }, data: {} };
     const path = `/api/v1${HOME}/configmaps`;
     const answer = await behind.handle(request('POST', path, body, as('carol')));

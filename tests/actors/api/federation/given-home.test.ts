@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../actors/objects/federation/charter.ts';
-import { givenKey } from '../../../../actors/objects/federation/home-zone.ts';
+import { handoverKey } from '../../../../actors/objects/federation/home-zone.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createFixture, pod } from '../api-fixture.ts';
 
@@ -35,7 +35,7 @@ describe('a shared namespace', () => {
 
     const held = store.hold();
     const underWay = create('b');
-    put(givenKey, JSON.stringify({ version: 1, namespaces: ['shop'] }));
+    put(handoverKey, JSON.stringify({ version: 1, namespaces: ['shop'] }));
     held.release();
     assert.match(
       await underWay,

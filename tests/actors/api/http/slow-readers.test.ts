@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
-import { createSendingRoom } from '../../../../actors/api/http/send-budget.ts';
+import { createSendBudget } from '../../../../actors/api/http/send-budget.ts';
 import type { HttpsFixture } from './https-fixture.ts';
 import { createHttpsFixture, realClock } from './https-fixture.ts';
 
@@ -48,7 +48,7 @@ describe('slow readers of a long list', () => {
   });
 
   it('have less waiting for each the more they are', () => {
-    const room = createSendingRoom(400 * MEBIBYTE);
+    const room = createSendBudget(400 * MEBIBYTE);
     const shares = Array.from({ length: 40 }, () => {
       room.enterAnswer();
       return room.answerBytes();

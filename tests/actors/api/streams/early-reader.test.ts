@@ -5,7 +5,7 @@ import { EventEmitter } from 'node:events';
 import type { WebSocket } from 'ws';
 import {
   mayBeHasty,
-  PONG_WAIT_MS,
+  PONG_TIMEOUT_MS,
   SETTLING_MS,
   untilSettled,
 } from '../../../../actors/api/streams/early-reader.ts';
@@ -42,7 +42,7 @@ describe('a client that may read before it is ready', () => {
 
   it('is given its time from its answer to a ping, however late that comes', async () => {
     const { clock, socket, seen } = wait();
-    await clock.advance(PONG_WAIT_MS - 1);
+    await clock.advance(PONG_TIMEOUT_MS - 1);
     socket.emit('pong');
     await clock.advance(SETTLING_MS - 1);
     assert.deepEqual(seen, ['ping']);
@@ -53,7 +53,7 @@ describe('a client that may read before it is ready', () => {
 
   it('is not waited for without end', async () => {
     const { clock, seen } = wait();
-    await clock.advance(PONG_WAIT_MS);
+    await clock.advance(PONG_TIMEOUT_MS);
     assert.deepEqual(seen, ['ping', 'settled']);
   });
 

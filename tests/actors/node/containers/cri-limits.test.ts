@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { ContainerStatus } from '../../../../actors/node/containers/driver/container-driver.ts';
-import { createPodGroups } from '../../../../actors/node/containers/cri/pod-groups.ts';
+import { createPodCgroups } from '../../../../actors/node/containers/cri/pod-groups.ts';
 import type { CriClient } from '../../../../actors/node/containers/cri/cri-client.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode } from '../../../../runtime/index.ts';
@@ -26,7 +26,7 @@ describe('the control group of a pod', () => {
         ? failed(new SkeinError(otherwise, `no ${name}`))
         : ok(answers[name]);
     const client = { call } as unknown as CriClient;
-    const name = await createPodGroups(client).name('/skein/podu-1');
+    const name = await createPodCgroups(client).name('/skein/podu-1');
     return name.ok ? name.value : name.error.code;
   };
 

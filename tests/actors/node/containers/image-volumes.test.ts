@@ -5,7 +5,7 @@ import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
 import { imageSourceOf, podImages } from '../../../../actors/kinds/pod/pod-images.ts';
 import { defaulted } from '../../../../actors/kinds/write-preparation.ts';
 import { imageMounter } from '../../../../actors/node/containers/cri/image-mounts.ts';
-import { mountWords } from '../../../../actors/node/containers/cri/snapshot-mount.ts';
+import { mountArguments } from '../../../../actors/node/containers/cri/snapshot-mount.ts';
 import { scriptedPod } from './scripted-pod.ts';
 
 const volume = (name: string, reference: string, pullPolicy?: string): Volume =>
@@ -107,7 +107,7 @@ describe('the mount of a snapshot', () => {
   const overlay = (count: number) => {
     const layers = Array.from({ length: count }, (_, i) => `${SNAPSHOTS}/${10_000 + i}/fs`);
     const options = ['index=off', `lowerdir=${layers.join(':')}`];
-    return mountWords([{ type: 'overlay', source: 'overlay', options }]);
+    return mountArguments([{ type: 'overlay', source: 'overlay', options }]);
   };
 
   it('names its layers briefly, and refuses more than the kernel would read', () => {

@@ -7,7 +7,10 @@ import { text } from 'node:stream/consumers';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { ContainerStatus } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { ProcessIdentity } from '../../../../actors/node/containers/keeper/keeper-protocol.ts';
-import { FUSE_RECORD, KEEPER_CONFIG } from '../../../../actors/node/containers/keeper/pod-files.ts';
+import {
+  WATCHDOG_RECORD,
+  KEEPER_CONFIG,
+} from '../../../../actors/node/containers/keeper/pod-files.ts';
 import { isAlive } from '../../../../actors/node/containers/keeper/process-identity.ts';
 import { readRecord } from '../../../../actors/node/containers/keeper/record-file.ts';
 import { markedProcesses } from '../../../../actors/node/containers/keeper/stray-processes.ts';
@@ -38,7 +41,7 @@ describe('a keeper that is killed', function () {
 
   const inPod = (...names: string[]): string => join(harness.podPath(pod.uid), ...names);
   const keeper = (): ProcessIdentity | undefined => findKeeper(inPod()).living;
-  const fuse = (): ProcessIdentity => readRecord(inPod(FUSE_RECORD)) as ProcessIdentity;
+  const fuse = (): ProcessIdentity => readRecord(inPod(WATCHDOG_RECORD)) as ProcessIdentity;
   const processes = (): readonly number[] => markedProcesses(`${pod.uid}/`);
   const until = (holds: () => boolean): Promise<void> => harness.until(async () => holds());
   const status = async (): Promise<ContainerStatus> =>

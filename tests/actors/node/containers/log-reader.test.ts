@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { rotateLog } from '../../../../actors/node/containers/cri/log-rotation.ts';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
-import { moveAside } from '../../../../actors/objects/logs/rotated-files.ts';
+import { rotateFiles } from '../../../../actors/objects/logs/rotated-files.ts';
 import { readLogLines } from '../../../../actors/node/containers/streams/log-reader.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { openFilesIn } from './pod-streams-suite.ts';
@@ -59,7 +59,7 @@ describe('a log that is rotated', () => {
           for (let i = 1; i < FILES; i++) {
             appendFileSync(log, `line ${i}\n`);
             await turns(apart);
-            moveAside(log, FILES);
+            rotateFiles(log, FILES);
             await turns(gap);
           }
           appendFileSync(log, `line ${FILES}\n`);
@@ -88,7 +88,7 @@ describe('a log that is rotated', () => {
     // Asked after the first read of a file.
     const isEnded = (): boolean => {
       appendFileSync(path, 'line 2\n');
-      moveAside(path, FILES);
+      rotateFiles(path, FILES);
       appendFileSync(path, 'line 3\n');
       return false;
     };
@@ -103,10 +103,10 @@ describe('a log that is rotated', () => {
   it('shows its last lines across files, also while the newest is missing', async () => {
     for (let i = 1; i <= FILES; i++) {
       appendFileSync(path, `line ${i}\n`);
-      if (i % 5 === 0) moveAside(path, FILES);
+      if (i % 5 === 0) rotateFiles(path, FILES);
     }
     assert.deepEqual(await read(path, 4, undefined), linesFrom(FILES - 3));
-    moveAside(path, FILES);
+    rotateFiles(path, FILES);
     assert.deepEqual(await read(path, 4, undefined), linesFrom(FILES - 3));
     assert.deepEqual(await read(path, 100, undefined), linesFrom(1));
     assert.deepEqual(await read(path, 0, undefined), []);
@@ -115,7 +115,7 @@ describe('a log that is rotated', () => {
   it('keeps as many files as it may, the newest included', () => {
     for (let i = 1; i <= FILES; i++) {
       appendFileSync(path, `line ${i}\n`);
-      if (i < FILES) moveAside(path, 3);
+      if (i < FILES) rotateFiles(path, 3);
     }
     assert.deepEqual(readdirSync(directory).sort(), ['x.log', 'x.log.000010', 'x.log.000011']);
   });

@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { sendUnaryData, ServerUnaryCall } from '@grpc/grpc-js';
 import { createNodeProber } from '../../../../actors/node/containers/pod/node-prober.ts';
-import type { LookOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
+import type { ProbeOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { ProbeTarget } from '../../../../actors/node/containers/pod/prober.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 
@@ -20,7 +20,7 @@ const HOST = '127.0.0.1';
 const prober = createNodeProber({
   exec: async () => failed(new SkeinError('unsupported', 'not here')),
 });
-const look = (target: ProbeTarget): Promise<LookOutcome> =>
+const look = (target: ProbeTarget): Promise<ProbeOutcome> =>
   prober.look(target, new AbortController().signal);
 
 describe('probes by http', () => {
@@ -33,7 +33,7 @@ describe('probes by http', () => {
     server.listen(0, HOST);
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const ask = (path: string, more: Partial<ProbeTarget> = {}): Promise<LookOutcome> => {
+    const ask = (path: string, more: Partial<ProbeTarget> = {}): Promise<ProbeOutcome> => {
       const headers = [
         ['Host', 'shop.example'],
         ['X-Two', 'a'],
@@ -104,7 +104,8 @@ describe('redirects of a probe by http', () => {
     const { port, server, seen } = await serve();
     const headers = [['Host', 'shop.example']] as const;
     const target = { type: 'http', isTls: false, host: HOST, port, headers } as const;
-    const ask = (path: string): Promise<LookOutcome> => look({ ...target, path, timeoutMs: 5_000 });
+    const ask = (path: string): Promise<ProbeOutcome> =>
+      look({ ...target, path, timeoutMs: 5_000 });
     assert.equal(await ask(to('/well')), undefined);
     assert.deepEqual(seen, [`shop.example ${to('/well')}`, 'shop.example /well']);
     assert.equal(
@@ -117,7 +118,8 @@ describe('redirects of a probe by http', () => {
   it('to another host, or to none, are a success that people hear of', async () => {
     const { port, server, seen } = await serve();
     const target = { type: 'http', isTls: false, host: HOST, port, headers: [] } as const;
-    const ask = (path: string): Promise<LookOutcome> => look({ ...target, path, timeoutMs: 5_000 });
+    const ask = (path: string): Promise<ProbeOutcome> =>
+      look({ ...target, path, timeoutMs: 5_000 });
     const warning = 'Probe terminated redirects, Response body: moved';
     assert.deepEqual(await ask(to('http://other.example/ill')), { warning });
     assert.deepEqual(await ask('/moved'), { warning });

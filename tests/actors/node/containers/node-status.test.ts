@@ -5,7 +5,7 @@ import { describe, it } from 'mocha';
 import type { NodeSystemInfo } from 'kubernetes-types/core/v1.d.ts';
 import type { HeldImage, ImageStore } from '../../../../actors/objects/images/image-store.ts';
 import {
-  ENGINE_AWAY,
+  ENGINE_UNAVAILABLE_TAINT,
   reportedNode,
 } from '../../../../actors/node/containers/node-status/node-report.ts';
 import { nodeStatusActor } from '../../../../actors/node/containers/node-status/node-status-actor.ts';
@@ -126,10 +126,12 @@ describe('the status of a node', () => {
     assert.equal(node().status?.images?.length, 2);
 
     const awayTaints = (): readonly string[] =>
-      (node().spec?.taints ?? []).map(({ key }) => key).filter((key) => key === ENGINE_AWAY);
+      (node().spec?.taints ?? [])
+        .map(({ key }) => key)
+        .filter((key) => key === ENGINE_UNAVAILABLE_TAINT);
     isAway = true;
     await pass(20_000);
-    assert.deepEqual(awayTaints(), [ENGINE_AWAY], 'new pods go elsewhere');
+    assert.deepEqual(awayTaints(), [ENGINE_UNAVAILABLE_TAINT], 'new pods go elsewhere');
     isAway = false;
     await pass(20_000);
     assert.deepEqual(awayTaints(), []);

@@ -10,7 +10,7 @@ import type {
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
 import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
-import type { LookOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
+import type { ProbeOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import { isAtRest, isInitialized } from '../../../../actors/node/containers/pod/pod-state.ts';
 import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.ts';
@@ -227,7 +227,7 @@ function live(
   return { lives, counts };
 }
 
-const LOOKS: readonly LookOutcome[] = [undefined, 'm', { warning: 'w' }, { unknown: 'u' }];
+const LOOKS: readonly ProbeOutcome[] = [undefined, 'm', { warning: 'w' }, { unknown: 'u' }];
 
 describe('the life of a pod', () => {
   const shapes = fc.record({

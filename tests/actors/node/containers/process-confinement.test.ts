@@ -10,7 +10,7 @@ import type {
   ContainerSecurity,
 } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { ContainerExit } from '../../../../actors/node/containers/driver/container-driver.ts';
-import { makeGroup, removeGroup } from '../../../../actors/node/containers/keeper/cgroup.ts';
+import { makeCgroup, deleteCgroup } from '../../../../actors/node/containers/keeper/cgroup.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
 import { rightsOf } from '../../../../actors/node/containers/process/process-rights.ts';
 import { needsLinux, needsRoot, skipBecause } from '../../../skip-because.ts';
@@ -56,7 +56,7 @@ describe('rights of a process', () => {
 /** Makes the control group that holds a test's pod, and skips the test where there are none. */
 function makeTrial(context: Context, memoryLimitBytes: number): void {
   try {
-    makeGroup(TRIAL, { memoryLimitBytes });
+    makeCgroup(TRIAL, { memoryLimitBytes });
   } catch (error) {
     skipBecause(context, 'control groups', (error as Error).message);
   }
@@ -175,7 +175,7 @@ describe('a confined process', function () {
       assert.equal(Number(readFileSync(file, 'utf8')), memoryLimitBytes);
     }
     valueOf(await driver.removePod(base.uid));
-    removeGroup(TRIAL);
+    deleteCgroup(TRIAL);
   });
 
   it('says OOMKilled when it used more memory than it may, and leaves no group behind', async function () {
@@ -188,6 +188,6 @@ describe('a confined process', function () {
     for (const tree of ['', '/memory', '/cpu', '/pids']) {
       assert.ok(!existsSync(`/sys/fs/cgroup${tree}${parent}`), `nothing is left in ${tree}`);
     }
-    removeGroup(TRIAL);
+    deleteCgroup(TRIAL);
   });
 });

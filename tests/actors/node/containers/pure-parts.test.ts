@@ -11,7 +11,11 @@ import {
   parseCriLine,
 } from '../../../../actors/objects/logs/cri-log.ts';
 import { createLogOutput } from '../../../../actors/node/containers/streams/log-output.ts';
-import { afterLook, beginProbe, look } from '../../../../actors/node/containers/pod/probe-state.ts';
+import {
+  afterProbe,
+  beginProbe,
+  markProbing,
+} from '../../../../actors/node/containers/pod/probe-state.ts';
 import {
   formatAddress,
   nextFreeAddress,
@@ -104,13 +108,13 @@ describe('a probe', () => {
   it('looks first after its delay and then every period', () => {
     const begun = beginProbe(probe, 1_000);
     assert.equal(begun.nextAtMs, 4_000);
-    assert.equal(afterLook(look(begun), probe, undefined, 4_100).nextAtMs, 6_100);
+    assert.equal(afterProbe(markProbing(begun), probe, undefined, 4_100).nextAtMs, 6_100);
   });
 
   it('learns nothing where nobody could look, such as while the engine is away', () => {
     let state = beginProbe({ failureThreshold: 1 }, 0);
-    state = afterLook(look(state), {}, undefined, 1);
-    const after = afterLook(look(state), { failureThreshold: 1 }, { unknown: 'away' }, 2);
+    state = afterProbe(markProbing(state), {}, undefined, 1);
+    const after = afterProbe(markProbing(state), { failureThreshold: 1 }, { unknown: 'away' }, 2);
     assert.deepEqual(after, { ...state, nextAtMs: 10_002 });
   });
 
@@ -120,7 +124,7 @@ describe('a probe', () => {
         let state = beginProbe(probe, 0);
         let verdict = 'unknown';
         outcomes.forEach((isSuccess, i) => {
-          state = afterLook(look(state), probe, isSuccess ? undefined : 'no', i);
+          state = afterProbe(markProbing(state), probe, isSuccess ? undefined : 'no', i);
           const lastOf = (count: number): readonly boolean[] =>
             outcomes.slice(0, i + 1).slice(-count);
           if (lastOf(2).length === 2 && lastOf(2).every(Boolean)) verdict = 'success';

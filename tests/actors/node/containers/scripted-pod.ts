@@ -14,8 +14,8 @@ import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.t
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import {
-  newsOfAction,
-  newsOfEvent,
+  messagesOfAction,
+  messagesOfEvent,
 } from '../../../../actors/node/containers/pod/event-messages.ts';
 import { derivePodStatus } from '../../../../actors/node/containers/pod-status/pod-status-derivation.ts';
 
@@ -80,7 +80,7 @@ export function scriptedPod(
   const events: PodEvent[] = [];
   let life = beginLife(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
 
-  const say = (said: ReturnType<typeof newsOfEvent>): void =>
+  const say = (said: ReturnType<typeof messagesOfEvent>): void =>
     void news.push(...said.map(({ reason, message }) => `${reason}: ${message}`));
   const exited = (status: ContainerStatus, exitCode: number, reason: string): PodEvent => {
     running.delete(status.id);
@@ -145,14 +145,14 @@ export function scriptedPod(
     for (let i = 0; i < STEPS_MOST; i++) {
       const event = events.shift();
       if (event !== undefined) {
-        say(newsOfEvent(pod, life, event));
+        say(messagesOfEvent(pod, life, event));
         life = afterEvent(pod, life, event, nowMs);
       }
       const decision = decide(pod, life, nowMs);
       life = decision.life;
       for (const action of decision.actions) {
         if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
-          say(newsOfAction(action));
+          say(messagesOfAction(action));
         }
         if (action.type !== 'tell') asked.push(wordsOf(action));
         events.push(...answer(action));

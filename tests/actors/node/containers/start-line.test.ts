@@ -1,14 +1,14 @@
 // Hundreds of pods on one machine start a few at a time.
 
 import assert from 'node:assert/strict';
-import { createStartLine } from '../../../../actors/node/containers/pod/start-queue.ts';
+import { createStartQueue } from '../../../../actors/node/containers/pod/start-queue.ts';
 import { createSimulation } from '../../../../runtime/index.ts';
 
 describe('pods that start', () => {
   const pods = (count: number): string[] => Array.from({ length: count }, (_, i) => `pod-${i}`);
   const begin = () => {
     const simulation = createSimulation(1);
-    const line = createStartLine(simulation.peer('a').clock, 3);
+    const line = createStartQueue(simulation.peer('a').clock, 3);
     const begun = new Map<string, () => void>();
     const given: string[] = [];
     const enter = (uid: string): void =>

@@ -4,14 +4,14 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import { diagnose } from '../../../../actors/node/health/diagnosis.ts';
 import type {
   Examination,
-  Examined,
+  ExaminedPeer,
   ZoneExamination,
 } from '../../../../actors/node/health/examination.ts';
-import { accountOf, readAccount } from '../../../../actors/node/health/peer-report.ts';
+import { peerReportOf, readPeerReport } from '../../../../actors/node/health/peer-report.ts';
 import { DIAL_REASON } from '../../../../mesh/index.ts';
 import type { LinkReport, Member } from '../../../../mesh/index.ts';
 
-const peer = (id: string, given: Partial<Examined> = {}): Examined => ({
+const peer = (id: string, given: Partial<ExaminedPeer> = {}): ExaminedPeer => ({
   peer: id,
   name: `name-${id}`,
   version: '1.0.0',
@@ -29,7 +29,7 @@ const peer = (id: string, given: Partial<Examined> = {}): Examined => ({
 });
 
 const examination = (
-  peers: readonly Examined[],
+  peers: readonly ExaminedPeer[],
   given: Partial<Examination> = {},
 ): Examination => ({
   peers,
@@ -102,7 +102,7 @@ describe('a diagnosis', () => {
   });
 
   it('names a pair once, with both directions, their reasons and a remedy', () => {
-    const link = (to: string, reason: string): Examined['crooked'] => [
+    const link = (to: string, reason: string): ExaminedPeer['crooked'] => [
       { peer: to, path: 'relayed', via: 'b', reason, forMs: 60_000 },
     ];
     const found = examination([
@@ -119,7 +119,7 @@ describe('a diagnosis', () => {
   });
 
   it('notes a pair that is relayed by design, and names one without any link', () => {
-    const out = (to: string): Examined['crooked'] => [
+    const out = (to: string): ExaminedPeer['crooked'] => [
       { peer: to, path: 'relayed', via: 'b', reason: DIAL_REASON.noAddress, forMs: 60_000 },
     ];
     const [note] = diagnose(
@@ -201,7 +201,7 @@ describe('the account of a peer', () => {
     ...given,
   });
   const account = (links: readonly LinkReport[], dead: readonly string[] = []) =>
-    accountOf(
+    peerReportOf(
       {
         name: 'a',
         version: '1',
@@ -234,7 +234,7 @@ describe('the account of a peer', () => {
     ]);
     deepEqual([told.direct, told.relayed, told.datagrams, told.slowestMs], [3, 1, 1, 7]);
     deepEqual(told.noDatagrams, ['h']);
-    deepEqual(readAccount(JSON.parse(JSON.stringify(told))), told);
+    deepEqual(readPeerReport(JSON.parse(JSON.stringify(told))), told);
   });
 
   it('is bounded, whatever is wrong', () => {
@@ -244,13 +244,13 @@ describe('the account of a peer', () => {
     const told = account(links);
     equal(told.crooked.length, 64);
     equal(told.omitted, 436);
-    ok(readAccount(told) !== undefined);
+    ok(readPeerReport(told) !== undefined);
     ok(JSON.stringify(told).length < 80_000);
   });
 
   it('of another shape is none', () => {
-    equal(readAccount({ peer: 'a' }), undefined);
-    equal(readAccount({ ...account([]), name: 5 }), undefined);
+    equal(readPeerReport({ peer: 'a' }), undefined);
+    equal(readPeerReport({ ...account([]), name: 5 }), undefined);
   });
 
   it('names the machines that cannot mount what the zone has', () => {

@@ -9,7 +9,7 @@ import type { Examination } from '../../../../actors/node/health/examination.ts'
 import { machineSchema } from '../../../../actors/node/health/machine-survey.ts';
 import type { MachineSurvey } from '../../../../actors/node/health/machine-survey.ts';
 import { surveyMachine } from '../../../../actors/node/health/node-machine-survey.ts';
-import type { SurveyedPlace } from '../../../../actors/node/health/node-machine-survey.ts';
+import type { SurveyOptions } from '../../../../actors/node/health/node-machine-survey.ts';
 
 const socket = '/run/containerd/containerd.sock';
 
@@ -52,7 +52,7 @@ const findings = (
   });
 };
 
-const place = (directory: string): SurveyedPlace => ({
+const place = (directory: string): SurveyOptions => ({
   directory,
   sockets: [],
   ports: [],

@@ -1,7 +1,7 @@
 // What the doctor says of ways between pods.
 
 import assert from 'node:assert/strict';
-import { podWayCheck } from '../../../../actors/node/health/checks/pod-path-check.ts';
+import { podPathCheck } from '../../../../actors/node/health/checks/pod-path-check.ts';
 import type { Examination } from '../../../../actors/node/health/examination.ts';
 
 type Ways = readonly { node: string; link: string; isOpen: boolean; hasWire: boolean }[];
@@ -11,7 +11,7 @@ const findings = (ways: Readonly<Record<string, Ways>>): readonly string[] => {
     name,
     machine: { podWays: all.map((way) => ({ ...way, mtu: 1_420 })) },
   }));
-  return podWayCheck({ peers } as unknown as Examination).map(
+  return podPathCheck({ peers } as unknown as Examination).map(
     ({ severity, peers: both, remedy }) => `${severity} ${both.join()}: ${remedy}`,
   );
 };

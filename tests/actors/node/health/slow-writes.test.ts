@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { slowWriteCheck } from '../../../../actors/node/health/checks/disk-check.ts';
 import type { Examination } from '../../../../actors/node/health/examination.ts';
-import { accountOf, readAccount } from '../../../../actors/node/health/peer-report.ts';
+import { peerReportOf, readPeerReport } from '../../../../actors/node/health/peer-report.ts';
 import { replicaMetrics } from '../../../../actors/node/metrics/telemetry/peer/peer-metrics.ts';
 import type { StoreStatus } from '../../../../consensus/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
@@ -16,7 +16,9 @@ const statusWith = (hangingMs: number, recent: number): StoreStatus => ({
 function severities(status: StoreStatus): readonly string[] {
   const mesh = { self: 'a', links: () => [], member: () => undefined };
   const source = { name: 'a', version: '1', mesh, store: { status: () => status } };
-  const examination = { peers: [readAccount(accountOf(source, 0, 0))] } as unknown as Examination;
+  const examination = {
+    peers: [readPeerReport(peerReportOf(source, 0, 0))],
+  } as unknown as Examination;
   return slowWriteCheck(examination).map(({ severity }) => severity);
 }
 

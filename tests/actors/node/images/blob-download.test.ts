@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { beginArrival } from '../../../../actors/node/images/blob-download.ts';
+import { startDownload } from '../../../../actors/node/images/blob-download.ts';
 import type { BlobSource } from '../../../../actors/node/images/blob-download.ts';
 import type { BlobFile } from '../../../../actors/node/images/blob-files.ts';
 import type { OpenBlob } from '../../../../actors/objects/images/engine-content.ts';
@@ -71,7 +71,7 @@ describe('a blob that arrives', () => {
         return isLost ? nobody.open(offset) : weak.open(offset);
       },
     };
-    const arrival = beginArrival(DIGEST, memoryFile(), [nobody, dying, strong]);
+    const arrival = startDownload(DIGEST, memoryFile(), [nobody, dying, strong]);
     const [whole, rest] = await Promise.all([read(arrival.open(0)), read(arrival.open(HALF))]);
     assert.ok(whole.equals(WHOLE));
     assert.ok(rest.equals(WHOLE.subarray(HALF)));
@@ -80,7 +80,7 @@ describe('a blob that arrives', () => {
 
   it('goes on where an earlier run of this peer stopped', async () => {
     const source = sourceOf(WHOLE);
-    const arrival = beginArrival(DIGEST, memoryFile(WHOLE.subarray(0, HALF)), [source]);
+    const arrival = startDownload(DIGEST, memoryFile(WHOLE.subarray(0, HALF)), [source]);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
     assert.deepEqual(source.asked, [HALF]);
   });
@@ -88,7 +88,7 @@ describe('a blob that arrives', () => {
   it('is never given whole with wrong bytes, and comes from somebody else then', async () => {
     const wrong = Buffer.from(WHOLE);
     wrong[100] = 0;
-    const arrival = beginArrival(DIGEST, memoryFile(), [sourceOf(wrong), sourceOf(WHOLE)]);
+    const arrival = startDownload(DIGEST, memoryFile(), [sourceOf(wrong), sourceOf(WHOLE)]);
     await assert.rejects(read(arrival.open(0)), { code: 'corrupt' });
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
@@ -97,24 +97,24 @@ describe('a blob that arrives', () => {
     const wrong = Buffer.from(WHOLE);
     wrong[100] = 0;
     for (const next of [[nobody, sourceOf(WHOLE)], [nobody]]) {
-      const arrival = beginArrival(DIGEST, memoryFile(), [sourceOf(wrong), ...next]);
+      const arrival = startDownload(DIGEST, memoryFile(), [sourceOf(wrong), ...next]);
       await assert.rejects(read(arrival.open(0)), { code: 'corrupt' });
     }
   });
 
   it('comes whole from one source if what was there before is wrong', async () => {
-    const arrival = beginArrival(DIGEST, memoryFile(Buffer.alloc(HALF)), [sourceOf(WHOLE)]);
+    const arrival = startDownload(DIGEST, memoryFile(Buffer.alloc(HALF)), [sourceOf(WHOLE)]);
     await read(arrival.open(0)).catch(() => undefined);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
 
   it('needs nobody if an earlier run of this peer had all of it', async () => {
-    const arrival = beginArrival(DIGEST, memoryFile(WHOLE), [nobody]);
+    const arrival = startDownload(DIGEST, memoryFile(WHOLE), [nobody]);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
 
   it('says why when nobody has it', async () => {
-    const opened = await beginArrival(DIGEST, memoryFile(), [nobody]).open(0);
+    const opened = await startDownload(DIGEST, memoryFile(), [nobody]).open(0);
     assert.match(opened.ok ? '' : opened.error.message, /nobody: it is not here/);
   });
 });

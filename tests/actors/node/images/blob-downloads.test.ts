@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { createBlobArrivals } from '../../../../actors/node/images/blob-downloads.ts';
+import { createBlobDownloads } from '../../../../actors/node/images/blob-downloads.ts';
 import type { BlobSource } from '../../../../actors/node/images/blob-download.ts';
 import type { BlobFiles } from '../../../../actors/node/images/blob-files.ts';
 import { ok } from '../../../../runtime/index.ts';
@@ -34,7 +34,7 @@ describe('blobs on their way to a machine', () => {
   it('come once for all who ask, and go when nobody has asked for a minute', async () => {
     const clock = createTestClock();
     const files = filesWith('sha256:left');
-    const arrivals = createBlobArrivals(files, clock);
+    const arrivals = createBlobDownloads(files, clock);
     let asked = 0;
     const source: BlobSource = {
       name: 'a peer',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import {
-  askForBlob,
+  requestBlob,
   BLOB_PROTOCOL,
-  giveBlob,
+  serveBlob,
 } from '../../../../actors/node/images/blob-protocol.ts';
 import { ok } from '../../../../runtime/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
@@ -14,7 +14,7 @@ const question = { digest: `sha256:${'c'.repeat(64)}`, offset: 0 };
 describe('a peer that is asked for a blob', () => {
   const peers = () => {
     const meshes = createMemoryMeshes(['asking', 'giving']);
-    const ask = (clock: Clock) => askForBlob(meshes.get('asking')!, 'giving', question, clock);
+    const ask = (clock: Clock) => requestBlob(meshes.get('asking')!, 'giving', question, clock);
     return { giving: meshes.get('giving')!, ask };
   };
 
@@ -25,7 +25,7 @@ describe('a peer that is asked for a blob', () => {
       throw new Error('no space left on device');
     };
     giving.handleStream(BLOB_PROTOCOL, (_peer, header, stream) => {
-      void giveBlob(stream, header, look, clock);
+      void serveBlob(stream, header, look, clock);
     });
     const given = await ask(clock);
     assert.match(given.ok ? '' : given.error.message, /no space left/);
@@ -45,7 +45,7 @@ describe('a peer that is asked for a blob', () => {
       await new Promise(() => undefined);
     };
     giving.handleStream(BLOB_PROTOCOL, (_peer, header, stream) => {
-      void giveBlob(stream, header, async () => ok({ sizeBytes: 9, bytes: stuck() }), clock);
+      void serveBlob(stream, header, async () => ok({ sizeBytes: 9, bytes: stuck() }), clock);
     });
     const begun = await ask(clock);
     assert.ok(begun.ok);

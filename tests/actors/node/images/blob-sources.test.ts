@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { blobOrder } from '../../../../actors/node/images/blob-sources.ts';
-import type { BlobWish } from '../../../../actors/node/images/blob-sources.ts';
+import type { BlobSourceInputs } from '../../../../actors/node/images/blob-sources.ts';
 
 const peers = Array.from({ length: 10 }, (_, index) => `peer-${index}`);
-const wish = (change: Partial<BlobWish>): BlobWish => ({
+const wish = (change: Partial<BlobSourceInputs>): BlobSourceInputs => ({
   digest: 'sha256:1',
   self: 'peer-0',
   peers,

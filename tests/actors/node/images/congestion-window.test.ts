@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { createYieldingWindow } from '../../../../actors/node/images/congestion-window.ts';
+import { createCongestionWindow } from '../../../../actors/node/images/congestion-window.ts';
 
 const PIECE_MS = 10;
 
 /** A line that takes a piece each 10 ms, and 5 ms to the other side; answers what waits in its queue in the end. */
 function queueAfter(seconds: number): number {
-  const window = createYieldingWindow();
+  const window = createCongestionWindow();
   const sent: number[] = [];
   let freeMs = 0;
   for (let nowMs = 0; nowMs < seconds * 1_000; nowMs++) {
@@ -30,7 +30,7 @@ describe('a window that yields', () => {
   });
 
   it('opens where nothing slows down', () => {
-    const window = createYieldingWindow();
+    const window = createCongestionWindow();
     for (let i = 0; i < 100; i++) window.taken(1, i);
     assert.equal(window.pieces(), 64);
   });

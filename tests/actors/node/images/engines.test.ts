@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { createCriContainerDriver } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
-import { createDiskKeptBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
+import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-server.ts';
+import { openLoopbackImageServer } from '../../../../actors/node/images/loopback-image-server.ts';
 import { openImages } from '../../../../actors/node/images/open-images.ts';
 import type { SharedImages } from '../../../../actors/node/images/open-images.ts';
 import { imageSettingsKey } from '../../../../actors/objects/images/image-settings.ts';
@@ -74,8 +74,8 @@ describe('the images of two machines', function () {
         engine: driver.images!,
         mesh: meshes.get(peer)!,
         files: createDiskBlobFiles(join(directory, 'arriving')),
-        kept: createDiskKeptBlobs(join(directory, 'kept')),
-        openDoor: openLoopbackDoor,
+        kept: createDiskLoadedBlobs(join(directory, 'kept')),
+        openDoor: openLoopbackImageServer,
         registries: createHttpsRegistries(),
       });
       shared.push(images);

@@ -10,8 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-server.ts';
-import type { RegistryPlace } from '../../../../actors/node/images/registry.ts';
+import { openLoopbackImageServer } from '../../../../actors/node/images/loopback-image-server.ts';
+import type { RegistryLocation } from '../../../../actors/node/images/registry.ts';
 import { valueOf } from '../containers/driver-compliance.ts';
 
 const DIGEST = `sha256:${'b'.repeat(64)}`;
@@ -36,7 +36,7 @@ describe('a registry', () => {
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   };
   const registries = createHttpsRegistries();
-  const placeOf = (registry: string, ...before: readonly string[]): RegistryPlace => ({
+  const placeOf = (registry: string, ...before: readonly string[]): RegistryLocation => ({
     registry,
     repository: 'app',
     mirrors: [...before, registry].map((host) => `http://${host}`),
@@ -130,12 +130,12 @@ describe('the door for the engine', () => {
       yield Buffer.from('01234');
       throw new Error('the peer is gone');
     };
-    const door = await openLoopbackDoor(async ({ url }) => ({
+    const door = await openLoopbackImageServer(async ({ url }) => ({
       status: 200,
       headers: url === '/broken' ? { 'content-length': '10' } : {},
       bytes: url === '/broken' ? broken() : undefined,
     }));
-    const other = await openLoopbackDoor(async () => ({ status: 204, headers: {} }));
+    const other = await openLoopbackImageServer(async () => ({ status: 204, headers: {} }));
     try {
       await assert.rejects(fetch(`http://${door.address}/broken`).then((one) => one.text()));
       assert.equal((await fetch(`http://${door.address}/`)).status, 200);

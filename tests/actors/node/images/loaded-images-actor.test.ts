@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { keptImagesActor } from '../../../../actors/node/images/loaded-images-actor.ts';
-import type { KeptBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
+import { loadedImagesActor } from '../../../../actors/node/images/loaded-images-actor.ts';
+import type { LoadedBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
 import type { LoadedImage } from '../../../../actors/objects/images/loaded-images.ts';
 import {
   createActorSystem,
@@ -22,7 +22,7 @@ const imageOf = (name: string, digest: string): LoadedImage => ({
 });
 
 /** Believes every hash. */
-function memoryBlobs(whole: Set<string>): KeptBlobs {
+function memoryBlobs(whole: Set<string>): LoadedBlobs {
   return {
     size: async (digest) => (whole.has(digest) ? BYTES.length : undefined),
     begun: async () => 0,
@@ -54,7 +54,7 @@ describe('the keeper of loaded images', () => {
     const bytes = async function* () {
       yield BYTES;
     };
-    system.spawn('kept-images', keptImagesActor, {
+    system.spawn('kept-images', loadedImagesActor, {
       self: 'a',
       kept: memoryBlobs(whole),
       loaded: () => [imageOf('lost:1', LOST), imageOf('there:1', THERE)],

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { blobsOf } from '../../../../actors/node/images/image-loading.ts';
-import type { KeptBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
+import type { LoadedBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, readManifest } from '../../../../actors/node/images/manifest.ts';
-import { onePiece } from '../../../../actors/objects/images/engine-content.ts';
+import { singleChunk } from '../../../../actors/objects/images/engine-content.ts';
 import { ok } from '../../../../runtime/index.ts';
 
-const read = (text: string): Promise<Buffer> => readManifest(onePiece(Buffer.from(text)));
+const read = (text: string): Promise<Buffer> => readManifest(singleChunk(Buffer.from(text)));
 
 describe('a manifest', () => {
   it('may have 8 MiB', async () => {
@@ -27,11 +27,11 @@ describe('a manifest', () => {
       const bytes = Buffer.from(
         JSON.stringify({ layers: Array.from({ length: count }, () => ({ digest, size: 1 })) }),
       );
-      const kept: Pick<KeptBlobs, 'open' | 'size'> = {
-        open: async () => ok({ sizeBytes: bytes.length, bytes: onePiece(bytes) }),
+      const kept: Pick<LoadedBlobs, 'open' | 'size'> = {
+        open: async () => ok({ sizeBytes: bytes.length, bytes: singleChunk(bytes) }),
         size: async () => 1,
       };
-      return blobsOf(kept as KeptBlobs, digest);
+      return blobsOf(kept as LoadedBlobs, digest);
     };
     assert.ok((await load(20_000)).ok);
     for (const count of [20_001, 40_000]) {

@@ -8,12 +8,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createBlobArrivals } from '../../../../actors/node/images/blob-downloads.ts';
+import { createBlobDownloads } from '../../../../actors/node/images/blob-downloads.ts';
 import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-files.ts';
 import { createHttpsRegistries } from '../../../../actors/node/images/https-registries.ts';
-import { openLoopbackDoor } from '../../../../actors/node/images/loopback-image-server.ts';
-import { openPullDesk } from '../../../../actors/node/images/pull-server.ts';
-import type { PullDesk } from '../../../../actors/node/images/pull-server.ts';
+import { openLoopbackImageServer } from '../../../../actors/node/images/loopback-image-server.ts';
+import { openPullServer } from '../../../../actors/node/images/pull-server.ts';
+import type { PullServer } from '../../../../actors/node/images/pull-server.ts';
 import {
   createSystemClock,
   createSystemRandom,
@@ -51,7 +51,7 @@ describe('an image for ten machines', () => {
     const headers = isBlob ? { 'content-length': String(bytes?.length ?? 0) } : {};
     response.writeHead(bytes === undefined ? 404 : 200, headers).end(bytes);
   });
-  const desks: PullDesk[] = [];
+  const desks: PullServer[] = [];
   let url: string;
 
   before(async () => {
@@ -62,17 +62,17 @@ describe('an image for ten machines', () => {
     const nothing = async () => failed(new SkeinError('not-found', 'it is not here'));
     for (const [peer, mesh] of createMemoryMeshes(PEERS)) {
       const files = createDiskBlobFiles(join(directory, peer));
-      const desk = await openPullDesk({
+      const desk = await openPullServer({
         content: { open: nothing, rename: nothing, forget: async () => undefined },
         kept: { open: nothing },
-        arrivals: createBlobArrivals(files, clock),
+        arrivals: createBlobDownloads(files, clock),
         registries: createHttpsRegistries(),
         mesh,
         peers: () => PEERS,
         holders: () => [],
         mirrors: () => [url],
         isUsedBy: () => true,
-        openDoor: openLoopbackDoor,
+        openDoor: openLoopbackImageServer,
         clock,
         random: createSystemRandom(),
       });
@@ -86,7 +86,7 @@ describe('an image for ten machines', () => {
   });
 
   /** As an engine does: the manifest first, then all that it names at once. */
-  const pull = async (desk: PullDesk): Promise<void> => {
+  const pull = async (desk: PullServer): Promise<void> => {
     const place = { registry: 'registry.test', repository: 'app', mirrors: [url] };
     const wish = { digest: digestOf(manifest), place, isRegistryAway: false };
     const { name, credentials, close } = desk.open(wish);

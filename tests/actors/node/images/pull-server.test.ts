@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { createBlobArrivals } from '../../../../actors/node/images/blob-downloads.ts';
+import { createBlobDownloads } from '../../../../actors/node/images/blob-downloads.ts';
 import type { BlobFiles } from '../../../../actors/node/images/blob-files.ts';
-import type { OpenImageDoor } from '../../../../actors/node/images/image-server.ts';
-import { openPullDesk } from '../../../../actors/node/images/pull-server.ts';
+import type { OpenImageServer } from '../../../../actors/node/images/image-server.ts';
+import { openPullServer } from '../../../../actors/node/images/pull-server.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import { createTestClock, createTestRandom } from '../../api/api-fixture.ts';
 
@@ -25,12 +25,12 @@ describe('a machine that pulls what many others have', () => {
   it('does not always ask the same one first', async () => {
     const clock = createTestClock();
     const nothing = async () => failed(new SkeinError('not-found', 'it is not here'));
-    let ask: Parameters<OpenImageDoor>[0] | undefined;
+    let ask: Parameters<OpenImageServer>[0] | undefined;
     let asked: string[] = [];
-    const desk = await openPullDesk({
+    const desk = await openPullServer({
       content: { open: nothing, rename: nothing, forget: async () => undefined },
       kept: { open: nothing },
-      arrivals: createBlobArrivals(files, clock),
+      arrivals: createBlobDownloads(files, clock),
       registries: { resolve: nothing, open: nothing },
       mesh: {
         self: 'self',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createSharedImages } from '../../../../actors/node/images/shared-images.ts';
-import type { PullWish } from '../../../../actors/node/images/pull-server.ts';
-import type { RegistryPlace } from '../../../../actors/node/images/registry.ts';
+import type { PullRequest } from '../../../../actors/node/images/pull-server.ts';
+import type { RegistryLocation } from '../../../../actors/node/images/registry.ts';
 import type {
   HeldImage,
   ImageStore,
@@ -36,7 +36,7 @@ interface World {
 function worldOf(world: World) {
   const { registry, known, lent, whenAway = 'known', fromPeers = ok(held), here = held } = world;
   const clock = createTestClock();
-  const pulls: PullWish[] = [];
+  const pulls: PullRequest[] = [];
   const remembered: unknown[] = [];
   const forgotten: string[] = [];
   const pull: ImageStore['pull'] = async (image) =>
@@ -64,7 +64,7 @@ function worldOf(world: World) {
       close: () => undefined,
     },
     registries: {
-      resolve: async ({ credentials }: RegistryPlace) => registry(credentials !== undefined),
+      resolve: async ({ credentials }: RegistryLocation) => registry(credentials !== undefined),
       open: async () => refusal('unavailable'),
     },
     settings: () => ({ mirrors: {}, whenAway }),

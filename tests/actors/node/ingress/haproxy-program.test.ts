@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { checkPlaces } from '../../../../actors/node/ingress/haproxy/free-ports.ts';
+import { checkBindAddresses } from '../../../../actors/node/ingress/haproxy/free-ports.ts';
 import { check, isAlive } from '../../../../actors/node/ingress/haproxy/haproxy-program.ts';
 import { somePorts } from '../../../some-ports.ts';
 
@@ -37,8 +37,8 @@ describe('the program HAProxy', () => {
   it('gets no port of the peer, which may not listen there yet', async () => {
     const [port] = await somePorts(1);
     const next = `frontend web\n  bind 127.0.0.1:${port} name ${port}\n`;
-    assert.ok((await checkPlaces(next, '')).ok);
-    const refused = await checkPlaces(next, next, [port!]);
+    assert.ok((await checkBindAddresses(next, '')).ok);
+    const refused = await checkBindAddresses(next, next, [port!]);
     assert.ok(!refused.ok);
     assert.equal(refused.error.details['refused'], `port ${port}`);
   });

@@ -18,16 +18,16 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { readFileSync } from 'node:fs';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
-import { archivePlaces } from '../../../../actors/node/logs/archive-paths.ts';
-import type { ArchivePlaces, LiveLog } from '../../../../actors/node/logs/archive-paths.ts';
-import type { PackReport } from '../../../../actors/node/logs/archive-tasks.ts';
-import { packArchive } from '../../../../actors/node/logs/worker/compression.ts';
+import { archivePaths } from '../../../../actors/node/logs/archive-paths.ts';
+import type { ArchivePaths, LiveLog } from '../../../../actors/node/logs/archive-paths.ts';
+import type { CompressReport } from '../../../../actors/node/logs/archive-tasks.ts';
+import { compressArchive } from '../../../../actors/node/logs/worker/compression.ts';
 import { searchLogs } from '../../../../actors/node/logs/worker/search.ts';
-import type { AnswerEnd, FoundLine } from '../../../../actors/node/logs/found-line.ts';
-import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
+import type { ResultEnd, FoundLine } from '../../../../actors/node/logs/found-line.ts';
+import type { PeerLogQuery } from '../../../../actors/node/logs/peer-query.ts';
 import type { PodRecord } from '../../../../actors/node/logs/pod-record.ts';
 import { criTime } from '../../../../actors/objects/logs/cri-log.ts';
-import { letGoAll, letGoTo } from '../../../../actors/objects/logs/log-inbox.ts';
+import { handOverAll, handOverTo } from '../../../../actors/objects/logs/log-inbox.ts';
 import { skipBecause } from '../../../skip-because.ts';
 
 const LINES = Number(process.env['SKEIN_LINES'] ?? 30_000);
@@ -48,32 +48,32 @@ const record = (uid: string, more: Partial<PodRecord> = {}): PodRecord => ({
 
 describe('the archive of logs', () => {
   let directory: string;
-  let places: ArchivePlaces;
+  let places: ArchivePaths;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'skein-archive-'));
-    places = archivePlaces(directory);
+    places = archivePaths(directory);
     for (const path of Object.values(places)) mkdirSync(path);
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
   const remember = (one: PodRecord): void =>
     writeFileSync(join(places.pods, `${one.uid}.json`), JSON.stringify(one));
-  const pack = (budgetBytes = Infinity): PackReport =>
-    packArchive({ type: 'pack', directory, budgetBytes, living: [] });
+  const pack = (budgetBytes = Infinity): CompressReport =>
+    compressArchive({ type: 'pack', directory, budgetBytes, living: [] });
   const search = (
-    asked: Partial<LogQuestion> = {},
+    asked: Partial<PeerLogQuery> = {},
     live: readonly LiveLog[] = [],
-  ): { readonly lines: readonly FoundLine[]; readonly end: AnswerEnd } => {
+  ): { readonly lines: readonly FoundLine[]; readonly end: ResultEnd } => {
     const usual = { what: 'logs', scope: 'all', limit: 10_000, context: 0 } as const;
     const texts = { selector: [], contains: [], not: [], regexp: [] };
-    const question: LogQuestion = { ...usual, ...texts, ...asked };
+    const question: PeerLogQuery = { ...usual, ...texts, ...asked };
     const answer = [
       ...searchLogs({ type: 'search', directory, live, question, withinMs: 600_000 }),
     ];
-    const end = answer.pop() as AnswerEnd;
+    const end = answer.pop() as ResultEnd;
     return { lines: (answer as FoundLine[]).toReversed(), end };
   };
-  const texts = (asked: Partial<LogQuestion> = {}): readonly string[] =>
+  const texts = (asked: Partial<PeerLogQuery> = {}): readonly string[] =>
     search(asked).lines.map(({ text }) => text);
   /** A file that has arrived, with a line a second. */
   const arrive = (uid: string, number: number, lines: readonly string[], atMs = BEGUN_MS): void => {
@@ -85,7 +85,7 @@ describe('the archive of logs', () => {
   it(`finds ${LINES} lines once each and in order, written while files are rotated and packed`, () => {
     const path = join(directory, 'main_0.log');
     const inbox = { path: places.inbox, limitBytes: Infinity };
-    const letGo = letGoTo(inbox, 'a_main_0');
+    const letGo = handOverTo(inbox, 'a_main_0');
     const live = [{ podUid: 'a', container: 'main', attempt: 0, path }];
     remember(record('a'));
     const log = openLogFile(path, { logFileBytes: FILE_BYTES, logFiles: 3 }, letGo);
@@ -109,7 +109,7 @@ describe('the archive of logs', () => {
       if (i === LINES / 2) assert.deepEqual(everything(), written(i + 1));
     }
     log.close();
-    letGoAll(path, letGo);
+    handOverAll(path, letGo);
     assert.deepEqual(readdirSync(directory).sort(), ['events', 'inbox', 'packed', 'pods']);
     assert.deepEqual(everything(), written(LINES));
     assert.ok(pack().packed > 0);
@@ -167,7 +167,7 @@ describe('the archive of logs', () => {
     const long = ['old', 'lives'];
     for (const uid of ['new', ...long]) remember(record(uid));
     for (const uid of long) utimesSync(join(places.pods, `${uid}.json`), 0, 0);
-    packArchive({ type: 'pack', directory, budgetBytes: Infinity, living: ['lives'] });
+    compressArchive({ type: 'pack', directory, budgetBytes: Infinity, living: ['lives'] });
     assert.deepEqual(['new', 'old', 'lives'].map(isRemembered), [true, false, true]);
     pack();
     for (const uid of ['new', 'lives']) arrive(uid, 1, [`last words of ${uid}`]);
@@ -200,7 +200,7 @@ describe('the archive of logs', () => {
     // Something is in its place.
     const taken = 'a_main_0.000001.1000';
     mkdirSync(join(places.inbox, taken));
-    letGoAll(path, letGoTo({ path: places.inbox, limitBytes: Infinity }, 'a_main_0'));
+    handOverAll(path, handOverTo({ path: places.inbox, limitBytes: Infinity }, 'a_main_0'));
     const left = [readdirSync(other), readdirSync(places.inbox)];
     rmSync(other, { recursive: true });
     assert.deepEqual(left, [[], ['.a_main_0.lost', taken]]);

@@ -2,9 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { beyondBudget, largestNamespaces } from '../../../../actors/node/logs/budget.ts';
-import type { HeldPiece } from '../../../../actors/node/logs/budget.ts';
+import type { StoredSegment } from '../../../../actors/node/logs/budget.ts';
 
-const piece = (holder: string, endedMs: number, bytes: number, namespace = 'shop'): HeldPiece => ({
+const piece = (
+  holder: string,
+  endedMs: number,
+  bytes: number,
+  namespace = 'shop',
+): StoredSegment => ({
   namespace,
   path: `${holder}-${endedMs}`,
   holder,

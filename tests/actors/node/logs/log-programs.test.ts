@@ -20,14 +20,14 @@ import type { FoundLine } from '../../../../actors/node/logs/found-line.ts';
 import { searchLogs } from '../../../../actors/node/logs/worker/search.ts';
 import { inboxOf, openDiskLogArchive } from '../../../../actors/node/logs/disk-log-archive.ts';
 import type { LogArchive } from '../../../../actors/node/logs/log-archive.ts';
-import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
-import { letGoAll, letGoTo, noteLoss } from '../../../../actors/objects/logs/log-inbox.ts';
+import type { PeerLogQuery } from '../../../../actors/node/logs/peer-query.ts';
+import { handOverAll, handOverTo, noteLoss } from '../../../../actors/objects/logs/log-inbox.ts';
 import { createRingLogger, createSystemClock, packageProgram } from '../../../../runtime/index.ts';
 import { HANG_MS } from '../../../timeouts.ts';
 // It is bundled, and must be as new as what starts it.
 import '../../../program.ts';
 
-const QUESTION: LogQuestion = {
+const QUESTION: PeerLogQuery = {
   what: 'logs',
   scope: 'all',
   selector: [],
@@ -142,7 +142,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(await archive.losses(), { logs: 1, deletedAgeMs: undefined });
     const path = join(directory, 'main_0.log');
     writeFileSync(path, 'a line');
-    letGoAll(path, letGoTo({ ...inbox, limitBytes: 1 }, 'third_main_0'));
+    handOverAll(path, handOverTo({ ...inbox, limitBytes: 1 }, 'third_main_0'));
     assert.equal((await archive.losses()).logs, 2);
   });
 
@@ -158,7 +158,7 @@ describe('the program that packs and searches logs', () => {
     await Promise.all(Array.from({ length: 20 }, () => archive.remember(first)));
     const last = { ...pod, uid: 'uid', namespaceUid: '', owners: owners.slice(0, 1) };
     await archive.remember({ ...last, labels: { app: 'web' } });
-    const question: LogQuestion = {
+    const question: PeerLogQuery = {
       ...QUESTION,
       scope: [{ uid: 'ns' }],
       owner: { kind: 'Deployment', name: 'web' },
@@ -176,7 +176,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(readdirSync(directory), ['pods']);
     const path = join(directory, 'main_0.log');
     writeFileSync(path, 'a line');
-    letGoAll(path, letGoTo(inboxOf(directory, 1e9), 'uid_main_0'));
+    handOverAll(path, handOverTo(inboxOf(directory, 1e9), 'uid_main_0'));
     assert.deepEqual(readdirSync(directory), ['pods']);
     assert.deepEqual(log.lines(), []);
   });

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';
-import type { HeldCopies } from '../../../../actors/node/logs/replicas/held-replicas.ts';
+import type { HeldLogReplicas } from '../../../../actors/node/logs/replicas/held-replicas.ts';
 import type { FoundLine } from '../../../../actors/node/logs/found-line.ts';
-import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../../../actors/node/logs/peer-query.ts';
 import { createLogSearch } from '../../../../actors/node/logs/log-search.ts';
 import type { LogSearch } from '../../../../actors/node/logs/log-search.ts';
 import type { Member } from '../../../../mesh/index.ts';
@@ -14,7 +14,7 @@ import { createOwnTime } from '../../../own-time.ts';
 
 const clock = createOwnTime();
 
-const QUESTION: LogQuestion = {
+const QUESTION: PeerLogQuery = {
   what: 'logs',
   scope: 'all',
   selector: [],
@@ -50,7 +50,7 @@ function peersWith(copied: Readonly<Record<string, string>>, dead: readonly stri
       logCopies: peer === 'b' ? copied : {},
     },
   }));
-  const copies: Pick<HeldCopies, 'search' | 'writtenToMs'> = {
+  const copies: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> = {
     writtenToMs: (peer) => (peer in copied ? 50 : undefined),
     search: async function* (peer) {
       yield lineOf(`copy of ${peer}`, 5);

@@ -1,9 +1,9 @@
 // Answers of several peers become one, in the order of time, and it says what it does not know.
 
 import assert from 'node:assert/strict';
-import type { AnswerEnd, FoundLine } from '../../../../actors/node/logs/found-line.ts';
-import { mergeAnswers } from '../../../../actors/node/logs/merged-results.ts';
-import type { MergedAnswers, PeerAnswer } from '../../../../actors/node/logs/merged-results.ts';
+import type { ResultEnd, FoundLine } from '../../../../actors/node/logs/found-line.ts';
+import { mergeResults } from '../../../../actors/node/logs/merged-results.ts';
+import type { MergedResults, PeerResults } from '../../../../actors/node/logs/merged-results.ts';
 
 const line = (atMs: number): FoundLine => ({
   time: `${atMs}`,
@@ -15,19 +15,19 @@ const line = (atMs: number): FoundLine => ({
   text: `${atMs}`,
 });
 
-function answerOf(node: string, times: readonly number[], end: Partial<AnswerEnd>): PeerAnswer {
+function answerOf(node: string, times: readonly number[], end: Partial<ResultEnd>): PeerResults {
   const parts = [...times.map(line), { end: true, isCut: false, ...end } as const];
   return { node, next: async () => parts.shift()! };
 }
 
-const shown = ({ lines }: MergedAnswers): string =>
+const shown = ({ lines }: MergedResults): string =>
   lines.map(({ node, text }) => `${node}${text}`).join(' ');
 
 describe('answers of several peers', () => {
   it('are merged by time, and a peer that fails is named', async () => {
-    const broken: PeerAnswer = { node: 'c', next: () => Promise.reject(new Error('gone')) };
+    const broken: PeerResults = { node: 'c', next: () => Promise.reject(new Error('gone')) };
     const late = answerOf('b', [6, 2], { searchedToMs: 2 });
-    const merged = await mergeAnswers([answerOf('a', [7, 4, 1], {}), late, broken], 10);
+    const merged = await mergeResults([answerOf('a', [7, 4, 1], {}), late, broken], 10);
     assert.equal(shown(merged), 'a1 b2 a4 b6 a7');
     assert.equal(merged.isCut, false);
     assert.deepEqual(merged.silent, [{ node: 'c', why: 'gone' }]);
@@ -36,21 +36,21 @@ describe('answers of several peers', () => {
 
   it('end where a peer had to leave out what is older', async () => {
     const cut = answerOf('a', [9, 8, 7], { isCut: true });
-    const merged = await mergeAnswers([cut, answerOf('b', [8, 1], {})], 10);
+    const merged = await mergeResults([cut, answerOf('b', [8, 1], {})], 10);
     assert.equal(shown(merged), 'b8 a8 a9');
     assert.equal(merged.isCut, true);
   });
 
   it('have lines once that two copies of a machine have', async () => {
     const [one, other] = [answerOf('a', [9, 8, 8, 7, 5], {}), answerOf('a', [8, 7, 6], {})];
-    const merged = await mergeAnswers([one, answerOf('b', [7], {}), other], 6);
+    const merged = await mergeResults([one, answerOf('b', [7], {}), other], 6);
     assert.equal(shown(merged), 'a6 b7 a7 a8 a8 a9');
     assert.equal(merged.isCut, true);
   });
 
   it('have whole moments only, so that the next question can begin at the oldest', async () => {
     const answers = () => [answerOf('a', [9, 8, 7, 7], {}), answerOf('b', [7, 1], {})];
-    assert.equal(shown(await mergeAnswers(answers(), 3)), 'a8 a9');
-    assert.equal(shown(await mergeAnswers(answers(), 5)), 'b7 a7 a7 a8 a9');
+    assert.equal(shown(await mergeResults(answers(), 3)), 'a8 a9');
+    assert.equal(shown(await mergeResults(answers(), 5)), 'b7 a7 a7 a8 a9');
   });
 });

@@ -1,7 +1,7 @@
 // A store of series on a simulated disk, and what targets say to it.
 
 import assert from 'node:assert/strict';
-import { createPeerAnswers } from '../../../../actors/node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../../../actors/node/metrics/queries/local-results.ts';
 import { readExported } from '../../../../actors/node/metrics/scrape/scrape-text.ts';
 import { openTable } from '../../../../actors/node/metrics/store/series-head.ts';
 import { openSeriesStore } from '../../../../actors/node/metrics/store/series-store.ts';
@@ -60,7 +60,7 @@ export function createStoreFixture(seed = 1) {
     [fromMs, untilMs]: readonly [number, number],
     apply: LeafFunction = 'samples',
   ): Promise<ReadonlyMap<string, readonly (readonly [number, number])[]>> => {
-    const answers = createPeerAnswers({
+    const answers = createLocalQueryEngine({
       store: async () => store,
       description: () => undefined,
       clock,

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
 import { createRouteTable, routesOf } from '../../../../actors/node/routing/route-table.ts';
 import type { Route } from '../../../../actors/node/routing/route-table.ts';
-import { createFrontBoard } from '../../../../actors/node/routing/listener-status.ts';
+import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import { slicesOfService } from '../../../../actors/objects/routing/service-slices.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
@@ -135,7 +135,7 @@ function scene() {
   let tell: (event: MemberEvent) => void = () => undefined;
   const sockets = new Map<string, () => void>();
   let led: Route | undefined;
-  const board = createFrontBoard();
+  const board = createListenerRegistry();
   let port = 1_000;
   system.spawn('routing', routingActor, {
     view,

@@ -3,18 +3,22 @@ import { createConnection, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { once } from 'node:events';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { createElsewhere } from '../../../../actors/node/routing/federation/serving-zones.ts';
+import { createRemoteZoneRouter } from '../../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../../actors/node/routing/forwarder.ts';
-import type { Reach } from '../../../../actors/node/routing/forwarder.ts';
-import { createNetFrontListener } from '../../../../actors/node/routing/tcp-proxy-listener.ts';
+import type { EndpointDialers } from '../../../../actors/node/routing/forwarder.ts';
+import { createTcpProxyListener } from '../../../../actors/node/routing/tcp-proxy-listener.ts';
 import { routesOf } from '../../../../actors/node/routing/route-table.ts';
-import type { Endpoint, Outlook, Route } from '../../../../actors/node/routing/route-table.ts';
+import type {
+  Endpoint,
+  EndpointHealth,
+  Route,
+} from '../../../../actors/node/routing/route-table.ts';
 import type { PodStreams } from '../../../../actors/objects/containers/pod-streams.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import type { Listening } from '../../../../actors/node/routing/proxy-listener.ts';
-import { createFrontBoard } from '../../../../actors/node/routing/listener-status.ts';
+import type { ListeningSocket } from '../../../../actors/node/routing/proxy-listener.ts';
+import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
-import { untied } from '../../../../mesh/index.ts';
+import { standaloneLinks } from '../../../../mesh/index.ts';
 import {
   createActorSystem,
   createRingLogger,
@@ -49,7 +53,7 @@ const slice = (nodes: readonly string[], ready = true): Stored<'EndpointSlice'> 
   })),
 });
 
-const outlook = (over: Partial<Outlook> = {}): Outlook => ({
+const outlook = (over: Partial<EndpointHealth> = {}): EndpointHealth => ({
   node: 'a',
   isReachable: () => true,
   isDoubted: () => false,
@@ -224,17 +228,17 @@ describe('a front', () => {
     },
   };
 
-  const reach: Reach = {
+  const reach: EndpointDialers = {
     streams,
     dial: (_host, port) => streams.connect({ node: 'here', uid: '' }, port),
-    elsewhere: createElsewhere(createMemoryStore(), untied, clock),
+    elsewhere: createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock),
   };
 
   it('carries bytes both ways and tries the next endpoint when one cannot be reached', async () => {
     const web = await pod('web');
     const forwarder = createForwarder(reach, createBalancer(), clock);
     const route = routeTo({ gone: 1, here: web.port });
-    const listening = await createNetFrontListener().listen(
+    const listening = await createTcpProxyListener().listen(
       '127.0.0.1',
       0,
       (connection, client) => void forwarder.accept(route, connection, client),
@@ -249,7 +253,7 @@ describe('a front', () => {
 
   it('closes the connection when nothing is behind the route', async () => {
     const forwarder = createForwarder(reach, createBalancer(), clock);
-    const listening = await createNetFrontListener().listen(
+    const listening = await createTcpProxyListener().listen(
       '127.0.0.1',
       0,
       (connection, client) => void forwarder.accept(routeTo({}), connection, client),
@@ -261,7 +265,7 @@ describe('a front', () => {
   });
 
   it('says which port is taken', async () => {
-    const listener = createNetFrontListener();
+    const listener = createTcpProxyListener();
     const first = await listener.listen('127.0.0.1', 0, () => undefined);
     assert.ok(first.ok);
     const second = await listener.listen('127.0.0.1', first.value.port, () => undefined);
@@ -276,7 +280,7 @@ describe('a front', () => {
       target.node === 'odd' ? Promise.reject(new Error('broken')) : streams.connect(target, port);
     const forwarder = createForwarder({ ...reach, streams: { connect } }, createBalancer(), clock);
     const route = routeTo({ odd: 1, here: web.port });
-    const listening = await createNetFrontListener().listen(
+    const listening = await createTcpProxyListener().listen(
       '127.0.0.1',
       0,
       (connection, client) => void forwarder.accept(route, connection, client),
@@ -300,7 +304,7 @@ describe('a front', () => {
       onFailure: () => undefined,
     });
     let isClosed = false;
-    let opened: (listening: Result<Listening>) => void = () => undefined;
+    let opened: (listening: Result<ListeningSocket>) => void = () => undefined;
     system.spawn('routing', routingActor, {
       view: viewOf([{ kind: 'Service', object: service() }]),
       mesh: {
@@ -316,7 +320,7 @@ describe('a front', () => {
       hasClusterAddresses: false,
       nodeAddress: '127.70.0.1',
       frontAddress: '127.70.0.1',
-      fronts: createFrontBoard(),
+      fronts: createListenerRegistry(),
     });
     await simulation.run({ untilMs: simulation.nowMs() + 100 });
     let isStopped = false;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { viewOf } from '../../objects/view-of.ts';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
 import { socketsOf } from '../../../../actors/node/routing/proxy-sockets.ts';
-import { createFrontBoard } from '../../../../actors/node/routing/listener-status.ts';
+import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import {
   createActorSystem,
@@ -45,7 +45,7 @@ describe('the sockets of a Service', () => {
     const service = { metadata: { namespace, name }, spec: { clusterIP, ports: [{ port }] } };
     let attempts = 0;
     let isTaken = true;
-    const fronts = createFrontBoard();
+    const fronts = createListenerRegistry();
     system.spawn('routing', routingActor, {
       view: viewOf([{ kind: 'Service', object: service }]),
       mesh: {

@@ -6,10 +6,10 @@ import { once } from 'node:events';
 import { mock } from 'node:test';
 import { dialDatagrams } from '../../../../actors/node/containers/streams/dial-datagrams.ts';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { createElsewhere } from '../../../../actors/node/routing/federation/serving-zones.ts';
+import { createRemoteZoneRouter } from '../../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../../actors/node/routing/forwarder.ts';
-import { createUdpFrontListener } from '../../../../actors/node/routing/udp-proxy-listener.ts';
-import { untied } from '../../../../mesh/index.ts';
+import { createUdpProxyListener } from '../../../../actors/node/routing/udp-proxy-listener.ts';
+import { standaloneLinks } from '../../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import { createOwnTime } from '../../../own-time.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
@@ -38,12 +38,12 @@ describe('a front for datagrams', () => {
         return dialDatagrams(HOST, port);
       },
     };
-    const elsewhere = createElsewhere(createMemoryStore(), untied, clock);
+    const elsewhere = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
     const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'no TCP here')));
     const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
     const endpoints = [{ node: 'a', podUid: 'p', port: pod.address().port }];
     const route = someRoute({ protocol: 'UDP', endpoints });
-    const front = await createUdpFrontListener().listen(HOST, 0, (stream, client) => {
+    const front = await createUdpProxyListener().listen(HOST, 0, (stream, client) => {
       void forwarder.accept(route, stream, client);
     });
     assert.ok(front.ok);
@@ -58,7 +58,7 @@ describe('a front for datagrams', () => {
     assert.equal(await ask(clients[0]!, 0), first.replace('9000', '0'));
     assert.notEqual(await ask(clients[1]!, 0), first.replace('9000', '0'));
     assert.deepEqual(reached, Array(2).fill(`UDP for ${HOST}`));
-    const taken = await createUdpFrontListener().listen(HOST, front.value.port, () => undefined);
+    const taken = await createUdpProxyListener().listen(HOST, front.value.port, () => undefined);
     assert.ok(!taken.ok && taken.error.code === 'conflict');
     front.value.close();
     for (const socket of [pod, ...clients]) socket.close();
@@ -68,7 +68,7 @@ describe('a front for datagrams', () => {
     const bind = mock.method(Socket.prototype, 'bind');
     const clients: string[] = [];
     const listen = (port: number) =>
-      createUdpFrontListener().listen(HOST, port, (_, client) => void clients.push(client));
+      createUdpProxyListener().listen(HOST, port, (_, client) => void clients.push(client));
     try {
       const front = await listen(0);
       assert.ok(front.ok);

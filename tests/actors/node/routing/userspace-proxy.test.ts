@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
-import { createFrontBoard } from '../../../../actors/node/routing/listener-status.ts';
+import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
@@ -80,7 +80,7 @@ function scene(elsewhere: typeof nowhereElse) {
     hasClusterAddresses: true,
     nodeAddress: '192.0.2.1',
     frontAddress: '127.70.0.1',
-    fronts: createFrontBoard(),
+    fronts: createListenerRegistry(),
   });
   const settle = () => simulation.run({ untilMs: simulation.nowMs() + 100 });
   return { put, events, settle };

@@ -2,9 +2,12 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { copiesHere, divide } from '../../../../actors/objects/federation/local-replicas.ts';
+import {
+  localReplicas,
+  divideReplicas,
+} from '../../../../actors/objects/federation/local-replicas.ts';
 import type { Absence, Absences } from '../../../../actors/objects/federation/local-replicas.ts';
-import type { Shares } from '../../../../actors/objects/federation/zone-records.ts';
+import type { ReplicaDistribution } from '../../../../actors/objects/federation/zone-records.ts';
 
 const ZONES = ['aws', 'office', 'oslo', 'paris', 'tokyo'] as const;
 const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) => a + b, 0);
@@ -22,7 +25,7 @@ const sharings = fc
       maxLength: 5,
     }),
   })
-  .map(({ zones, copies, standIns }): Shares => {
+  .map(({ zones, copies, standIns }): ReplicaDistribution => {
     const names = ZONES.slice(0, zones);
     const byZone = (numbers: readonly number[], but?: string): Record<string, number> =>
       Object.fromEntries(
@@ -50,18 +53,18 @@ const seenFrom = (self: string, parts: readonly number[], others: Absences = new
 const nothing = { here: 0, availableIn: () => 0 };
 
 describe('copies of a shared workload', () => {
-  const shares: Shares = {
+  const shares: ReplicaDistribution = {
     generation: 7,
     copies: { aws: 0, office: 12, paris: 8 },
     standIns: { office: { paris: 7, aws: 5 }, paris: { aws: 8 } },
   };
   const inEach = (absences: Absences) =>
-    Object.keys(shares.copies).map((zone) => copiesHere(shares, zone, absences, nothing));
+    Object.keys(shares.copies).map((zone) => localReplicas(shares, zone, absences, nothing));
 
   it('run where the shares say, and at the stand-ins of a silent zone', () => {
     deepEqual(inEach(new Map()), [0, 12, 8]);
-    equal(copiesHere(shares, 'paris', new Map([['office', silent]]), nothing), 15);
-    equal(copiesHere(shares, 'aws', new Map([['office', silent]]), nothing), 5);
+    equal(localReplicas(shares, 'paris', new Map([['office', silent]]), nothing), 15);
+    equal(localReplicas(shares, 'aws', new Map([['office', silent]]), nothing), 5);
   });
 
   it('pass to the next when a stand-in is silent, too', () => {
@@ -69,12 +72,17 @@ describe('copies of a shared workload', () => {
       ['office', silent],
       ['paris', silent],
     ]);
-    equal(copiesHere(shares, 'aws', lost, nothing), 20);
+    equal(localReplicas(shares, 'aws', lost, nothing), 20);
   });
 
   it('are covered less and less while a zone returns', () => {
     const at = (covered: number) =>
-      copiesHere(shares, 'paris', new Map([['office', { state: 'returning', covered }]]), nothing);
+      localReplicas(
+        shares,
+        'paris',
+        new Map([['office', { state: 'returning', covered }]]),
+        nothing,
+      );
     deepEqual([1, 0.75, 0.5, 0.25].map(at), [15, 14, 12, 10]);
   });
 
@@ -82,7 +90,7 @@ describe('copies of a shared workload', () => {
     const emptied = new Map([['office', drained]]);
     deepEqual(inEach(emptied), [5, 0, 15]);
     const alone = new Map([...emptied, ['aws', silent], ['paris', silent]] as const);
-    equal(copiesHere(shares, 'office', alone, nothing), 20);
+    equal(localReplicas(shares, 'office', alone, nothing), 20);
   });
 
   it('make one sum in every part that hears itself, however the zones are parted', () => {
@@ -93,7 +101,7 @@ describe('copies of a shared workload', () => {
         for (const part of new Set(zones.map((_, at) => parts[at]))) {
           const together = zones.filter((_, at) => parts[at] === part);
           const runs = together.map((zone) =>
-            copiesHere(given, zone, seenFrom(zone, parts), nothing),
+            localReplicas(given, zone, seenFrom(zone, parts), nothing),
           );
           equal(sum(runs), all);
         }
@@ -121,7 +129,7 @@ describe('copies of a shared workload', () => {
         );
         const together = zones.filter((_, at) => parts[at] === parts[0]);
         const runs = together.map((zone) =>
-          copiesHere(given, zone, seenFrom(zone, parts, known), nothing),
+          localReplicas(given, zone, seenFrom(zone, parts, known), nothing),
         );
         ok(sum(runs) >= all, `${sum(runs)} of ${all}`);
       }),
@@ -136,8 +144,8 @@ describe('copies of a shared workload', () => {
         const available = (zone: string) => told[ZONES.indexOf(zone as 'aws')]!;
         for (const self of Object.keys(given.copies)) {
           const here = before.copies[self] ?? 0;
-          const next = copiesHere(given, self, new Map(), { here, availableIn: available });
-          const wanted = divide(given, self, new Map());
+          const next = localReplicas(given, self, new Map(), { here, availableIn: available });
+          const wanted = divideReplicas(given, self, new Map());
           const elsewhere = sum(
             [...wanted].map(([zone, n]) => (zone === self ? 0 : Math.min(n, available(zone)))),
           );

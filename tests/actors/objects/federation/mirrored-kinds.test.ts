@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { createFixture } from '../../api/api-fixture.ts';
-import { isAuthored } from '../../../../actors/objects/federation/mirrored-kinds.ts';
+import { isMirrorable } from '../../../../actors/objects/federation/mirrored-kinds.ts';
 
 const metadata = { name: 'web', namespace: 'default' };
 const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'u' };
@@ -54,11 +54,11 @@ describe('other zones', () => {
     const body = { metadata: { name: 'a' }, spec: { accessModes: ['ReadWriteOnce'], resources } };
     await json('POST', '/api/v1/namespaces/default/persistentvolumeclaims', body);
     const claim = options.objects.view.get('PersistentVolumeClaim', 'default', 'a')!;
-    assert.ok(isAuthored('PersistentVolumeClaim', claim));
+    assert.ok(isMirrorable('PersistentVolumeClaim', claim));
   });
 
   for (const [what, kind, object, isFollowed] of cases) {
     it(`${isFollowed ? 'follow' : 'have no copy of'} ${what}`, () =>
-      assert.equal(isAuthored(kind, object), isFollowed));
+      assert.equal(isMirrorable(kind, object), isFollowed));
   }
 });

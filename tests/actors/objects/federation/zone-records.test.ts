@@ -2,10 +2,10 @@ import { deepEqual, equal } from 'node:assert/strict';
 import {
   countsKey,
   countsOf,
-  sharesKey,
-  sharesOf,
-  standingKey,
-  standingsOf,
+  distributionKey,
+  distributionOf,
+  failoverStateKey,
+  failoverStatesOf,
 } from '../../../../actors/objects/federation/zone-records.ts';
 
 const web = { resource: 'deployments', namespace: 'shop', name: 'web' } as const;
@@ -37,16 +37,16 @@ describe('records about other zones', () => {
   it('are kept for each workload, and for each zone', () => {
     const shares = { generation: 7, copies: { office: 12 }, standIns: { office: { paris: 12 } } };
     const counts = { generation: 7, replicas: 12, updated: 12, ready: 9, available: 9 };
-    const view = viewOf({ [sharesKey(web)]: shares, [countsKey('office', web)]: counts });
-    deepEqual(sharesOf(view, web), shares);
+    const view = viewOf({ [distributionKey(web)]: shares, [countsKey('office', web)]: counts });
+    deepEqual(distributionOf(view, web), shares);
     deepEqual(countsOf(view, 'office', web), counts);
     equal(countsOf(view, 'paris', web), undefined);
-    equal(sharesOf(view, { ...web, name: 'other' }), undefined);
+    equal(distributionOf(view, { ...web, name: 'other' }), undefined);
   });
 
   it('name the zones that do not take full part', () => {
     const silent = { state: 'silent', sinceMs: 5, covered: 1, fellMs: [5] };
-    const standings = standingsOf(viewOf({ [standingKey('office')]: silent }));
+    const standings = failoverStatesOf(viewOf({ [failoverStateKey('office')]: silent }));
     deepEqual([...standings], [['office', silent]]);
   });
 });

@@ -1,7 +1,7 @@
 // What users may change of the networks, and why not the rest; and what a pool for load balancers is.
 
 import assert from 'node:assert/strict';
-import { freeOfPool, isInPool } from '../../../../actors/objects/routing/address-pool.ts';
+import { firstFreePoolAddress, isInPool } from '../../../../actors/objects/routing/address-pool.ts';
 import { refuseChange } from '../../../../actors/objects/routing/network-change.ts';
 import { FIRST_NETWORK } from '../../../../actors/objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../../actors/objects/routing/zone-network.ts';
@@ -57,7 +57,7 @@ describe('a pool of addresses', () => {
   it('has single ones and ranges, and gives the first that is free', () => {
     const given: string[] = [];
     const next = (family: 'IPv4' | 'IPv6') => {
-      const address = freeOfPool(pool, family, (one) => given.includes(one));
+      const address = firstFreePoolAddress(pool, family, (one) => given.includes(one));
       if (address !== undefined) given.push(address);
       return address;
     };

@@ -4,13 +4,13 @@ import assert from 'node:assert/strict';
 import {
   chooseRanges,
   networkInRange,
-  troubleWithPods,
+  podRangeConflict,
 } from '../../../../actors/objects/routing/range-choice.ts';
-import type { RangeWish } from '../../../../actors/objects/routing/range-choice.ts';
+import type { RangeRequest } from '../../../../actors/objects/routing/range-choice.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 
 const on = (...networks: readonly string[]) => networks.map((network) => ({ network, at: 'eth0' }));
-const choose = (wish: RangeWish, ...used: readonly string[]) =>
+const choose = (wish: RangeRequest, ...used: readonly string[]) =>
   chooseRanges(wish, on(...used), createSeededRandom(1));
 
 describe('the ranges of a new zone', () => {
@@ -50,7 +50,7 @@ describe('the ranges of a new zone', () => {
     }
   });
 
-  const refused: readonly (readonly [RangeWish, RegExp])[] = [
+  const refused: readonly (readonly [RangeRequest, RegExp])[] = [
     [{ services: ['10.96.0.0'] }, /10\.96\.0\.0 is no range/],
     [{ services: ['10.0.0.0/8'] }, /must have a prefix from \/12 to \/24/],
     [{ services: ['10.96.0.1/12'] }, /write 10\.96\.0\.0\/12/],
@@ -89,8 +89,8 @@ describe('a machine that joins', () => {
 
   it('may have links of pods in their range, and no other network', () => {
     const used = ['cni0', 'vethab12', 'skein-pods'].map((at) => ({ network: '10.244.1.0/24', at }));
-    assert.equal(troubleWithPods(['10.244.0.0/16'], used), undefined);
-    const trouble = troubleWithPods(['10.244.0.0/16'], [...used, ...on('10.244.7.0/24')]);
+    assert.equal(podRangeConflict(['10.244.0.0/16'], used), undefined);
+    const trouble = podRangeConflict(['10.244.0.0/16'], [...used, ...on('10.244.7.0/24')]);
     assert.match(trouble ?? '', /^10\.244\.7\.0\/24 \(eth0\) is a part of 10\.244\.0\.0\/16/);
   });
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { isRestorePending } from '../../../../actors/objects/storage/pending-restore.ts';
-import { lettingGo } from '../../../../actors/peer/backup/stale-state.ts';
+import { removeStaleState } from '../../../../actors/peer/backup/stale-state.ts';
 import { parseStoreKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
@@ -89,7 +89,7 @@ describe('letting go of lost machines', () => {
       const { name = '', namespace = '' } = (object as KubernetesObject).metadata ?? {};
       put(storeKey({ kind, namespace, name }), object);
     }
-    for (const success of lettingGo(store.view, NOW_MS, () => true))
+    for (const success of removeStaleState(store.view, NOW_MS, () => true))
       store.apply({ compare: [], success });
   });
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { podProtocols } from '../../../../actors/node/containers/streams/mesh-pod-streams.ts';
-import { sparingFirstRelease } from '../../../../actors/peer/containers/first-release-streams.ts';
+import { withFirstReleaseGuard } from '../../../../actors/peer/containers/first-release-streams.ts';
 import { protocolAt } from '../../../../actors/peer/upgrade/supported-level.ts';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import type { Member, Mesh, NodeFacts } from '../../../../mesh/index.ts';
@@ -16,7 +16,7 @@ async function outcomeOf(facts: NodeFacts, protocol: string): Promise<string> {
     member: () => ({ facts }) as Member,
     openStream: () => Promise.resolve(ok(new PassThrough())),
   };
-  const opened = await sparingFirstRelease(mesh).openStream('bob', protocol, {});
+  const opened = await withFirstReleaseGuard(mesh).openStream('bob', protocol, {});
   return opened.ok ? 'opened' : opened.error.code;
 }
 

@@ -1,7 +1,7 @@
 // Two processes with one identity, as after a machine was cloned, over libp2p on loopback.
 
 import { equal, match, ok, rejects } from 'node:assert/strict';
-import { watchForTwin } from '../../../../actors/peer/host/clone-watch.ts';
+import { watchForClone } from '../../../../actors/peer/host/clone-watch.ts';
 import { generateIdentity } from '../../../../mesh/index.ts';
 import { createRingLogger } from '../../../../runtime/index.ts';
 import type { SkeinError } from '../../../../runtime/index.ts';
@@ -38,7 +38,7 @@ describe('two machines with one identity', () => {
       meshAddress: '127.0.0.1:1',
       clock,
     };
-    const watch = watchForTwin(parts, (why) => ends.push(why));
+    const watch = watchForClone(parts, (why) => ends.push(why));
     return { log, ends, watch };
   };
 

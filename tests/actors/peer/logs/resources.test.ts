@@ -1,7 +1,7 @@
 // Who may search which logs, by the same rights as for the log of a pod.
 
 import assert from 'node:assert/strict';
-import type { LogQuestion } from '../../../../actors/node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../../../actors/node/logs/peer-query.ts';
 import type { FoundLogs } from '../../../../actors/node/logs/log-search.ts';
 import type { NodeLine } from '../../../../actors/node/logs/merged-results.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
@@ -15,7 +15,7 @@ const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 async function world() {
   const store = createMemoryStore();
   const { view } = createObjects(store);
-  const asked: { question: LogQuestion; nodes: readonly string[] }[] = [];
+  const asked: { question: PeerLogQuery; nodes: readonly string[] }[] = [];
   const answer: { lines: NodeLine[]; copies: FoundLogs['copies'] } & Omit<FoundLogs, 'lines'> = {
     lines: [],
     isCut: false,
@@ -23,13 +23,15 @@ async function world() {
     late: [],
     copies: [],
   };
-  const search = async (question: LogQuestion, nodes: readonly string[]) => {
+  const search = async (question: PeerLogQuery, nodes: readonly string[]) => {
     asked.push({ question, nodes });
     return answer;
   };
   // A machine that has left the cluster.
   const hasCopiesOf = (node: string): boolean => node === 'n0';
-  const extras = [logResource({ view, logSearch: { search, hasCopiesOf }, clock: createTestClock() })];
+  const extras = [
+    logResource({ view, logSearch: { search, hasCopiesOf }, clock: createTestClock() }),
+  ];
   const fixture = await createFixture({ store, extras, roles: true });
   const { json } = fixture;
   const uids = new Map<string, string>();

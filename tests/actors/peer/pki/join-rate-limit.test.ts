@@ -1,7 +1,7 @@
 // A member at which many machines join at once.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { createJoinPace } from '../../../../actors/peer/pki/join-rate-limit.ts';
+import { createJoinLimiter } from '../../../../actors/peer/pki/join-rate-limit.ts';
 import { createSimulation, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
@@ -9,7 +9,7 @@ function member(size = 1) {
   const simulation = createSimulation(1);
   const atWork = new Set<string>();
   const outcomes = new Map<string, string>();
-  const inPace = createJoinPace(simulation.peer('a').clock, {
+  const inPace = createJoinLimiter(simulation.peer('a').clock, {
     size: () => size,
     isAtWork: ({ name }) => atWork.has(name),
   });

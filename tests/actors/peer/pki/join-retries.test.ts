@@ -1,7 +1,7 @@
 // A machine that joins while many others do.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { triedWhileBusy } from '../../../../actors/peer/pki/join-retries.ts';
+import { retryWhileBusy } from '../../../../actors/peer/pki/join-retries.ts';
 import { refusal } from '../../../../mesh/libp2p/token-handshake.ts';
 import {
   createRingLogger,
@@ -25,7 +25,7 @@ async function joinWith(...answers: readonly Result<string>[]) {
   const ports = { clock, random: createSeededRandom(1), log: createRingLogger(clock, 10) };
   let tries = 0;
   const ask = (): Promise<Result<string>> => Promise.resolve(answers[tries++] ?? answers.at(-1)!);
-  const joining = triedWhileBusy(ask, ports);
+  const joining = retryWhileBusy(ask, ports);
   await simulation.run({ untilMs: 700_000 });
   return { joined: await joining, tries };
 }

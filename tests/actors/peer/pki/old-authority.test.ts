@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { parse } from 'yaml';
 import { hostPeer } from '../../../../actors/index.ts';
 import type { HostedPeer } from '../../../../actors/index.ts';
-import { placesIn } from '../../../../actors/peer/host/host-data.ts';
+import { dataPaths } from '../../../../actors/peer/host/host-data.ts';
 import { encodeAuthority } from '../../../../actors/zone/pki/certificate-authority.ts';
 import { writeCredentials } from '../../../../actors/zone/pki/file-credentials.ts';
 import { founderCredentials } from '../../../../actors/zone/pki/bootstrap.ts';
@@ -31,7 +31,7 @@ interface Kubeconfig {
 
 /** Founds the cluster as that release did at that time. */
 async function foundIn1973(dataDirectory: string): Promise<void> {
-  const places = placesIn(dataDirectory);
+  const places = dataPaths(dataDirectory);
   const clock = createSystemClock();
   const { keys, shown } = await createAuthority('old', 0);
   const period = { notBeforeMs: Date.UTC(1973, 0, 1), notAfterMs: Date.UTC(1983, 0, 1) };
@@ -73,7 +73,7 @@ describe('a cluster that was founded in 1973, by the clock of its machine', () =
 
   it('is trusted again once its peer was started, by the same key', async () => {
     await foundIn1973(dataDirectory);
-    const before = JSON.parse(readFileSync(placesIn(dataDirectory).credentials, 'utf8')) as {
+    const before = JSON.parse(readFileSync(dataPaths(dataDirectory).credentials, 'utf8')) as {
       readonly apiAuthority: string;
     };
     const [mesh, api] = (await somePorts(2)) as [number, number];

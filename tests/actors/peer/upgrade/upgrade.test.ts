@@ -8,7 +8,7 @@ import type {
   ProposedRecord,
   ProposedWrites,
 } from '../../../../actors/objects/store/proposed-writes.ts';
-import { protocolAt, spokenLevel } from '../../../../actors/peer/upgrade/supported-level.ts';
+import { protocolAt, supportedLevel } from '../../../../actors/peer/upgrade/supported-level.ts';
 import { finishing, levelRule, missingFor } from '../../../../actors/peer/upgrade/upgrade.ts';
 import { peerKey } from '../../../../actors/zone/pki/records.ts';
 import { createDriver, put } from '../../../consensus/store/commands.ts';
@@ -28,10 +28,10 @@ describe('the end of an upgrade', () => {
   });
 
   it('takes a peer of the first release, and one that says nothing, for level 1', () => {
-    assert.equal(spokenLevel({ name: 'ada', protocol: 2 }), 1);
-    assert.equal(spokenLevel({ name: 'ada' }), 1);
-    assert.equal(spokenLevel({ name: 'ada', protocol: protocolAt(NEWEST_LEVEL) }), NEWEST_LEVEL);
-    assert.equal(spokenLevel({}), undefined);
+    assert.equal(supportedLevel({ name: 'ada', protocol: 2 }), 1);
+    assert.equal(supportedLevel({ name: 'ada' }), 1);
+    assert.equal(supportedLevel({ name: 'ada', protocol: protocolAt(NEWEST_LEVEL) }), NEWEST_LEVEL);
+    assert.equal(supportedLevel({}), undefined);
   });
 
   it('raises the level, but not if a peer was admitted after the others were asked', () => {

@@ -2,18 +2,18 @@
 
 import assert from 'node:assert/strict';
 import type { APIService } from '../../../../actors/kinds/apiregistration/api-service-fields.ts';
-import type { ServiceAnswer } from '../../../../actors/objects/routing/services/service-client.ts';
+import type { ServiceResponse } from '../../../../actors/objects/routing/services/service-client.ts';
 import { discoveryPath } from '../../../../actors/objects/routing/services/extension-server.ts';
-import { judged, verdictOn } from '../../../../actors/zone/aggregation/availability.ts';
+import { withAvailability, verdictOn } from '../../../../actors/zone/aggregation/availability.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
 const service = (group: string): APIService => ({
   spec: { group, version: 'v1', groupPriorityMinimum: 1, versionPriority: 1 },
 });
-const answered = (status: number): Result<ServiceAnswer> =>
+const answered = (status: number): Result<ServiceResponse> =>
   ok({ status, headers: {}, body: Buffer.alloc(0) });
-const refused = (why: string, reason?: string): Result<ServiceAnswer> =>
+const refused = (why: string, reason?: string): Result<ServiceResponse> =>
   failed(new SkeinError('unavailable', why, reason === undefined ? {} : { reason }));
 
 describe('the availability of an API server', () => {
@@ -23,7 +23,7 @@ describe('the availability of an API server', () => {
   });
 
   it('has the reasons of Kubernetes', () => {
-    const reasonOf = (answer: Result<ServiceAnswer>): string => {
+    const reasonOf = (answer: Result<ServiceResponse>): string => {
       const { status, reason, message } = verdictOn('/apis/a/v1', answer);
       return `${status} ${reason}: ${message}`;
     };
@@ -40,10 +40,10 @@ describe('the availability of an API server', () => {
   });
 
   it('is written when it changes, and not when only the words differ', () => {
-    const first = judged(service('a.b'), verdictOn('/', refused('port 1')), 'noon');
+    const first = withAvailability(service('a.b'), verdictOn('/', refused('port 1')), 'noon');
     assert.equal(first.status?.conditions?.[0]?.lastTransitionTime, 'noon');
-    assert.equal(judged(first, verdictOn('/', refused('port 2')), 'one'), first);
-    const there = judged(first, verdictOn('/', answered(200)), 'two');
+    assert.equal(withAvailability(first, verdictOn('/', refused('port 2')), 'one'), first);
+    const there = withAvailability(first, verdictOn('/', answered(200)), 'two');
     assert.deepEqual(there.status?.conditions, [
       {
         type: 'Available',

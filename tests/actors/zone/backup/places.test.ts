@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { BackupPlace } from '../../../../actors/zone/backup/backup-destination.ts';
-import { openBackupPlace } from '../../../../actors/zone/backup/destinations/open-destination.ts';
+import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
+import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import { startBucketServer } from './bucket-server.ts';
 import type { BucketServer } from './bucket-server.ts';
 
@@ -24,7 +24,7 @@ describe('a directory for backups', () => {
   after(() => rmSync(directory, { recursive: true, force: true }));
 
   it('has whole files only, and must be there', async () => {
-    const place = openBackupPlace(directory, {}, signal);
+    const place = openBackupDestination(directory, {}, signal);
     await place.write('one', pieces(2));
     await assert.rejects(place.write('two', pieces(1, broken)), broken);
     assert.deepEqual(readdirSync(directory), ['one']);
@@ -34,7 +34,7 @@ describe('a directory for backups', () => {
     await place.clear('one');
     await place.clear('one');
     assert.deepEqual(await place.list(), []);
-    const missing = openBackupPlace(join(directory, 'not-mounted'), {}, signal);
+    const missing = openBackupDestination(join(directory, 'not-mounted'), {}, signal);
     const isMissing = /there is no directory .*not-mounted/;
     await assert.rejects(missing.write('one', pieces(1)), isMissing);
     await assert.rejects(missing.list(), isMissing);
@@ -43,10 +43,10 @@ describe('a directory for backups', () => {
 
 describe('a bucket for backups', () => {
   let server: BucketServer;
-  const open = (keys: object = {}): BackupPlace => {
+  const open = (keys: object = {}): BackupDestination => {
     const access = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
     const all = { ...access, AWS_ENDPOINT_URL: server.endpoint, ...keys };
-    return openBackupPlace('s3://cellar/skein/', all, signal);
+    return openBackupDestination('s3://cellar/skein/', all, signal);
   };
   before(async () => void (server = await startBucketServer('secret')));
   after(() => server.close());

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
-import type { BackupPlace } from '../../../../actors/zone/backup/backup-destination.ts';
-import { openBackupPlace } from '../../../../actors/zone/backup/destinations/open-destination.ts';
+import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
+import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import { saveVolumes } from '../../../../actors/zone/backup/volume-backups.ts';
 import type { VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
 import { ok } from '../../../../runtime/index.ts';
@@ -19,7 +19,7 @@ const claim = (name: string, phase = 'Bound') => ({
   status: { phase },
 });
 
-async function check(place: BackupPlace): Promise<void> {
+async function check(place: BackupDestination): Promise<void> {
   const read: string[] = [];
   const schedule = { lock: await lockFor('a passphrase for tests') };
   const save = (claims: readonly object[], broken = ''): Promise<void> =>
@@ -52,7 +52,7 @@ async function check(place: BackupPlace): Promise<void> {
 describe('the volumes of a scheduled backup', () => {
   it('are completed by the next attempt, and removed with it, in a directory', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'skein-place-'));
-    await check(openBackupPlace(directory, {}, signal)).finally(() =>
+    await check(openBackupDestination(directory, {}, signal)).finally(() =>
       rmSync(directory, { recursive: true }),
     );
   });
@@ -62,7 +62,7 @@ describe('the volumes of a scheduled backup', () => {
     const keys = { AWS_ACCESS_KEY_ID: 'me', AWS_SECRET_ACCESS_KEY: 'secret' };
     const access = { ...keys, AWS_ENDPOINT_URL: server.endpoint };
     try {
-      await check(openBackupPlace('s3://cellar/skein', access, signal));
+      await check(openBackupDestination('s3://cellar/skein', access, signal));
     } finally {
       await server.close();
     }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { raiseLevel } from '../../../../consensus/index.ts';
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
-import { fromItsLevelOn } from '../../../../actors/zone/duties/format-level-gate.ts';
+import { gatedByFormatLevel } from '../../../../actors/zone/duties/format-level-gate.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 const duty = (name: string, need?: DutyDefinition['need']): DutyDefinition => ({
@@ -16,7 +16,7 @@ const duty = (name: string, need?: DutyDefinition['need']): DutyDefinition => ({
 describe('a duty that the first release does not know', () => {
   it('is needed from the level on that brings it, and whoever waits is told', () => {
     const store = createMemoryStore();
-    const { need } = fromItsLevelOn(duty('job'), store);
+    const { need } = gatedByFormatLevel(duty('job'), store);
     assert.equal(need?.exists(), false);
     let told = 0;
     const stop = need.watch(() => (told += 1));
@@ -25,11 +25,11 @@ describe('a duty that the first release does not know', () => {
     assert.ok(told > 0);
     stop();
     const unneeded = { exists: () => false, watch: () => () => undefined };
-    assert.equal(fromItsLevelOn(duty('job', unneeded), store).need?.exists(), false);
+    assert.equal(gatedByFormatLevel(duty('job', unneeded), store).need?.exists(), false);
   });
 
   it('leaves the others as they are', () => {
     const first = duty('deployment');
-    assert.equal(fromItsLevelOn(first, createMemoryStore()), first);
+    assert.equal(gatedByFormatLevel(first, createMemoryStore()), first);
   });
 });

@@ -1,7 +1,7 @@
 // A zone in virtual time for tests of duties: several peers, one store in memory, a mesh that says what it is told.
 
 import type { Member, MemberEvent, MemberStatus, Mesh } from '../../../../mesh/index.ts';
-import type { Lease, ProposalJudge, Store } from '../../../../consensus/index.ts';
+import type { Lease, ProposalGuard, Store } from '../../../../consensus/index.ts';
 import type { ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { refusalOf } from '../../../../consensus/store/transaction.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
@@ -96,7 +96,7 @@ export function createZone(
   };
   let leader: string | undefined;
   /** Of those duties that peers have seats for. */
-  let judge: ProposalJudge | undefined;
+  let judge: ProposalGuard | undefined;
   const seated = new Map<string, DutyDefinition>();
 
   const peers = names.map((name): ZonePeer => {

@@ -1,7 +1,7 @@
 // One namespace can neither use up the alerts of a zone nor make them large.
 
 import assert from 'node:assert/strict';
-import { alertOf, firingKey, hasRoom } from '../../../../actors/zone/health/alert.ts';
+import { alertOf, firingKey, hasAlertCapacity } from '../../../../actors/zone/health/alert.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 describe('the room for alerts', () => {
@@ -15,7 +15,8 @@ describe('the room for alerts', () => {
       );
       store.apply({ compare: [], success });
     };
-    const has = (namespace: string): boolean => hasRoom(store.view, namespace, ['Job', 'Pod']);
+    const has = (namespace: string): boolean =>
+      hasAlertCapacity(store.view, namespace, ['Job', 'Pod']);
     fire('shop-a', 499);
     assert.ok(has('shop-a'));
     fire('shop-a', 500);

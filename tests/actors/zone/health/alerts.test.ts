@@ -7,9 +7,9 @@ import type { Store, Transaction } from '../../../../consensus/index.ts';
 import { FIRING_LIMIT, firingKey, silencesPrefix } from '../../../../actors/zone/health/alert.ts';
 import { alertDuties } from '../../../../actors/zone/health/alert-duties.ts';
 import type { Findings } from '../../../../actors/zone/health/finding-alerts.ts';
-import type { Notice } from '../../../../actors/zone/health/notification.ts';
+import type { AlertNotification } from '../../../../actors/zone/health/notification.ts';
 import { silenceKey } from '../../../../actors/zone/health/silences.ts';
-import { TELLING_DUTY } from '../../../../actors/zone/health/delivery.ts';
+import { NOTIFIER_DUTY } from '../../../../actors/zone/health/delivery.ts';
 import { dutyKey, parseHolder } from '../../../../actors/zone/duties/duty.ts';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
 import type { AlertReceiver } from '../../../../actors/kinds/skein/alert-receiver-fields.ts';
@@ -27,7 +27,7 @@ const phone: AlertReceiver = {
 
 interface Watched {
   readonly cluster: Cluster;
-  readonly heard: Notice[];
+  readonly heard: AlertNotification[];
   readonly world: { isAway: boolean; found: Findings };
   /** How many messages say this. */
   readonly timesTold: (words: string) => number;
@@ -39,7 +39,7 @@ async function watched(
   isBroken: (pod: Pod) => boolean = () => false,
   withStore = (store: Store): Store => store,
 ): Promise<Watched> {
-  const heard: Notice[] = [];
+  const heard: AlertNotification[] = [];
   const world: Watched['world'] = { isAway: false, found: { findings: [], absent: [] } };
   const cluster = await createCluster(seed, names, {
     isBroken,
@@ -63,7 +63,7 @@ async function watched(
 }
 
 const holderOf = ({ memory }: Cluster): string =>
-  parseHolder(memory.view.get(dutyKey(TELLING_DUTY))?.value ?? '')?.peer ?? '';
+  parseHolder(memory.view.get(dutyKey(NOTIFIER_DUTY))?.value ?? '')?.peer ?? '';
 
 describe('alerts', () => {
   it('tell of a lost machine once, also when whoever tells it is lost, and that it is back', async () => {

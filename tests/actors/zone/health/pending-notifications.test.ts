@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import type { Alert } from '../../../../actors/zone/health/alert.ts';
 import { idOf } from '../../../../actors/zone/health/alert.ts';
 import {
-  newsOf,
-  toldAfter,
+  pendingNotifications,
+  deliveriesAfter,
   topicsOf,
 } from '../../../../actors/zone/health/pending-notifications.ts';
-import type { Told } from '../../../../actors/zone/health/pending-notifications.ts';
+import type { AlertDelivery } from '../../../../actors/zone/health/pending-notifications.ts';
 
 const SECOND = 1_000;
 const HOUR = 3_600 * SECOND;
@@ -36,16 +36,16 @@ const lost = alert('p3', {
 /** A receiver, alerts that come and go, and what it hears at each moment. */
 function ear(severity: Alert['severity'] = 'warning') {
   const firing = new Map<string, Alert>();
-  const told = new Map<string, Told>();
+  const told = new Map<string, AlertDelivery>();
   return {
     fires: (one: Alert) => void firing.set(idOf(one), one),
     ends: (one: Alert) => void firing.delete(idOf(one)),
     at: (nowMs: number, isSilenced: () => boolean = () => false): readonly string[] => {
       const aloneMs = new Map([...firing].map(([id, { firedAtMs }]) => [id, firedAtMs]));
       const standing = { firing, told, isSilenced, aloneMs };
-      const { news } = newsOf(standing, [{ name: 'phone', severity }], nowMs);
+      const { news } = pendingNotifications(standing, [{ name: 'phone', severity }], nowMs);
       for (const one of news) {
-        for (const [id, record] of toldAfter(one, told, new Set(['phone']), nowMs)) {
+        for (const [id, record] of deliveriesAfter(one, told, new Set(['phone']), nowMs)) {
           if (record === undefined) told.delete(id);
           else told.set(id, record);
         }

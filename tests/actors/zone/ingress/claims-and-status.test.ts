@@ -12,7 +12,7 @@ import type { KindAndObject } from '../../../../actors/objects/objects.ts';
 import { objectKey, storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Note } from '../../../../actors/zone/duties/controller.ts';
-import { acmeWishes } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
+import { acmeRequests } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { gatewayController } from '../../../../actors/zone/ingress/gateway/gateway-controller.ts';
 import { ingressNotes } from '../../../../actors/zone/ingress/ingress-events.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
@@ -136,7 +136,7 @@ describe('the claims of a zone', () => {
     });
     zone.apply(ingressOf('b/old@1', [], {}, tlsFor('tls', 'x.org', 'own.org')));
     assert.deepEqual(
-      acmeWishes(zone.view, 0, zone.table()).map(({ hosts }) => hosts),
+      acmeRequests(zone.view, 0, zone.table()).map(({ hosts }) => hosts),
       [['own.org']],
     );
   });

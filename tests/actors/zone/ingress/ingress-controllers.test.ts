@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import type { KindAndObject, ObjectView } from '../../../../actors/objects/objects.ts';
-import { acmeWishes } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
+import { acmeRequests } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { GatewayCondition } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import {
@@ -26,7 +26,7 @@ const routesIn = (view: ObjectView) => createRouteWatch(createMemoryStore(), vie
 const notesIn = (view: ObjectView) =>
   ingressNotes(routesIn(view)).reconcile(view, 'default/shop', moment).notes ?? [];
 const wishesIn = (view: ObjectView, nowMs: number) =>
-  acmeWishes(view, nowMs, routesIn(view).table());
+  acmeRequests(view, nowMs, routesIn(view).table());
 
 const classOf = (annotations: Readonly<Record<string, string>> = {}): KindAndObject => ({
   kind: 'IngressClass',

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { holdersOf, keepAuthority } from '../../../../actors/zone/pki/authority-holders.ts';
-import { admissionActor } from '../../../../actors/zone/pki/joining-actor.ts';
+import { holdersOf, holdAuthority } from '../../../../actors/zone/pki/authority-holders.ts';
+import { joiningActor } from '../../../../actors/zone/pki/joining-actor.ts';
 import type { Authority } from '../../../../actors/zone/pki/certificate-authority.ts';
 import {
   authorityPurpose,
@@ -73,7 +73,7 @@ describe('the authority', () => {
     const { simulation, identity, values, base } = world(3);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
-    const keeping = keepAuthority({ ...base, founded: authority });
+    const keeping = holdAuthority({ ...base, founded: authority });
     const until = () => values.has(sealedAuthorityKey('b'));
     assert.ok(await simulation.run({ until, limitMs: 30_000 }));
     keeping.stop();
@@ -83,14 +83,14 @@ describe('the authority', () => {
     const { values, base } = world(0);
     for (const sealingKey of ['', Buffer.alloc(32).toString('base64')]) {
       values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
-      keepAuthority({ ...base, founded: authority }).stop();
+      holdAuthority({ ...base, founded: authority }).stop();
       assert.equal(values.has(sealedAuthorityKey('b')), false);
     }
   });
 
   it('is found by a voter that was fed by a snapshot', () => {
     const { identity, values, watchers, base } = world(0);
-    const keeping = keepAuthority(base);
+    const keeping = holdAuthority(base);
     assert.equal(keeping.current(), undefined);
     const box = seal(identity.sealing.publicKey, authorityPurpose, encodeAuthority(authority));
     values.set(sealedAuthorityKey('a'), Buffer.from(box).toString('base64'));
@@ -112,7 +112,7 @@ describe('the authority', () => {
     }
     status.voters = ['a', 'b', 'c'];
     values.set(sealedAuthorityKey('d'), 'a box of a voter that was replaced');
-    const keeping = keepAuthority({ ...base, founded: authority });
+    const keeping = holdAuthority({ ...base, founded: authority });
     const boxed = () => ['a', 'b', 'c', 'd'].filter((peer) => values.has(sealedAuthorityKey(peer)));
     const until = () => boxed().join('') === 'abc';
     assert.ok(await simulation.run({ until, limitMs: 30_000 }), boxed().join(''));
@@ -123,7 +123,7 @@ describe('the authority', () => {
     const { identity, values, watchers, base } = world(0);
     const box = seal(identity.sealing.publicKey, authorityPurpose, encodeAuthority(authority));
     values.set(sealedAuthorityKey('a'), Buffer.from(box).toString('base64'));
-    const keeping = keepAuthority(base);
+    const keeping = holdAuthority(base);
     assert.deepEqual(keeping.current()?.api, authority.api);
     values.delete(sealedAuthorityKey('a'));
     for (const watcher of Array.from(watchers)) watcher.events(3, []);
@@ -141,12 +141,12 @@ describe('the authority', () => {
     const { identity, values, base } = world(0);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey, endedAtMs: 5 }));
-    keepAuthority({ ...base, founded: authority }).stop();
+    holdAuthority({ ...base, founded: authority }).stop();
     assert.equal(values.has(sealedAuthorityKey('b')), false);
   });
 
   it('is not asked by a message that cannot be answered', () => {
-    assert.equal(admissionActor.schema?.({ type: 'renew', peer: 'b' }), 'nobody to answer');
-    assert.equal(admissionActor.schema?.({ type: 'renew', replyTo: {} }), 'nobody to answer');
+    assert.equal(joiningActor.schema?.({ type: 'renew', peer: 'b' }), 'nobody to answer');
+    assert.equal(joiningActor.schema?.({ type: 'renew', replyTo: {} }), 'nobody to answer');
   });
 });

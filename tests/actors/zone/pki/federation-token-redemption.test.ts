@@ -1,5 +1,5 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
-import { decideTie } from '../../../../actors/zone/pki/federation-token-redemption.ts';
+import { decideFederation } from '../../../../actors/zone/pki/federation-token-redemption.ts';
 import type { TokenRecord } from '../../../../actors/zone/pki/records.ts';
 
 const entry = { cluster: 'office-1', membershipKey: 'AAAA', apiAuthority: 'PEM', addresses: [] };
@@ -15,7 +15,7 @@ const decide = (token: Partial<TokenRecord>, isProven = true, asked = request) =
   const usual = { publicKey: 'AAAA', expiresAtMs: 1_000, uses: 1, usesLeft: 1, zone: 'office' };
   const value = JSON.stringify({ ...usual, ...token });
   const kv = { key: '', value, createRevision: 1, modRevision: 7, version: 1, lease: 0 };
-  return decideTie(asked, kv, () => isProven, 500);
+  return decideFederation(asked, kv, () => isProven, 500);
 };
 const refused = (...given: Parameters<typeof decide>): string => {
   const decided = decide(...given);

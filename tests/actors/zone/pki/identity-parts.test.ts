@@ -5,7 +5,7 @@ import { refuseRemoval } from '../../../../actors/zone/pki/peer-removal.ts';
 import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
 import type { PeerRecord } from '../../../../actors/zone/pki/records.ts';
 import { createRefusalWatch } from '../../../../actors/zone/pki/refusal-watch.ts';
-import { standingOf } from '../../../../actors/zone/pki/membership-lookup.ts';
+import { lookUpMembership } from '../../../../actors/zone/pki/membership-lookup.ts';
 import { listPeers, peerNamed } from '../../../../actors/peer/resources/peer-listing.ts';
 import {
   generateSigningKey,
@@ -13,8 +13,8 @@ import {
   signEd25519,
   verifyEd25519,
 } from '../../../../mesh/index.ts';
-import type { Member, Standing } from '../../../../mesh/index.ts';
-import { judgeMember } from '../../../../mesh/identity/member-verification.ts';
+import type { Member, MembershipState } from '../../../../mesh/index.ts';
+import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
@@ -24,9 +24,9 @@ describe('who shows a certificate', () => {
     { v: 1, cluster: 'c', peer: 'p', zone: 'z', notBefore: 1_000, notAfter: 2_000, serial: 's' },
     (bytes) => signEd25519(authority.seed, bytes),
   );
-  const judged = (standing: Standing, wallMs = 1_500, over = {}): string => {
+  const judged = (standing: MembershipState, wallMs = 1_500, over = {}): string => {
     const terms = { peer: 'p', cluster: 'c', authorityKey: authority.publicKey, wallMs };
-    const result = judgeMember(
+    const result = verifyMember(
       certificate,
       { ...terms, ...over, standing: () => standing },
       verifyEd25519,
@@ -74,16 +74,16 @@ describe('the list of members', () => {
   };
 
   it('calls a peer that it lacks a stranger only while it keeps up with a leader', () => {
-    assert.equal(standingOf(store('a', []), 'p', 0), 'stranger');
-    assert.equal(standingOf(store(undefined, []), 'p', 0), 'unknown');
-    assert.equal(standingOf(store(undefined, [{ peer: 'p' }]), 'p', 0), 'member');
+    assert.equal(lookUpMembership(store('a', []), 'p', 0), 'stranger');
+    assert.equal(lookUpMembership(store(undefined, []), 'p', 0), 'unknown');
+    assert.equal(lookUpMembership(store(undefined, [{ peer: 'p' }]), 'p', 0), 'member');
   });
 
   it('that may be old believes a certificate from after the end; one that keeps up believes none', () => {
     const ended = [{ peer: 'p', endedAtMs: 500 }];
-    assert.equal(standingOf(store(undefined, ended), 'p', 501), 'unknown');
-    assert.equal(standingOf(store(undefined, ended), 'p', 500), 'ended');
-    assert.equal(standingOf(store('a', ended), 'p', 501), 'ended');
+    assert.equal(lookUpMembership(store(undefined, ended), 'p', 501), 'unknown');
+    assert.equal(lookUpMembership(store(undefined, ended), 'p', 500), 'ended');
+    assert.equal(lookUpMembership(store('a', ended), 'p', 501), 'ended');
   });
 
   it('shows members that were never met, and of a name the one who has it now', () => {

@@ -1,10 +1,10 @@
 // What another peer may send to the admission of this one.
 
 import assert from 'node:assert/strict';
-import { admissionProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';
-import { doorOf } from '../../../../runtime/index.ts';
+import { joiningProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';
+import { receiverChecksOf } from '../../../../runtime/index.ts';
 
-const { schema, claimedPeer } = doorOf(admissionProtocol);
+const { schema, claimedPeer } = receiverChecksOf(joiningProtocol);
 const replyTo = { address: 'skein://b/a#1', tell: () => undefined };
 
 const claims = {

@@ -1,11 +1,11 @@
 // Peers that live for months of virtual time: real certificates, renewal and meshes over one list of members in memory.
 
-import { admissionProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';
-import { createAdmission } from '../../../../actors/zone/pki/joining.ts';
-import { admissionActor } from '../../../../actors/zone/pki/joining-actor.ts';
-import { createSigningDesk } from '../../../../actors/zone/pki/signer.ts';
+import { joiningProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';
+import { createJoiningService } from '../../../../actors/zone/pki/joining.ts';
+import { joiningActor } from '../../../../actors/zone/pki/joining-actor.ts';
+import { createSigner } from '../../../../actors/zone/pki/signer.ts';
 import type { Authority } from '../../../../actors/zone/pki/certificate-authority.ts';
-import { keepAuthority } from '../../../../actors/zone/pki/authority-holders.ts';
+import { holdAuthority } from '../../../../actors/zone/pki/authority-holders.ts';
 import { createIssuer } from '../../../../actors/zone/pki/certificate-issuer.ts';
 import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
 import { keepRenewed } from '../../../../actors/zone/pki/certificate-renewal.ts';
@@ -16,7 +16,7 @@ import {
   generateSealingKey,
   generateSigningKey,
   isJoinProven,
-  isTieProven,
+  isFederationProven,
   readCertificate,
   verifyEd25519,
 } from '../../../../mesh/index.ts';
@@ -24,10 +24,10 @@ import type {
   CountingMesh,
   MeshTiming,
   PeerId,
-  Standing,
+  MembershipState,
   Transport,
 } from '../../../../mesh/index.ts';
-import { judgeMember } from '../../../../mesh/identity/member-verification.ts';
+import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { LAN } from '../../../../mesh/timing.ts';
 import {
   createActorSystem,
@@ -82,7 +82,7 @@ export interface LongLivedOptions {
   /** All peers start so long after their certificates were signed. */
   readonly offForMs?: number;
   /** What each peer's list says of any other. */
-  readonly standing: (store: Store, peer: PeerId, certifiedAtMs: number) => Standing;
+  readonly standing: (store: Store, peer: PeerId, certifiedAtMs: number) => MembershipState;
 }
 
 export async function createLongLivedZone(options: LongLivedOptions): Promise<LongLivedZone> {
@@ -97,7 +97,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
   const peers: LongLivedPeer[] = [];
   const verify = remembered(verifyEd25519);
   const lets = (host: LongLivedPeer, guest: LongLivedPeer): boolean =>
-    judgeMember(
+    verifyMember(
       guest.certificate,
       {
         peer: guest.name,
@@ -175,7 +175,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
       facts: { name },
       timing: slow,
     });
-    const keeping = keepAuthority({
+    const keeping = holdAuthority({
       store,
       self: name,
       sealingKey: sealing.get(name)!,
@@ -184,7 +184,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
       ...(name === leader && { founded: authority }),
     });
     const issuer = createIssuer(clock, random);
-    const desk = createSigningDesk({
+    const desk = createSigner({
       self: name,
       store,
       objects: { get: () => undefined, list: () => [] },
@@ -192,18 +192,18 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
       authority: keeping.current,
       mayMakeTokens: () => Promise.resolve(false),
     });
-    const admission = createAdmission({
+    const admission = createJoiningService({
       store,
       system,
       clock,
       checkProof: isJoinProven,
-      checkTieProof: isTieProven,
+      checkTieProof: isFederationProven,
       issuer,
       desk,
       authority: keeping.current,
       holders: () => options.voters.filter((peer) => peer !== name),
     });
-    system.spawn(admissionProtocol.path, admissionActor, { admission, desk });
+    system.spawn(joiningProtocol.path, joiningActor, { admission, desk });
     const peer: LongLivedPeer = {
       name,
       host,

@@ -4,10 +4,10 @@ import type {
   ProposedRecord,
   ProposedWrites,
 } from '../../../../actors/objects/store/proposed-writes.ts';
-import { admissionRules } from '../../../../actors/zone/pki/record-rules.ts';
+import { pkiRules } from '../../../../actors/zone/pki/record-rules.ts';
 import { peerKey, tokenKey } from '../../../../actors/zone/pki/records.ts';
 
-const rules = admissionRules(
+const rules = pkiRules(
   () => undefined,
   ({ name }) => name === 'root',
 );

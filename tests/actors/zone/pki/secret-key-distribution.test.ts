@@ -6,8 +6,8 @@ import { createObjects } from '../../../../actors/objects/store/object-store.ts'
 import { sealedWith } from '../../../../actors/objects/store/sealing/secret-cipher.ts';
 import { createSealingStore } from '../../../../actors/objects/store/sealing/sealing-store.ts';
 import { peerKey } from '../../../../actors/zone/pki/records.ts';
-import { keepSecretKeys } from '../../../../actors/zone/pki/secret-key-distribution.ts';
-import type { SecretKeyKeeping } from '../../../../actors/zone/pki/secret-key-distribution.ts';
+import { createSecretKeyring } from '../../../../actors/zone/pki/secret-key-distribution.ts';
+import type { SecretKeyring } from '../../../../actors/zone/pki/secret-key-distribution.ts';
 import { newestKeyIn } from '../../../../actors/zone/pki/secret-keys.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { levelKey } from '../../../../consensus/store/format-levels.ts';
@@ -32,7 +32,7 @@ function world() {
     put(peerKey(peer), JSON.stringify({ peer, name: peer, sealingKey, rights, ...over }));
   };
   for (const peer of own.keys()) record(peer);
-  const keepings = new Map<string, SecretKeyKeeping>();
+  const keepings = new Map<string, SecretKeyring>();
   /** Starts a peer, with nothing but its own key and the log. */
   const start = (self: string, isHeard = true, from = 'a') => {
     const heard = { from };
@@ -43,7 +43,14 @@ function world() {
       status: () => ({ ...memory.status(), role: roleNow() }),
     };
     const log = createRingLogger(clock, 100);
-    const keeping = keepSecretKeys({ store, self, sealingKey: own.get(self)!, clock, random, log });
+    const keeping = createSecretKeyring({
+      store,
+      self,
+      sealingKey: own.get(self)!,
+      clock,
+      random,
+      log,
+    });
     const objects = createObjects(createSealingStore(store, keeping));
     if (isHeard) keeping.begin(() => Promise.resolve(ok(keepings.get(heard.from)?.all() ?? [])));
     keepings.set(self, keeping);

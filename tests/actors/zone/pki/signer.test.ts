@@ -7,7 +7,7 @@ import type { Authority } from '../../../../actors/zone/pki/certificate-authorit
 import type { Issuer } from '../../../../actors/zone/pki/certificate-issuer.ts';
 import { peerKey } from '../../../../actors/zone/pki/records.ts';
 import type { MemberRights } from '../../../../actors/zone/pki/records.ts';
-import { createSigningDesk } from '../../../../actors/zone/pki/signer.ts';
+import { createSigner } from '../../../../actors/zone/pki/signer.ts';
 import { createRequest } from '../../../../actors/zone/pki/x509-authority.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
@@ -40,7 +40,7 @@ function world(requests: CertificateSigningRequest[] = []) {
     get: (_kind: string, _namespace: string, name: string) => pods[name],
     list: () => requests,
   } as unknown as Objects['view'];
-  return createSigningDesk({
+  return createSigner({
     self: 'holder',
     store,
     objects,

@@ -1,7 +1,7 @@
 // A membership is good for 400 days. Peers that run for longer renew it in process; peers that were off are let in all the same.
 
 import assert from 'node:assert/strict';
-import { standingOf } from '../../../../actors/zone/pki/membership-lookup.ts';
+import { lookUpMembership } from '../../../../actors/zone/pki/membership-lookup.ts';
 import { createLongLivedZone, DAY_MS, HOUR_MS } from './long-lived-zone.ts';
 import type { LongLivedZone } from './long-lived-zone.ts';
 
@@ -45,7 +45,7 @@ describe('thirteen months', () => {
 
   it('of a whole zone switched off end in a reunion by itself, and in new certificates', async () => {
     const offForMs = thirteenMonthsMs + 10 * DAY_MS;
-    const zone = await createLongLivedZone({ ...usual, offForMs, standing: standingOf });
+    const zone = await createLongLivedZone({ ...usual, offForMs, standing: lookUpMembership });
     const stops = zone.peers.map((peer) => peer.renew());
     const until = (): boolean =>
       zone.areAllLinked() && zone.peers.every(({ renewals }) => renewals > 0);
@@ -67,7 +67,7 @@ describe('thirteen months', () => {
   });
 
   it('do not bring back one that the zone forgot: it waits for a new token', async () => {
-    const zone = await createLongLivedZone({ ...usual, standing: standingOf });
+    const zone = await createLongLivedZone({ ...usual, standing: lookUpMembership });
     zone.memory.apply({ compare: [], success: [{ type: 'delete', key: '/skein/peers/d' }] });
     await zone.simulation.run({ untilMs: HOUR_MS });
     const forgotten = zone.peers.find(({ name }) => name === 'd')!;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { FIRST_LEVEL } from '../../../../consensus/index.ts';
 import { decideRedemption } from '../../../../actors/zone/pki/token-redemption.ts';
-import type { Found } from '../../../../actors/zone/pki/token-redemption.ts';
+import type { RedemptionRecords } from '../../../../actors/zone/pki/token-redemption.ts';
 import type { PeerRecord, TokenRecord } from '../../../../actors/zone/pki/records.ts';
 import type { KeyValue } from '../../../../consensus/index.ts';
 import type { JoinRequest } from '../../../../mesh/index.ts';
@@ -38,9 +38,14 @@ const token = (over: Partial<TokenRecord> = {}): KeyValue =>
   );
 const peer = (over: Partial<PeerRecord>): KeyValue =>
   kv(JSON.stringify({ peer: 'peer-1', name: 'ada', zone: 'here', addresses: [], ...over }));
-const nothing: Found = { token: undefined, peer: undefined, name: undefined, level: FIRST_LEVEL };
+const nothing: RedemptionRecords = {
+  token: undefined,
+  peer: undefined,
+  name: undefined,
+  level: FIRST_LEVEL,
+};
 
-const decide = (found: Partial<Found>, proof = true) =>
+const decide = (found: Partial<RedemptionRecords>, proof = true) =>
   decideRedemption(request, { ...nothing, token: token(), ...found }, () => proof, 500);
 const code = (result: ReturnType<typeof decide>) => (result.ok ? 'admitted' : result.error.code);
 
@@ -74,7 +79,7 @@ describe('redeeming a join token', () => {
   });
 
   it('says of an unknown, unproven, used-up, expired and revoked token what it is', () => {
-    const sentenceOf = (found: Partial<Found>, proof = true): string => {
+    const sentenceOf = (found: Partial<RedemptionRecords>, proof = true): string => {
       const decided = decide(found, proof);
       assert.ok(!decided.ok);
       assert.equal(decided.error.code, 'unauthorized');

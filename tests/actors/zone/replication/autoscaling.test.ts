@@ -9,12 +9,12 @@ import type {
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import { uidOfNamespace } from '../../../../actors/objects/namespace-uid.ts';
-import type { AskService } from '../../../../actors/objects/routing/services/service-client.ts';
-import type { LeafQuestion, LeafSeries, LeafSource } from '../../../../actors/promql/leaf.ts';
+import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
+import type { LeafQuery, LeafSeries, LeafSource } from '../../../../actors/promql/leaf.ts';
 import type { Target } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { proposeReplicas } from '../../../../actors/zone/replication/autoscaling/replica-proposal.ts';
 import { paceOf } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
-import type { Wish } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
+import type { ScalingRequest } from '../../../../actors/zone/replication/autoscaling/scaling-behavior.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createCluster, testDeployment } from './cluster.ts';
 import type { Cluster } from './cluster.ts';
@@ -161,7 +161,7 @@ describe('replication/autoscaling', () => {
       stabilizationWindowSeconds: 0,
       policies: each.map(([type, value, periodSeconds]) => ({ type, value, periodSeconds })),
     });
-    const wish = (change: Partial<Wish>): Wish => ({
+    const wish = (change: Partial<ScalingRequest>): ScalingRequest => ({
       behavior: undefined,
       history: { asked: [], steps: [] },
       min: 1,
@@ -187,7 +187,7 @@ describe('replication/autoscaling', () => {
       history: { asked: [], steps: [{ atMs: ago(seconds), by }] },
     });
     const hasty = policies(['Pods', 4, 60], ['Percent', 20, 60]);
-    const cases: [string, Partial<Wish>, number, string][] = [
+    const cases: [string, Partial<ScalingRequest>, number, string][] = [
       ['doubles', { desired: 50 }, 20, 'ScaleUpLimit'],
       ['may always have four', { replicas: 1, desired: 50 }, 4, 'ScaleUpLimit'],
       ['at most the maximum', { desired: 50, max: 15 }, 15, 'TooManyReplicas'],
@@ -295,9 +295,9 @@ describe('replication/autoscaling', () => {
       server?: Server,
     ) {
       const load = { millis: 100 };
-      const asked: LeafQuestion[] = [];
+      const asked: LeafQuery[] = [];
       const paths: string[] = [];
-      const ask: AskService = async ({ path }) => {
+      const ask: CallService = async ({ path }) => {
         paths.push(path);
         const [status, answer] = server!.answer(cluster.readyPods());
         return ok({ status, headers: {}, body: Buffer.from(JSON.stringify(answer)) });
@@ -314,7 +314,7 @@ describe('replication/autoscaling', () => {
         },
       };
       const source = series && {
-        answer: async (questions: readonly LeafQuestion[]) => {
+        answer: async (questions: readonly LeafQuery[]) => {
           asked.push(...questions);
           return { series: questions.map(() => series(cluster.readyPods())), missing: [] };
         },

@@ -7,7 +7,7 @@ import { replicationDuties } from '../../../../actors/zone/replication/replicati
 import { nodeLifecycleActor } from '../../../../actors/zone/replication/node-lifecycle/node-lifecycle-actor.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
-import type { AskService } from '../../../../actors/objects/routing/services/service-client.ts';
+import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
 import type { LeafSource } from '../../../../actors/promql/leaf.ts';
 import type { KindId, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { isPodActive, isPodReady } from '../../../../actors/kinds/pod/pod-status.ts';
@@ -96,7 +96,7 @@ export interface ClusterOptions extends KubeletOptions {
   readonly usage?: UsageCollection;
   readonly series?: LeafSource;
   /** Answers for the servers of APIServices. */
-  readonly ask?: AskService;
+  readonly ask?: CallService;
   readonly sparesForeignNodes?: boolean;
   /** Further duties of each peer. */
   readonly duties?: (peer: ZonePeer) => readonly DutyDefinition[];

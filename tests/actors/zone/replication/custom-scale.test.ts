@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { withStanding } from '../../../../actors/kinds/custom/accepted-names.ts';
+import { withAcceptedNames } from '../../../../actors/kinds/custom/accepted-names.ts';
 import type { KindId, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import {
-  resizing,
+  resizeWrite,
   scaleTargetOf,
 } from '../../../../actors/zone/replication/autoscaling/scale-target.ts';
 import { expectedScale } from '../../../../actors/zone/replication/disruption/expected-scale.ts';
@@ -18,7 +18,7 @@ const scale = {
   statusReplicasPath: '.status.birds',
   labelSelectorPath: '.status.selector',
 };
-const definition = withStanding(
+const definition = withAcceptedNames(
   definitionOf('birds.example.com', { plural: 'flocks', kind: 'Flock' }, [
     openVersion('v1', { subresources: { status: {}, scale } }),
   ]),
@@ -63,7 +63,7 @@ describe('a workload of a user s kind', () => {
       target.pods.map(({ metadata }) => metadata?.name),
       ['a'],
     );
-    const { object } = resizing(target, 7);
+    const { object } = resizeWrite(target, 7);
     assert.deepEqual((object as typeof flock).spec, { birds: 7, route: 'Gibraltar' });
   });
 

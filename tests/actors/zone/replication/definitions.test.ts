@@ -2,7 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { CLEANUP_FINALIZER } from '../../../../actors/kinds/apiextensions/custom-resource-definition.ts';
-import { isEstablished, withStanding } from '../../../../actors/kinds/custom/accepted-names.ts';
+import {
+  isEstablished,
+  withAcceptedNames,
+} from '../../../../actors/kinds/custom/accepted-names.ts';
 import type { KubernetesObject, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { definitionOf, GEESE } from '../../kinds/custom/sample-definitions.ts';
 import type { Cluster } from './cluster.ts';
@@ -16,7 +19,7 @@ type Definition = ObjectTypes[typeof KIND];
 
 /** As the API writes it. */
 const named = (definition: Definition, all: readonly Definition[] = []): Definition => ({
-  ...withStanding(definition, all, ENDING),
+  ...withAcceptedNames(definition, all, ENDING),
   metadata: {
     ...definition.metadata,
     uid: `uid-${definition.metadata?.name}`,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Event } from 'kubernetes-types/core/v1.d.ts';
 import { timestamp } from '../../../../actors/kinds/meta/meta.ts';
-import { EVENT_KEPT_MS } from '../../../../actors/objects/event-recording.ts';
+import { EVENT_RETENTION_MS } from '../../../../actors/objects/event-recording.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { sandboxFailures } from '../../../../actors/node/health/sandbox-failures.ts';
@@ -13,7 +13,7 @@ import { createSeededRandom } from '../../../../runtime/seeded-random.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 2);
-const EXPIRED_MS = NOW_MS - 2 * EVENT_KEPT_MS;
+const EXPIRED_MS = NOW_MS - 2 * EVENT_RETENTION_MS;
 
 const eventOf = (name: string, atMs: number, metadata: Event['metadata'] = {}): Event => ({
   metadata: { name, namespace: 'default', uid: name, ...metadata },
@@ -54,7 +54,7 @@ describe('the Event collector', () => {
     const guarded = { ...view, list };
     assert.deepEqual(ownerCollector.allKeys(guarded), []);
     assert.deepEqual(sandboxFailures(guarded), []);
-    assert.equal(await collect({ view: guarded, write }), EVENT_KEPT_MS);
+    assert.equal(await collect({ view: guarded, write }), EVENT_RETENTION_MS);
     assert.deepEqual(
       view.list('Event').map(({ metadata }) => metadata?.name),
       ['new'],

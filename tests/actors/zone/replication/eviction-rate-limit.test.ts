@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { takeTurn } from '../../../../actors/zone/replication/node-lifecycle/eviction-rate-limit.ts';
-import type { NodeStanding } from '../../../../actors/zone/replication/node-lifecycle/eviction-rate-limit.ts';
+import type { NodeHealth } from '../../../../actors/zone/replication/node-lifecycle/eviction-rate-limit.ts';
 import { isLost } from '../../../../actors/zone/replication/node-lifecycle/node-health.ts';
 import type { Cluster } from './cluster.ts';
 import { createCluster, testDeployment } from './cluster.ts';
@@ -10,7 +10,7 @@ import { createCluster, testDeployment } from './cluster.ts';
 const NOW_MS = 1_000_000_000;
 
 /** A domain of `size` nodes, the first `silent` of which wait for their turn. */
-function domainOf(size: number, silent: number, domain = '', evictedMs?: number): NodeStanding[] {
+function domainOf(size: number, silent: number, domain = '', evictedMs?: number): NodeHealth[] {
   return Array.from({ length: size }, (_, i) => ({
     name: `${domain}n${i}`,
     domain,
@@ -20,7 +20,7 @@ function domainOf(size: number, silent: number, domain = '', evictedMs?: number)
   }));
 }
 
-const evicted = (nodes: readonly NodeStanding[]): number => takeTurn(nodes, NOW_MS).evict.size;
+const evicted = (nodes: readonly NodeHealth[]): number => takeTurn(nodes, NOW_MS).evict.size;
 
 describe('the brake on evictions', () => {
   it('lets go at once while few are lost', () => {

@@ -5,7 +5,7 @@ import type { Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
 import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
 import { evictionDueMs } from '../../../../actors/zone/replication/node-lifecycle/tolerance.ts';
 import {
-  judge,
+  evaluateNode,
   lostNode,
   returnedNode,
 } from '../../../../actors/zone/replication/node-lifecycle/node-health.ts';
@@ -336,14 +336,14 @@ describe('replication/node-lifecycle', () => {
   it('judges by verdicts, never by suspicion', () => {
     const ready = testNode('n');
     const lost = lostNode(ready, nowMs, true);
-    assert.equal(judge(ready, 'dead'), 'lose');
-    assert.equal(judge(ready, 'left'), 'lose');
-    assert.equal(judge(ready, 'unknown'), 'lose');
-    assert.equal(judge(ready, 'suspect'), 'leave');
-    assert.equal(judge(ready, 'alive'), 'leave');
-    assert.equal(judge(lost, 'dead'), 'leave');
-    assert.equal(judge(lost, 'suspect'), 'leave');
-    assert.equal(judge(lost, 'alive'), 'return');
+    assert.equal(evaluateNode(ready, 'dead'), 'lose');
+    assert.equal(evaluateNode(ready, 'left'), 'lose');
+    assert.equal(evaluateNode(ready, 'unknown'), 'lose');
+    assert.equal(evaluateNode(ready, 'suspect'), 'leave');
+    assert.equal(evaluateNode(ready, 'alive'), 'leave');
+    assert.equal(evaluateNode(lost, 'dead'), 'leave');
+    assert.equal(evaluateNode(lost, 'suspect'), 'leave');
+    assert.equal(evaluateNode(lost, 'alive'), 'return');
   });
 
   it('takes back what it wrote and nothing else', () => {

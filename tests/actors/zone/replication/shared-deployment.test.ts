@@ -6,13 +6,13 @@ import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 import {
   countsKey,
   countsOf,
-  sharesKey,
-  standingKey,
+  distributionKey,
+  failoverStateKey,
 } from '../../../../actors/objects/federation/zone-records.ts';
 import type {
-  Counts,
-  Shares,
-  Standing,
+  ZoneCounts,
+  ReplicaDistribution,
+  FailoverState,
 } from '../../../../actors/objects/federation/zone-records.ts';
 import type { Cluster } from './cluster.ts';
 import { createCluster, testDeployment } from './cluster.ts';
@@ -54,19 +54,19 @@ const renew = (cluster: Cluster, spec: Spec = {}): Promise<void> =>
     spec: testDeployment('web', 6, spec, 'v2').spec!,
   }));
 
-const shares: Shares = {
+const shares: ReplicaDistribution = {
   generation: 1,
   copies: { office: 4, paris: 2 },
   standIns: { office: { paris: 4 }, paris: { office: 2 } },
 };
-const told = (count: number, generation = 1): Counts => ({
+const told = (count: number, generation = 1): ZoneCounts => ({
   generation,
   replicas: count,
   updated: count,
   ready: count,
   available: count,
 });
-const silent: Standing = { state: 'silent', sinceMs: 0, covered: 1, fellMs: [0] };
+const silent: FailoverState = { state: 'silent', sinceMs: 0, covered: 1, fellMs: [0] };
 
 const statusOf = (cluster: Cluster) =>
   cluster.eye().objects.view.get('Deployment', 'default', 'web')?.status;
@@ -78,7 +78,7 @@ describe('a Deployment that zones share', () => {
     const cluster = await openOffice(1);
     await cluster.run(5_000);
     equal(cluster.pods().length, 0);
-    await note(cluster, sharesKey(web), shares);
+    await note(cluster, distributionKey(web), shares);
     await cluster.until('its own copies are ready', () => cluster.readyPods().length === 4);
     await cluster.run(1_000);
     deepEqual(countsOf(cluster.memory.view, 'office', web), { ...told(4), wanted: 4 });
@@ -99,16 +99,16 @@ describe('a Deployment that zones share', () => {
 
   it('runs the copies of a silent zone, and gives them up when that has them again', async () => {
     const cluster = await openOffice(2);
-    await note(cluster, sharesKey(web), shares);
+    await note(cluster, distributionKey(web), shares);
     await note(cluster, countsKey('paris', web), told(2));
     await cluster.until('all are ready', () => statusOf(cluster)?.availableReplicas === 6);
-    await note(cluster, standingKey('paris'), silent);
+    await note(cluster, failoverStateKey('paris'), silent);
     await cluster.until('the status knows', () => statusOf(cluster)?.availableReplicas === 4);
     await cluster.until('all run here', () => cluster.readyPods().length === 6);
     await cluster.until('the status is whole', () => statusOf(cluster)?.availableReplicas === 6);
 
     await note(cluster, countsKey('paris', web), { ...told(2), ready: 1, available: 1 });
-    await note(cluster, standingKey('paris'), { ...silent, state: 'returning', covered: 0 });
+    await note(cluster, failoverStateKey('paris'), { ...silent, state: 'returning', covered: 0 });
     await cluster.until('one is given up', () => cluster.readyPods().length === 5);
     await cluster.run(60_000);
     equal(cluster.readyPods().length, 5);
@@ -136,7 +136,7 @@ describe('a Deployment that zones share', () => {
       metadata: { name: 'web', namespace: 'default' },
       spec: { minAvailable: 5, selector: { matchLabels: { app: 'web' } } },
     });
-    await note(cluster, sharesKey(web), shares);
+    await note(cluster, distributionKey(web), shares);
     await cluster.until('its own copies are ready', () => cluster.readyPods().length === 4);
     const budget = () =>
       cluster.eye().objects.view.get('PodDisruptionBudget', 'default', 'web')?.status;
@@ -148,7 +148,7 @@ describe('a Deployment that zones share', () => {
 
   it('waits with Recreate until no zone has old pods', async () => {
     const cluster = await openOffice(4, { strategy: { type: 'Recreate' } });
-    await note(cluster, sharesKey(web), shares);
+    await note(cluster, distributionKey(web), shares);
     await note(cluster, countsKey('paris', web), told(2));
     await cluster.until('all are ready', () => statusOf(cluster)?.availableReplicas === 6);
     await renew(cluster, { strategy: { type: 'Recreate' } });
@@ -162,9 +162,9 @@ describe('a Deployment that zones share', () => {
   it('takes turns where no pod may be added, so that not all zones miss one', async () => {
     const strategy = { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } };
     const cluster = await openOffice(5, { strategy });
-    const own: Shares = { ...shares, copies: { aws: 2, office: 4 }, standIns: {} };
+    const own: ReplicaDistribution = { ...shares, copies: { aws: 2, office: 4 }, standIns: {} };
     await note(cluster, charterKey, { ...charter, zones: { aws: entry, office: entry } });
-    await note(cluster, sharesKey(web), own);
+    await note(cluster, distributionKey(web), own);
     await note(cluster, countsKey('aws', web), told(2));
     await cluster.until('all are ready', () => statusOf(cluster)?.availableReplicas === 6);
     await renew(cluster, { strategy });
@@ -178,7 +178,7 @@ describe('a Deployment that zones share', () => {
 
   it('is rolled out when the slowest zone has it', async () => {
     const cluster = await openOffice(3);
-    await note(cluster, sharesKey(web), shares);
+    await note(cluster, distributionKey(web), shares);
     await note(cluster, countsKey('paris', web), told(2));
     await cluster.until('all are ready', () => statusOf(cluster)?.availableReplicas === 6);
     await renew(cluster);

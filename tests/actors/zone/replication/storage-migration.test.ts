@@ -1,7 +1,7 @@
 // Objects in an older version of their kind, which are written again in the present one.
 
 import assert from 'node:assert/strict';
-import { withStanding } from '../../../../actors/kinds/custom/accepted-names.ts';
+import { withAcceptedNames } from '../../../../actors/kinds/custom/accepted-names.ts';
 import type { KubernetesObject, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { isConditionTrue } from '../../../../actors/kinds/meta/conditions.ts';
 import { createConversion } from '../../../../actors/objects/conversion/conversion.ts';
@@ -31,7 +31,7 @@ describe('a migration of stored versions', () => {
     const { view } = cluster.eye().objects;
     const versions = [openVersion('v1', { storage: false }), openVersion('v2')];
     const definition: ObjectTypes[typeof KIND] = {
-      ...withStanding(definitionOf('birds.example.com', GEESE.spec.names, versions), [], NOW),
+      ...withAcceptedNames(definitionOf('birds.example.com', GEESE.spec.names, versions), [], NOW),
       metadata: { name: GOOSE, uid: 'definition' },
     };
     const storedVersions = ['v1', 'v2'];

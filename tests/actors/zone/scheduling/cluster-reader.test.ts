@@ -4,7 +4,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { allocationKey } from '../../../../actors/objects/scheduling/allocation.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createClusterReader } from '../../../../actors/zone/scheduling/cluster-reader.ts';
-import { createCensus } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
+import { createPodCounts } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { testNode } from '../replication/cluster.ts';
 
@@ -16,7 +16,7 @@ async function zone() {
   const reader = createClusterReader({
     objects: objects.view,
     records: store.view,
-    census: createCensus(objects.view),
+    census: createPodCounts(objects.view),
     nominated: () => [],
     mesh: { member: () => undefined, memberNamed: () => ({ facts: { load } }) as never },
   });

@@ -9,7 +9,7 @@ import type {
   NodeView,
 } from '../../../../actors/zone/scheduling/cluster-view.ts';
 import { healthyPodsOf } from '../../../../actors/zone/scheduling/healthy-pods.ts';
-import { createCensus } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
+import { createPodCounts } from '../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import type { Labels } from '../../../../actors/kinds/values/label-selectors.ts';
 import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';
@@ -92,7 +92,7 @@ export function clusterView(
   const { view } = createObjects(store);
   return {
     nodes,
-    census: createCensus(view),
+    census: createPodCounts(view),
     labelsOfNamespace: (name) => namespaces[name] ?? {},
     storage: storageView(view),
     devices: deviceView(view),

@@ -3,7 +3,10 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { createPodQueue, LONGEST_REST_MS } from '../../../../actors/zone/scheduling/pod-queue.ts';
+import {
+  createPodQueue,
+  RECHECK_INTERVAL_MS,
+} from '../../../../actors/zone/scheduling/pod-queue.ts';
 
 const pod = (priority: number, second: number): Pod => ({
   metadata: { creationTimestamp: `2026-01-01T00:00:${String(second).padStart(2, '0')}Z` },
@@ -27,7 +30,7 @@ describe('scheduling/pod-queue', () => {
     queue.add('a', pod(0, 0));
     queue.take(1);
     queue.rest('a', pod(0, 0), 1_000);
-    assert.equal(queue.wake(1_000), 1_000 + LONGEST_REST_MS);
+    assert.equal(queue.wake(1_000), 1_000 + RECHECK_INTERVAL_MS);
     queue.stir();
     assert.equal(queue.wake(1_010), 1_050);
     assert.equal(queue.wake(1_050), undefined);
@@ -52,7 +55,7 @@ describe('scheduling/pod-queue', () => {
     queue.add('a', pod(0, 0));
     queue.take(1);
     queue.rest('a', pod(0, 0), 0);
-    queue.wake(LONGEST_REST_MS);
+    queue.wake(RECHECK_INTERVAL_MS);
     assert.deepEqual(queue.take(1), ['a']);
   });
 
@@ -64,7 +67,7 @@ describe('scheduling/pod-queue', () => {
     queue.rest('a', pod(0, 0), 0);
     queue.remove('a');
     queue.remove('b');
-    queue.wake(LONGEST_REST_MS);
+    queue.wake(RECHECK_INTERVAL_MS);
     assert.deepEqual([queue.eager(), queue.resting()], [0, 0]);
   });
 
@@ -77,7 +80,7 @@ describe('scheduling/pod-queue', () => {
       fc.record({ type: fc.constant('stir' as const) }),
       fc.record({
         type: fc.constant('pass' as const),
-        ms: fc.constantFrom(10, 60, LONGEST_REST_MS),
+        ms: fc.constantFrom(10, 60, RECHECK_INTERVAL_MS),
       }),
     );
     fc.assert(
@@ -117,7 +120,7 @@ describe('scheduling/pod-queue', () => {
             for (const [name, each] of expected) {
               queue.rest(name, pod(each.priority, 0), nowMs);
               each.notBeforeMs = nowMs + Math.min(50 * 2 ** each.failures, 10_000);
-              each.dueMs = nowMs + LONGEST_REST_MS;
+              each.dueMs = nowMs + RECHECK_INTERVAL_MS;
               each.failures += 1;
             }
           }

@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { bound } from '../../../../actors/objects/storage/volume-claims.ts';
 import {
-  copiesKey,
-  encodeCopies,
-  onlySnapshots,
-  readCopies,
+  volumeReplicasKey,
+  encodeVolumeReplicas,
+  soleSnapshotRefusal,
+  readVolumeReplicas,
 } from '../../../../actors/objects/storage/volume-replicas.ts';
-import type { VolumeCopies } from '../../../../actors/objects/storage/volume-replicas.ts';
+import type { VolumeReplicas } from '../../../../actors/objects/storage/volume-replicas.ts';
 import {
   getContent,
   getSnapshot,
@@ -23,10 +23,14 @@ const GIBIBYTE = 2 ** 30;
 const write = async (
   cluster: StorageCluster,
   name: string,
-  copies: VolumeCopies,
+  copies: VolumeReplicas,
 ): Promise<void> => {
   let isDone = false;
-  const put = { type: 'put', key: copiesKey(name), value: encodeCopies(copies) } as const;
+  const put = {
+    type: 'put',
+    key: volumeReplicasKey(name),
+    value: encodeVolumeReplicas(copies),
+  } as const;
   void cluster
     .eye()
     .store.transact({ compare: [], success: [put] })
@@ -74,7 +78,7 @@ const copyOf = (storage: string) =>
   });
 
 const recordOf = ({ eye }: StorageCluster, name: string) =>
-  readCopies(eye().store.view, name)?.copies;
+  readVolumeReplicas(eye().store.view, name)?.copies;
 
 describe('copies of replicated volumes', () => {
   it('begin at a machine that has the data, and may be larger', async () => {
@@ -166,7 +170,7 @@ describe('copies of replicated volumes', () => {
     assert.deepEqual(nodes(), [kept, lost], 'most machines come back');
     await cluster.until('another machine has a copy', () => !nodes().includes(lost), 180_000);
     assert.deepEqual(nodes(), [kept, NODES.find((node) => node !== kept && node !== lost)]);
-    const whyStay = (node: string) => onlySnapshots(cluster.eye().store.view, node);
+    const whyStay = (node: string) => soleSnapshotRefusal(cluster.eye().store.view, node);
     assert.match(whyStay(kept) ?? '', new RegExp(`all data of ${name()} is on ${kept} alone`));
     assert.equal(whyStay(nodes()[1]!), undefined);
   });

@@ -1,17 +1,17 @@
 // Claims of the class `replicated` in a whole zone: controllers, scheduler, and a keeper of copies for each node, in virtual time.
 
 import assert from 'node:assert/strict';
-import { copiesActor } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
-import type { CopiesMessage } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
-import type { CopyDevices } from '../../../../actors/node/storage/drbd/replica-devices.ts';
-import type { Wish } from '../../../../actors/node/storage/drbd/replica-state.ts';
+import { replicasActor } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { ReplicasMessage } from '../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { ReplicaDevices } from '../../../../actors/node/storage/drbd/replica-devices.ts';
+import type { DesiredAttachment } from '../../../../actors/node/storage/drbd/replica-state.ts';
 import { findCondition } from '../../../../actors/kinds/meta/conditions.ts';
 import {
   currentNodes,
-  nodesWithCopies,
+  nodesWithReplicas,
   REPLICATED,
 } from '../../../../actors/objects/storage/replicated-volumes.ts';
-import { allCopies } from '../../../../actors/objects/storage/volume-replicas.ts';
+import { allVolumeReplicas } from '../../../../actors/objects/storage/volume-replicas.ts';
 import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorRef } from '../../../../runtime/index.ts';
 import { createSimulatedCopies } from '../../../simulation/simulated-replicas.ts';
@@ -27,7 +27,7 @@ function devicesOf(
   name: string,
   full: ReadonlySet<string>,
   missing?: string,
-): CopyDevices {
+): ReplicaDevices {
   const machine = copies.machine(name);
   let place = { volume: '', number: 0 };
   return {
@@ -65,7 +65,7 @@ interface ReplicatedCluster extends StorageCluster {
   /** The nodes whose disk has no room left. */
   readonly full: Set<string>;
   /** As a pod's start and end do. */
-  readonly wish: (node: string, wish: Wish) => Promise<void>;
+  readonly wish: (node: string, wish: DesiredAttachment) => Promise<void>;
   /** Its peer leaves the zone for good. */
   readonly leave: (node: string) => Promise<void>;
   readonly lose: (node: string) => void;
@@ -79,7 +79,7 @@ async function createReplicatedCluster(
 ): Promise<ReplicatedCluster> {
   const cluster = await createStorageCluster(seed, names);
   const copies = createSimulatedCopies(createSeededRandom(seed));
-  const keepers = new Map<string, ActorRef<CopiesMessage>>();
+  const keepers = new Map<string, ActorRef<ReplicasMessage>>();
   const full = new Set<string>();
   for (const { name, system, store, objects } of cluster.peers) {
     const devices = devicesOf(
@@ -89,7 +89,7 @@ async function createReplicatedCluster(
       lacking.includes(name) ? MACHINE_LACKS : undefined,
     );
     const args = { node: name, store, objects, devices };
-    keepers.set(name, system.spawn('copies', copiesActor, args));
+    keepers.set(name, system.spawn('copies', replicasActor, args));
   }
   return {
     ...cluster,
@@ -133,7 +133,7 @@ describe('a replicated volume', () => {
     await cluster.create('Pod', claimingPod('first', 'data'));
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const first = cluster.pod('first')!.spec!.nodeName!;
-    const nodes = nodesWithCopies(cluster.volumeOf('data')!);
+    const nodes = nodesWithReplicas(cluster.volumeOf('data')!);
     const second = nodes.find((node) => node !== first)!;
     assert.ok(nodes.length === 2 && nodes.includes(first), nodes.join());
     await cluster.wish(first, 'here');
@@ -161,7 +161,8 @@ describe('a replicated volume', () => {
     await cluster.until('the claim says so', () => cluster.condition() === alone);
     assert.deepEqual(currentNodes(cluster.volumeOf('data')!), [second]);
 
-    const third = () => nodesWithCopies(cluster.volumeOf('data')!).find((node) => node !== second);
+    const third = () =>
+      nodesWithReplicas(cluster.volumeOf('data')!).find((node) => node !== second);
     await cluster.run(9 * 60_000);
     assert.equal(third(), first, 'most machines come back');
     await cluster.until('another machine has a copy', () => third() !== first, 120_000);
@@ -187,7 +188,8 @@ describe('a replicated volume', () => {
       const disks = cluster.peers.map(({ name }) => cluster.copies.machine(name).disk);
       const volumes = cluster.eye().objects.view.list('PersistentVolume');
       return (
-        disks.every((disk) => disk === undefined) && volumes.length + allCopies(view).size === 0
+        disks.every((disk) => disk === undefined) &&
+        volumes.length + allVolumeReplicas(view).size === 0
       );
     });
   });
@@ -206,7 +208,7 @@ describe('a replicated volume', () => {
     const size = () => cluster.claim('data')?.status?.capacity?.['storage'];
     await ask('2Gi');
     await cluster.until('the claim has it', () => size() === '2Gi');
-    const [read] = allCopies(cluster.eye().store.view).values();
+    const [read] = allVolumeReplicas(cluster.eye().store.view).values();
     assert.deepEqual([read!.copies.sizeBytes, read!.copies.growsTo], [2 * 2 ** 30, undefined]);
     assert.equal(findCondition(cluster.claim('data')?.status?.conditions, 'Resizing'), undefined);
     await ask('20Gi');
@@ -223,7 +225,7 @@ describe('a replicated volume', () => {
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const node = cluster.pod('user')!.spec!.nodeName!;
     await cluster.wish(node, 'here');
-    const other = nodesWithCopies(cluster.volumeOf('data')!).find((name) => name !== node)!;
+    const other = nodesWithReplicas(cluster.volumeOf('data')!).find((name) => name !== node)!;
     cluster.full.add(other);
     await cluster.change('PersistentVolumeClaim', 'data', (claim) => ({
       ...claim,
@@ -235,7 +237,7 @@ describe('a replicated volume', () => {
     );
     const resizing = () => findCondition(cluster.claim('data')?.status?.conditions, 'Resizing');
     assert.deepEqual([resizing()?.status, resizing()?.message], ['False', why]);
-    const revision = () => [...allCopies(cluster.eye().store.view).values()][0]!.revision;
+    const revision = () => [...allVolumeReplicas(cluster.eye().store.view).values()][0]!.revision;
     await cluster.run(5_000);
     const told = revision();
     await cluster.run(30_000);
@@ -254,10 +256,10 @@ describe('a replicated volume', () => {
     await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
     const node = cluster.pod('user')!.spec!.nodeName!;
     await cluster.wish(node, 'here');
-    const other = nodesWithCopies(cluster.volumeOf('data')!).find((name) => name !== node)!;
+    const other = nodesWithReplicas(cluster.volumeOf('data')!).find((name) => name !== node)!;
     await cluster.leave(other);
     assert.equal(cluster.copies.machine(other).disk, undefined);
-    const [read] = allCopies(cluster.eye().store.view).values();
+    const [read] = allVolumeReplicas(cluster.eye().store.view).values();
     assert.deepEqual(read!.copies.current, [node]);
   });
 

@@ -3,8 +3,8 @@
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
 import { createAuthorization } from '../../../../actors/api/authorization/authorizer.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import { createPeerJudge } from '../../../../actors/peer/write-guard.ts';
-import type { ProposalJudge, Store } from '../../../../consensus/index.ts';
+import { createPeerWriteGuard } from '../../../../actors/peer/write-guard.ts';
+import type { ProposalGuard, Store } from '../../../../consensus/index.ts';
 import { createRingLogger, failed } from '../../../../runtime/index.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 
@@ -13,9 +13,9 @@ export function judgeOf(
   store: Store,
   clock: Clock,
   duties: readonly DutyDefinition[] = [],
-): ProposalJudge {
+): ProposalGuard {
   const objects = createObjects(store);
-  return createPeerJudge({
+  return createPeerWriteGuard({
     store,
     objects,
     authorization: createAuthorization(objects.view),
@@ -30,7 +30,7 @@ export function judgeOf(
 export const judgedStore = (
   store: Store,
   peer: string,
-  judge: ProposalJudge,
+  judge: ProposalGuard,
   isJudged: (onBehalfOf: string | undefined) => boolean = () => true,
 ): Store => ({
   ...store,

@@ -10,7 +10,7 @@ import {
   mirrorTransaction,
 } from '../../../../actors/objects/scheduling/allocation.ts';
 import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
-import type { Behalf, Deed } from '../../../../actors/objects/store/write-origin.ts';
+import type { Behalf, UserAction } from '../../../../actors/objects/store/write-origin.ts';
 import { recordEvent } from '../../../../actors/objects/event-recording.ts';
 import type { KindName, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
 import { staticUid } from '../../../../actors/kinds/pod/mirror-pod.ts';
@@ -151,7 +151,7 @@ async function createWorld() {
 
 type World = Awaited<ReturnType<typeof createWorld>>;
 
-const bob = (verb: string, resource: string, more: Partial<Deed> = {}): Behalf => ({
+const bob = (verb: string, resource: string, more: Partial<UserAction> = {}): Behalf => ({
   type: 'user',
   user: { name: 'bob', groups: [] },
   deed: { verb, group: '', resource, subresource: '', namespace: 'default', name: '', ...more },

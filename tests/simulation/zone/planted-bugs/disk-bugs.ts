@@ -2,12 +2,12 @@
 
 import type { Disk, DiskFile } from '../../../../consensus/log/disk.ts';
 import type { LogStorage, RecoveredLog } from '../../../../consensus/log/log-storage.ts';
-import type { ReplicaParts } from '../../../../consensus/replica/replica-dependencies.ts';
+import type { ReplicaDependencies } from '../../../../consensus/replica/replica-dependencies.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const withLog =
   (change: (log: LogStorage) => Partial<LogStorage>) =>
-  (base: ReplicaParts): ReplicaParts => ({
+  (base: ReplicaDependencies): ReplicaDependencies => ({
     ...base,
     openLog: async (disk, options) => {
       const { log, recovered } = await base.openLog(disk, options);
@@ -17,7 +17,7 @@ const withLog =
 
 const withRecovered =
   (change: (recovered: RecoveredLog) => RecoveredLog) =>
-  (base: ReplicaParts): ReplicaParts => ({
+  (base: ReplicaDependencies): ReplicaDependencies => ({
     ...base,
     openLog: async (disk, options) => {
       const { log, recovered } = await base.openLog(disk, options);

@@ -10,7 +10,7 @@ import { sinceBootMs } from '../../keeper/deadline.ts';
 import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
 import { startStandby } from '../../keeper/standby.ts';
-import { outliveStrayErrors, tellStandardError } from '../../keeper/stray-errors.ts';
+import { outliveStrayErrors, logToStandardError } from '../../keeper/stray-errors.ts';
 import { stopGracefully } from './engine-stop.ts';
 import { CLAIM, fencedPods, readFencedPod, stopsAtMs, writeFired } from './fence-files.ts';
 import type { FencedPod } from './fence-files.ts';
@@ -20,9 +20,9 @@ import { killContained } from './pod-processes.ts';
  * Timers do not count time during suspension, and a notification of a changed file may get lost. So everything is
  * checked at least this often.
  */
-const LOOK_MS = 100;
+const CHECK_INTERVAL_MS = 100;
 /** Without any pod to watch, the process stays for this long, as the next single writer often starts soon. */
-const IDLE_MS = 10_000;
+const IDLE_TIMEOUT_MS = 10_000;
 
 process.umask(0o077);
 // The deadlines must stay in force when the terminal or the peer ends.
@@ -33,14 +33,14 @@ const fired = new Set<string>();
 let timer: NodeJS.Timeout | undefined;
 let busyAtMs = sinceBootMs();
 
-function look(): void {
+function checkDeadlines(): void {
   clearTimeout(timer);
   // The peer's data was removed, and all of its pods with it.
   if (!existsSync(directory)) return end();
   // After any error, the deadlines are checked again later.
-  timer = setTimeout(look, LOOK_MS);
+  timer = setTimeout(checkDeadlines, CHECK_INTERVAL_MS);
   const nowMs = sinceBootMs();
-  let nextMs = nowMs + LOOK_MS;
+  let nextMs = nowMs + CHECK_INTERVAL_MS;
   const uids = fencedPods(directory);
   for (const uid of uids) {
     // Reads the file again at the last moment, because the deadline may have been extended.
@@ -55,9 +55,9 @@ function look(): void {
     }
   }
   if (uids.length > 0) busyAtMs = nowMs;
-  if (nowMs - busyAtMs > IDLE_MS && mayEnd()) return end();
+  if (nowMs - busyAtMs > IDLE_TIMEOUT_MS && mayEnd()) return end();
   clearTimeout(timer);
-  timer = setTimeout(look, Math.max(1, nextMs - sinceBootMs()));
+  timer = setTimeout(checkDeadlines, Math.max(1, nextMs - sinceBootMs()));
 }
 
 /** One damaged file must not delay the deadlines of other pods. */
@@ -65,7 +65,7 @@ function readIfWhole(uid: string): FencedPod | undefined {
   try {
     return readFencedPod(directory, uid);
   } catch (error) {
-    tellStandardError(error as Error);
+    logToStandardError(error as Error);
     return undefined;
   }
 }
@@ -84,7 +84,7 @@ function enforce(uid: string, pod: FencedPod, nowMs: number): void {
     killContained(isStarting ? [...sandboxIds, ...containerIds] : containerIds);
   } else if (isFirst && graceful !== undefined) {
     for (const id of containerIds) {
-      stopGracefully(graceful.socket, id, graceful.hooks[id], untilMs).catch(tellStandardError);
+      stopGracefully(graceful.socket, id, graceful.hooks[id], untilMs).catch(logToStandardError);
     }
   }
 }
@@ -103,15 +103,15 @@ function mayEnd(): boolean {
 function end(): void {
   standby.dismiss();
   // Gives the standby time to read the message.
-  setTimeout(() => process.exit(0), LOOK_MS);
+  setTimeout(() => process.exit(0), CHECK_INTERVAL_MS);
 }
 
 const claim = (): void => writeRecord(CLAIM, identityOf(process.pid));
 
 claim();
-outliveStrayErrors(tellStandardError);
+outliveStrayErrors(logToStandardError);
 const standby = startStandby({ script: 'exec "$@"', words: [] });
-watch(directory, look).on('error', () => undefined);
-look();
+watch(directory, checkDeadlines).on('error', () => undefined);
+checkDeadlines();
 process.stdout.on('error', () => undefined);
 process.stdout.write('guarding\n');

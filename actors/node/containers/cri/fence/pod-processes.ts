@@ -3,11 +3,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 /** Each round finds processes that survived the last one or were started since. */
-const LOOKS = 50;
+const KILL_ROUNDS = 50;
 
 /** Returns whether there was any such process. */
 export function killContained(ids: readonly string[]): boolean {
-  for (let look = 0; look < LOOKS; look++) {
+  for (let look = 0; look < KILL_ROUNDS; look++) {
     const left = containedProcesses(ids);
     if (left.length === 0) return look > 0;
     for (const pid of left) kill(pid, 'SIGKILL');
@@ -25,7 +25,7 @@ export function terminateContained(id: string): void {
 export function containedProcesses(ids: readonly string[]): readonly number[] {
   return readdirSync('/proc').flatMap((name) => {
     if (!/^\d+$/.test(name)) return [];
-    const groups = controlGroups(name);
+    const groups = cgroupsOf(name);
     // CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the
     // container ended.
     const isIn = (id: string): boolean => groups.includes(id) && !groups.includes(`conmon-${id}`);
@@ -45,7 +45,7 @@ export function seesAllProcesses(): boolean {
   }
 }
 
-function controlGroups(pid: string): string {
+function cgroupsOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/cgroup`, 'latin1');
   } catch {

@@ -4,7 +4,7 @@ import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../../runtime/index.ts';
 import type { PreparedDevice } from '../claim-records.ts';
 import type { DevicePlugin, DevicePlugins, NamedClaim } from './device-plugins.ts';
-import { DEVICE_DRIVER, SPOKEN_VERSION } from './plugin-protocol.ts';
+import { DEVICE_DRIVER, SUPPORTED_VERSION } from './plugin-protocol.ts';
 import { openPluginRegistry } from './plugin-registry.ts';
 import type { PluginKind } from './plugin-registry.ts';
 import { openPluginSocket } from './plugin-socket.ts';
@@ -18,9 +18,9 @@ const deviceDrivers: PluginKind<OpenPlugin> = {
   type: DEVICE_DRIVER,
   what: 'devices',
   refusalOf: ({ supportedVersions }) =>
-    supportedVersions.includes(SPOKEN_VERSION)
+    supportedVersions.includes(SUPPORTED_VERSION)
       ? undefined
-      : `the driver speaks ${supportedVersions.join(', ')}, and this node ${SPOKEN_VERSION}`,
+      : `the driver speaks ${supportedVersions.join(', ')}, and this node ${SUPPORTED_VERSION}`,
   open: async (_name, endpoint) => {
     const socket = openPluginSocket(endpoint);
     return ok({ ...pluginAt(socket), close: socket.close });

@@ -121,7 +121,7 @@ export type PluginResponse<C extends PluginCall> = Messages[(typeof PLUGIN_CALLS
 /** The `PluginInfo.type` of DRA drivers. */
 export const DEVICE_DRIVER = 'DRAPlugin';
 /** The entry in `supportedVersions` of a driver that supports these calls. */
-export const SPOKEN_VERSION = 'v1.DRAPlugin';
+export const SUPPORTED_VERSION = 'v1.DRAPlugin';
 
 const READING = { longs: Number, defaults: true, arrays: true, objects: true } as const;
 

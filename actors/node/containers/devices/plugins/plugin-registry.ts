@@ -10,9 +10,9 @@ import type { PluginInfo } from './plugin-protocol.ts';
 import { openPluginSocket } from './plugin-socket.ts';
 
 /** How often the directory is read. */
-const READ_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** A driver that does not answer delays the others for this long. */
-const PATIENCE_MS = 5_000;
+const REGISTRATION_TIMEOUT_MS = 5_000;
 
 /** One kind of drivers. Sockets of other kinds are left alone. */
 export interface PluginKind<P> {
@@ -83,14 +83,14 @@ export function openPluginRegistry<P>(
     const fresh = [...sockets].filter(([name]) => !known.has(name));
     if (fresh.length > 0) {
       const met = Promise.all(fresh.map(([name, socket]) => meet(name, socket)));
-      await Promise.race([met, wait(clock, PATIENCE_MS)]);
+      await Promise.race([met, wait(clock, REGISTRATION_TIMEOUT_MS)]);
     }
     await tell();
   };
   let timer: Timer | undefined;
   const again = (): void => {
     void look().finally(() => {
-      if (!isClosed) timer = clock.setTimer(READ_MS, again);
+      if (!isClosed) timer = clock.setTimer(POLL_INTERVAL_MS, again);
     });
   };
   again();

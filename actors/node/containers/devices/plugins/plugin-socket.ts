@@ -15,7 +15,7 @@ export interface PluginSocket {
 }
 
 /** Preparing a device may take a while, for example if it must be reset. */
-const ANSWER_LIMIT_MS = 45_000;
+const CALL_TIMEOUT_MS = 45_000;
 const RECONNECT_MS = { first: 50, most: 1_000 } as const;
 
 export function openPluginSocket(path: string): PluginSocket {
@@ -32,7 +32,7 @@ export function openPluginSocket(path: string): PluginSocket {
           (value: object) => encodeMessage(there, value),
           (bytes) => decodeMessage(back, bytes) as PluginResponse<C>,
           request,
-          { deadline: Date.now() + ANSWER_LIMIT_MS },
+          { deadline: Date.now() + CALL_TIMEOUT_MS },
           (error, response) => {
             const why = `the driver at ${path} does not answer: ${error?.details}`;
             resolve(error === null ? ok(response!) : failed(new SkeinError('unavailable', why)));

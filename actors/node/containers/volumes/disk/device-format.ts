@@ -7,14 +7,14 @@ import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { runWithin } from './limited-program.ts';
 
-const LOOK_LIMIT_MS = 10_000;
-const FORMAT_LIMIT_MS = 45_000;
+const PROBE_TIMEOUT_MS = 10_000;
+const FORMAT_TIMEOUT_MS = 45_000;
 /** The exit code of blkid if it finds nothing, but also if it cannot read the device. */
 const NOTHING_FOUND = 2;
 
 /** Without discarding all blocks first, which takes minutes on large network disks. */
 const EXT = ['-F', '-m', '0', '-E', 'nodiscard'];
-const FORMAT_WORDS = new Map([
+const FORMAT_ARGUMENTS = new Map([
   ['ext2', EXT],
   ['ext3', EXT],
   ['ext4', EXT],
@@ -35,20 +35,20 @@ export async function fileSystemOn(
     if (found.value !== undefined) return ok(found.value);
   }
   if (forEmpty === undefined) return refuse('the disk is empty, and read-only: nothing to mount');
-  const words = FORMAT_WORDS.get(forEmpty);
+  const words = FORMAT_ARGUMENTS.get(forEmpty);
   if (words === undefined) {
-    const known = [...FORMAT_WORDS.keys()].join(', ');
+    const known = [...FORMAT_ARGUMENTS.keys()].join(', ');
     return refuse(
       `the disk is empty, and fsType ${forEmpty} is not made here: use one of ${known}`,
     );
   }
-  const made = await runWithin(FORMAT_LIMIT_MS, `mkfs.${forEmpty}`, [...words, device]);
+  const made = await runWithin(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...words, device]);
   return made.ok ? ok(forEmpty) : made;
 }
 
 /** Undefined if blkid finds nothing. Any other signature than a file system, such as a partition table, is an error. */
 async function signatureOf(path: string): Promise<Result<string | undefined>> {
-  const said = await runWithin(LOOK_LIMIT_MS, 'blkid', ['--probe', '--output', 'export', path]);
+  const said = await runWithin(PROBE_TIMEOUT_MS, 'blkid', ['--probe', '--output', 'export', path]);
   if (!said.ok) return said.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : said;
   const field = (name: string): string | undefined =>
     new RegExp(`^${name}=(.*)$`, 'm').exec(said.value)?.[1];
@@ -63,7 +63,7 @@ async function signatureAtStart(device: string): Promise<Result<string | undefin
   try {
     const start = join(directory, 'start');
     const words = [`if=${device}`, `of=${start}`, 'bs=1M', 'count=4', 'status=none'];
-    const read = await runWithin(LOOK_LIMIT_MS, 'dd', words);
+    const read = await runWithin(PROBE_TIMEOUT_MS, 'dd', words);
     return read.ok ? await signatureOf(start) : read;
   } finally {
     await rm(directory, { recursive: true, force: true });

@@ -3,17 +3,17 @@
 import type { Stats } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { SkeinError } from '../../../../../runtime/index.ts';
-import { judgeHostPath } from '../host-path-type.ts';
+import { decideHostPath } from '../host-path-type.ts';
 import type { FileType, HostPathType } from '../host-path-type.ts';
 import type { PodUser } from '../volume-disk.ts';
 import { giveToGroup, giveToUser } from './ownership.ts';
 import type { Depth } from './ownership.ts';
-import { placeSubPath } from './sub-path.ts';
-import type { SubPathWish } from './sub-path.ts';
+import { prepareSubPath } from './sub-path.ts';
+import type { SubPathRequest } from './sub-path.ts';
 
 export type FileTask =
   /** Returns the path for the container. */
-  | ({ readonly type: 'sub-path' } & SubPathWish)
+  | ({ readonly type: 'sub-path' } & SubPathRequest)
   /** Makes a pod the owner of the volume's content. Error: not-found. */
   | {
       readonly type: 'claim';
@@ -36,7 +36,7 @@ export async function doFileTask(
 ): Promise<string> {
   switch (task.type) {
     case 'sub-path':
-      return placeSubPath(task);
+      return prepareSubPath(task);
     case 'claim':
       await giveClaim(task, tell);
       return '';
@@ -62,7 +62,7 @@ async function checkHostPath(path: string, type: HostPathType): Promise<void> {
     if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return undefined;
     throw error;
   });
-  const verdict = judgeHostPath(path, type, typeOf(found));
+  const verdict = decideHostPath(path, type, typeOf(found));
   if (typeof verdict !== 'string') throw new SkeinError('invalid', verdict.refusal);
   if (verdict === 'make-directory') await mkdir(path, { recursive: true, mode: 0o755 });
   if (verdict === 'make-file') await writeFile(path, '', { flag: 'a', mode: 0o644 });

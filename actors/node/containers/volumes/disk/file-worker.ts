@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';
-import { distantMount } from './remote-mount.ts';
+import { foreignMountOf } from './remote-mount.ts';
 import { doFileTask } from './file-task.ts';
 import type { FileTask } from './file-task.ts';
 import { runWithin } from './limited-program.ts';
@@ -13,7 +13,7 @@ import { runWithin } from './limited-program.ts';
 const PROGRAM = 'dist/program/distant-files.js';
 
 /** What the process prints when it fails. */
-export interface DistantFailure {
+export interface WorkerFailure {
   readonly code: SkeinError['code'];
   readonly message: string;
 }
@@ -36,10 +36,10 @@ export function createFileWorker(
   };
   return async (task) => {
     const path = task.type === 'sub-path' ? join(task.root, task.subPath) : task.path;
-    const mount = await distantMount(path, home);
+    const mount = await foreignMountOf(path, home);
     if (mount === undefined) return doFileTask(task);
     // Another process would only block as well.
-    if (left.has(mount)) throw silent(mount);
+    if (left.has(mount)) throw timeoutError(mount);
     let [hasEnded, isLeft] = [false, false];
     const words = [packageProgram(PROGRAM), JSON.stringify(task)];
     const done = await run(patienceMs, process.execPath, words, () => {
@@ -52,16 +52,16 @@ export function createFileWorker(
       isLeft = true;
       count(mount, 1);
     }
-    throw silent(mount);
+    throw timeoutError(mount);
   };
 }
 
-const silent = (mount: string): SkeinError =>
+const timeoutError = (mount: string): SkeinError =>
   new SkeinError('timeout', `the disk or server behind ${mount} does not answer`);
 
 function failureIn(error: SkeinError): SkeinError {
   try {
-    const { code, message } = JSON.parse(error.message) as DistantFailure;
+    const { code, message } = JSON.parse(error.message) as WorkerFailure;
     return new SkeinError(code, message);
   } catch {
     // It has not even started.

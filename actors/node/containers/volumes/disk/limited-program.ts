@@ -10,7 +10,7 @@ import type { Result } from '../../../../../runtime/index.ts';
 const OUTPUT_LIMIT = 16 * 1_024;
 
 /** Not every user has the sbin directories in PATH, and not every peer is started with a PATH. */
-const SYSTEM_PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin';
+const SYSTEM_PATH = '/usr/local/sbin:/usr/sbin:/sbin:/usr/bin:/bin';
 
 /**
  * Returns the program's output. Errors: not-found (no such program), timeout, and unavailable with its output and
@@ -27,7 +27,7 @@ export function runWithin(
       // In its own process group, so that its children are killed with it.
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { PATH: [process.env['PATH'], SYSTEM_PLACES].filter(Boolean).join(':'), LC_ALL: 'C' },
+      env: { PATH: [process.env['PATH'], SYSTEM_PATH].filter(Boolean).join(':'), LC_ALL: 'C' },
     });
     let output = '';
     let errors = '';

@@ -70,18 +70,18 @@ export async function mountMemory(path: string, bytes: number | undefined): Prom
  * Mounts exactly what `source` is now, even if it is renamed later. Paths are used as they are, without resolving
  * links again.
  */
-export async function mountInPlace(source: string, target: string): Promise<void> {
+export async function bindMount(source: string, target: string): Promise<void> {
   await run('mount', ['--no-canonicalize', '--bind', source, target]);
 }
 
 /** A path may lead into a volume whose server does not answer. */
-const UNMOUNT_LIMIT_MS = 20_000;
+const UNMOUNT_TIMEOUT_MS = 20_000;
 
 /** Unmounts all of them, even while they are in use. Throws with the message of umount(8). */
 export async function unmountBelow(path: string): Promise<void> {
   for (const target of await mountsBelow(path)) {
     const words = ['--no-canonicalize', '--lazy', target];
-    const done = await runWithin(UNMOUNT_LIMIT_MS, 'umount', words);
+    const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', words);
     if (!done.ok) throw done.error;
   }
 }

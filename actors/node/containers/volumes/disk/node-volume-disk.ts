@@ -10,7 +10,7 @@ import { basename, dirname, join } from 'node:path';
 import { asSkeinError, failed, ok } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { EmptyPlan } from '../empty-plan.ts';
-import type { VolumeDisk, VolumePlace, WrittenFile } from '../volume-disk.ts';
+import type { VolumeDisk, VolumeLocation, WrittenFile } from '../volume-disk.ts';
 import { writeTogether } from './atomic-files.ts';
 import type { Ownership } from './atomic-files.ts';
 import { directoryUsage } from './directory-usage.ts';
@@ -19,8 +19,8 @@ import { mayMount, mountMemory, mountsBelow, unmountBelow } from './mount-table.
 import { readableByGroup } from './ownership.ts';
 import {
   givePodTo,
-  makePassage,
-  PASSAGE,
+  makeTraversableDirectory,
+  TRAVERSE_MODE,
   podDirectoryIn,
   rememberUser,
   userOfPod,
@@ -42,10 +42,10 @@ export interface NodeVolumeDiskOptions {
 }
 
 const SUB_PATHS = '.subpaths';
-const PATIENCE_MS = 30_000;
+const IO_TIMEOUT_MS = 30_000;
 
 export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk {
-  const { directory, log, patienceMs = PATIENCE_MS } = options;
+  const { directory, log, patienceMs = IO_TIMEOUT_MS } = options;
   const pods = join(directory, 'pods');
   const memory = options.memory ?? join(directory, 'memory');
   const claims = join(directory, 'claims');
@@ -54,13 +54,13 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
 
   /** Finds or creates the directory in memory, once per run of this peer. True when it is in memory. */
   const openMemory = async (): Promise<boolean> => {
-    await makePassage(directory, memory);
+    await makeTraversableDirectory(directory, memory);
     if (options.memory !== undefined) return true;
     if ((await mountsBelow(memory)).includes(memory)) return true;
     if (!mayMount()) return false;
     try {
       await mountMemory(memory, undefined);
-      await chmod(memory, PASSAGE);
+      await chmod(memory, TRAVERSE_MODE);
       return true;
     } catch (error) {
       log.warn('secrets of pods lie on the disk, for their users alone: no memory can be mounted', {
@@ -70,10 +70,10 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     }
   };
   const podIn = async (top: string, podUid: string): Promise<string> => {
-    await makePassage(directory, top);
+    await makeTraversableDirectory(directory, top);
     return podDirectoryIn(top, podUid, await userOfPod(pods, podUid));
   };
-  const ownerOf = async ({ podUid, group }: VolumePlace): Promise<Ownership> => {
+  const ownerOf = async ({ podUid, group }: VolumeLocation): Promise<Ownership> => {
     const { uid, gid } = await userOfPod(pods, podUid);
     return { uid, gid: group ?? gid };
   };
@@ -165,7 +165,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       }),
     makeClaim: (volume) =>
       attempt(async () => {
-        await makePassage(directory, claims);
+        await makeTraversableDirectory(directory, claims);
         const path = join(claims, volume);
         if ((await mkdir(path, { recursive: true })) !== undefined) await chmod(path, 0o777);
         return path;
@@ -222,7 +222,7 @@ async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<b
 
 /** On a disk, only their user can read secrets, whatever mode the manifest sets. */
 const withMode =
-  ({ group }: VolumePlace, isExposed: boolean) =>
+  ({ group }: VolumeLocation, isExposed: boolean) =>
   (file: WrittenFile): WrittenFile => {
     const mode = group === undefined ? file.mode : readableByGroup(file.mode);
     return { ...file, mode: isExposed ? mode & (group === undefined ? 0o700 : 0o770) : mode };

@@ -9,11 +9,11 @@ import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { VolumeMounts } from '../volume-mounts.ts';
 import { runWithin } from './limited-program.ts';
 import { mountsBelow } from './mount-table.ts';
-import { makePassage } from './pod-directories.ts';
+import { makeTraversableDirectory } from './pod-directories.ts';
 import { refusalOf } from './volume-programs.ts';
 
-const MOUNT_LIMIT_MS = 45_000;
-const UNMOUNT_LIMIT_MS = 20_000;
+const MOUNT_TIMEOUT_MS = 45_000;
+const UNMOUNT_TIMEOUT_MS = 20_000;
 
 export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMounts => {
   const places = join(directory, 'mounts');
@@ -24,14 +24,14 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
       const path = join(places, id);
       try {
         if ((await mountsBelow(path)).includes(path)) return ok(path);
-        await makePassage(directory, places, path);
+        await makeTraversableDirectory(directory, places, path);
       } catch (error) {
         return failed(asSkeinError(error));
       }
       const said = options.filter((option) => option !== '').join();
       // Anyone who may create pods chooses the source, and must not be able to inject options of mount(8).
       const words = ['-t', type, ...(said === '' ? [] : ['-o', said]), '--', source, path];
-      const mounted = await runWithin(MOUNT_LIMIT_MS, 'mount', words);
+      const mounted = await runWithin(MOUNT_TIMEOUT_MS, 'mount', words);
       return mounted.ok ? ok(path) : mounted;
     },
     unmount: async (id) => {
@@ -53,8 +53,8 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
 };
 
 async function unmount(path: string, log: Logger): Promise<Result<unknown>> {
-  const done = await runWithin(UNMOUNT_LIMIT_MS, 'umount', ['--no-canonicalize', path]);
+  const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', path]);
   if (done.ok) return done;
   log.warn('a volume is let go although it is not unmounted', { path, why: done.error.message });
-  return runWithin(UNMOUNT_LIMIT_MS, 'umount', ['--no-canonicalize', '--lazy', path]);
+  return runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', '--lazy', path]);
 }

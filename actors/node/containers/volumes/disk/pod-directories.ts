@@ -9,15 +9,15 @@ import type { PodUser } from '../volume-disk.ts';
 import type { Ownership } from './atomic-files.ts';
 
 /** Pods' users can reach their files through it, but not list it. */
-export const PASSAGE = 0o711;
+export const TRAVERSE_MODE = 0o711;
 const FOR_GROUP = 0o710;
 const USER_FILE = '.user';
 const NOBODY_YET: Ownership = { uid: -1, gid: -1 };
 
-export async function makePassage(...paths: readonly string[]): Promise<void> {
+export async function makeTraversableDirectory(...paths: readonly string[]): Promise<void> {
   for (const path of paths) {
-    const made = await mkdir(path, { recursive: true, mode: PASSAGE });
-    if (made !== undefined) await chmod(path, PASSAGE);
+    const made = await mkdir(path, { recursive: true, mode: TRAVERSE_MODE });
+    if (made !== undefined) await chmod(path, TRAVERSE_MODE);
   }
 }
 

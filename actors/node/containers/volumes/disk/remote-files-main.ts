@@ -4,22 +4,22 @@
 import { asSkeinError } from '../../../../../runtime/index.ts';
 import { doFileTask } from './file-task.ts';
 import type { FileTask } from './file-task.ts';
-import type { DistantFailure } from './file-worker.ts';
+import type { WorkerFailure } from './file-worker.ts';
 
 /** The interval of the heartbeat that tells the waiting peer that this process is making progress. */
-const TELL_MS = 1_000;
+const HEARTBEAT_INTERVAL_MS = 1_000;
 let toldMs = performance.now();
 
-function tell(): void {
-  if (performance.now() - toldMs < TELL_MS) return;
+function heartbeat(): void {
+  if (performance.now() - toldMs < HEARTBEAT_INTERVAL_MS) return;
   toldMs = performance.now();
   process.stdout.write('.');
 }
 
 try {
-  process.stdout.write(await doFileTask(JSON.parse(process.argv[2]!) as FileTask, tell));
+  process.stdout.write(await doFileTask(JSON.parse(process.argv[2]!) as FileTask, heartbeat));
 } catch (error) {
   const { code, message } = asSkeinError(error);
-  process.stderr.write(JSON.stringify({ code, message } satisfies DistantFailure));
+  process.stderr.write(JSON.stringify({ code, message } satisfies WorkerFailure));
   process.exitCode = 1;
 }

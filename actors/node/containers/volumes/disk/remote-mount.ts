@@ -6,7 +6,7 @@ import { readMounts } from './mount-table.ts';
 import type { MountPoint } from './mount-table.ts';
 
 /** File system types that are in memory, or synthesised by the kernel. */
-const AT_HAND = new Set([
+const VIRTUAL_FILE_SYSTEMS = new Set([
   'cgroup',
   'cgroup2',
   'devtmpfs',
@@ -31,7 +31,7 @@ const mountAt = (mounts: readonly MountPoint[], path: string): MountPoint | unde
  * Where the path enters a file system that is neither that of the machine's root, nor that of `home`, nor in memory;
  * undefined if it enters none. Follows links.
  */
-export async function distantMount(path: string, home: string): Promise<string | undefined> {
+export async function foreignMountOf(path: string, home: string): Promise<string | undefined> {
   const mounts = await readMounts();
   const near = new Set(['/', mountAt(mounts, home)?.target]);
   let at = '/';
@@ -40,7 +40,7 @@ export async function distantMount(path: string, home: string): Promise<string |
   while (names.length > 0) {
     const next = join(at, names.shift()!);
     const mount = mountAt(mounts, next);
-    if (mount !== undefined && !near.has(mount.target) && !AT_HAND.has(mount.type)) {
+    if (mount !== undefined && !near.has(mount.target) && !VIRTUAL_FILE_SYSTEMS.has(mount.type)) {
       return mount.target;
     }
     const link = linkAt(next);

@@ -4,10 +4,10 @@ import type { Stats } from 'node:fs';
 import { lstat, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { openContained } from './contained-path.ts';
-import { mountInPlace } from './mount-table.ts';
-import { makePassage } from './pod-directories.ts';
+import { bindMount } from './mount-table.ts';
+import { makeTraversableDirectory } from './pod-directories.ts';
 
-export interface SubPathWish {
+export interface SubPathRequest {
   readonly root: string;
   readonly subPath: string;
   /** Where it is mounted, so that no pod can replace it. Absent where the path itself must do. */
@@ -15,12 +15,12 @@ export interface SubPathWish {
 }
 
 /** Nothing may be mounted at the target. Returns the path for the container; throws errors of the disk. */
-export async function placeSubPath({ root, subPath, target }: SubPathWish): Promise<string> {
+export async function prepareSubPath({ root, subPath, target }: SubPathRequest): Promise<string> {
   const contained = await openContained(root, subPath);
   try {
     if (target === undefined || contained.fixed === undefined) return contained.path;
     await makeTarget(target, await stat(contained.fixed));
-    await mountInPlace(contained.fixed, target);
+    await bindMount(contained.fixed, target);
     return target;
   } finally {
     await contained.close();
@@ -29,7 +29,7 @@ export async function placeSubPath({ root, subPath, target }: SubPathWish): Prom
 
 /** The target of a mount must be of the same type as its source. */
 async function makeTarget(target: string, source: Stats): Promise<void> {
-  await makePassage(dirname(target));
+  await makeTraversableDirectory(dirname(target));
   const found = await lstat(target).catch(() => undefined);
   if (found !== undefined && found.isDirectory() !== source.isDirectory())
     await rm(target, { recursive: true });

@@ -8,9 +8,9 @@ import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
 
-const COMPLAINT_LIMIT = 4_096;
+const STDERR_LIMIT = 4_096;
 /** A client that fills a volume and sends nothing for this long is considered gone. */
-const SILENCE_MS = 120_000;
+const IDLE_TIMEOUT_MS = 120_000;
 /**
  * `tar` exits with 1 if files change while it reads them, which is expected while pods write. On some machines it also
  * does so if files cannot be read.
@@ -19,7 +19,7 @@ const CHANGED = 1;
 const CHANGES = /: (file (changed|removed|shrank) |socket ignored)/i;
 
 /** A last line without a line feed was truncated here. */
-const tellsOfChanges = (complaint: string): boolean =>
+const reportsChanges = (complaint: string): boolean =>
   complaint
     .slice(0, complaint.lastIndexOf('\n'))
     .split('\n')
@@ -32,7 +32,7 @@ const startTar = (words: readonly string[]) => {
   );
   let complaint = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint = (complaint + chunk.toString()).slice(0, COMPLAINT_LIMIT);
+    complaint = (complaint + chunk.toString()).slice(0, STDERR_LIMIT);
   });
   // It may end before it has read all. Its exit says why.
   child.stdin.on('error', () => undefined);
@@ -42,7 +42,7 @@ const startTar = (words: readonly string[]) => {
     );
     child.once('close', (code) => {
       const why = complaint.trim().split('\n').at(-1) ?? '';
-      const isDone = code === 0 || (code === CHANGED && tellsOfChanges(complaint));
+      const isDone = code === 0 || (code === CHANGED && reportsChanges(complaint));
       if (isDone) return resolve(ok(undefined));
       resolve(failed(new SkeinError('unavailable', `tar ended with ${code}: ${why}`)));
     });
@@ -76,7 +76,7 @@ export interface VolumeFilling {
 export function fillVolume(path: string, over: () => void): VolumeFilling {
   const { child, ended, kill } = startTar(['--numeric-owner', '-C', path, '-xpf', '-']);
   let hereBytes = 0;
-  const silence = setTimeout(kill, SILENCE_MS);
+  const silence = setTimeout(kill, IDLE_TIMEOUT_MS);
   void ended.then(() => {
     clearTimeout(silence);
     over();

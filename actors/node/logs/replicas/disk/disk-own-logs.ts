@@ -5,11 +5,11 @@ import { open, readdir, stat } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { filesOfLog, newestNumber } from '../../../../objects/logs/rotated-files.ts';
-import { archivePlaces } from '../../archive-paths.ts';
+import { archivePaths } from '../../archive-paths.ts';
 import type { LiveLog } from '../../archive-paths.ts';
-import { readBlock, readHeads, unpackedBytes } from '../../worker/compressed-blocks.ts';
+import { readBlock, readHeads, uncompressedBytes } from '../../worker/compressed-blocks.ts';
 import { readPodRecord } from '../../worker/segments.ts';
-import { fileName, readPieceName } from '../../segment-name.ts';
+import { fileName, readSegmentName } from '../../segment-name.ts';
 import { isOfEvents } from '../../pod-record.ts';
 import type { OwnFile, OwnLogs, ReadBytes } from '../own-logs.ts';
 import { zipBatch } from './compressed-batch.ts';
@@ -19,12 +19,12 @@ const SETTLED_MS = 2_000;
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
 export function createDiskOwnLogs(directory: string): OwnLogs {
-  const places = archivePlaces(directory);
+  const places = archivePaths(directory);
   /** Caches the last file looked up, since it is read in several parts. */
   let sought: OwnFile | undefined;
 
   const archived = (place: string, name: string): OwnFile | undefined => {
-    const found = readPieceName(name);
+    const found = readSegmentName(name);
     if (found === undefined || isOfEvents(found.podUid)) return undefined;
     const { log, number, podUid, endedMs } = found;
     return { log, number, podUid, endedMs, bytes: undefined, path: join(place, name) };
@@ -153,7 +153,7 @@ function unpackedAt(
   const { heads } = readHeads(file, size);
   let begin = 0;
   for (const [index, head] of heads.entries()) {
-    const end = begin + unpackedBytes(file, head);
+    const end = begin + uncompressedBytes(file, head);
     if (offset < end) {
       const rest = readBlock(file, head).subarray(offset - begin);
       const isAll = index === heads.length - 1 && rest.length <= mostBytes;

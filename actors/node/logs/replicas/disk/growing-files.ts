@@ -6,13 +6,13 @@
 import { appendFile, readdir, rename, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SkeinError } from '../../../../../runtime/index.ts';
-import type { CopyPlaces } from '../../archive-paths.ts';
+import type { LogReplicaPaths } from '../../archive-paths.ts';
 import { arrivedName, fileName, growingName, readGrowingName } from '../../segment-name.ts';
 import type { NumberedFile } from '../../segment-name.ts';
-import type { CopyPart } from '../replica-batch.ts';
+import type { ReplicationBatchPart } from '../replica-batch.ts';
 
 /** The segment size. Segments get compressed, while growing files do not. */
-const PIECE_BYTES = 2 * 1024 * 1024;
+const SEGMENT_BYTES = 2 * 1024 * 1024;
 const NEWLINE = 0x0a;
 
 interface Tail {
@@ -30,11 +30,11 @@ export interface GrowingFiles {
    * Appends the bytes that are new; `atMs` is when they were read. Returns the file's received size. After an error,
    * the files must be reopened.
    */
-  readonly add: (part: CopyPart, atMs: number) => Promise<number>;
+  readonly add: (part: ReplicationBatchPart, atMs: number) => Promise<number>;
 }
 
 export async function openGrowingFiles(
-  places: CopyPlaces,
+  places: LogReplicaPaths,
   arrived: () => void,
 ): Promise<GrowingFiles> {
   const tails = new Map<string, Tail>();
@@ -86,7 +86,7 @@ export async function openGrowingFiles(
       if (size < part.offset) return size;
       const fresh = part.bytes.subarray(size - part.offset);
       const { endedMs } = part;
-      const isLong = tail.bytes + fresh.length >= PIECE_BYTES;
+      const isLong = tail.bytes + fresh.length >= SEGMENT_BYTES;
       const edge = isLong && endedMs === undefined ? fresh.lastIndexOf(NEWLINE) + 1 : 0;
       const grown = await append(part, tail, edge === 0 ? fresh : fresh.subarray(0, edge), atMs);
       if (edge > 0) {

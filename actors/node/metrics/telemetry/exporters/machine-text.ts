@@ -97,26 +97,29 @@ export interface UsedClaim {
 }
 
 /** The types of network file systems. */
-const DISTANT = /^(nfs|cifs|smb|ceph|9p|fuse|glusterfs|afs)/;
+const NETWORK_FILE_SYSTEMS = /^(nfs|cifs|smb|ceph|9p|fuse|glusterfs|afs)/;
 
 /**
  * The claims on local disks, each with its disk's mount point. A `statfs` may hang forever on an unreachable server,
  * and so may a directory lookup on a stalled disk, but a mount's root is always in memory.
  */
-export function nearClaims(mounts: string, claims: readonly UsedClaim[]): readonly UsedClaim[] {
+export function claimsOnLocalDisks(
+  mounts: string,
+  claims: readonly UsedClaim[],
+): readonly UsedClaim[] {
   const places = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
   return claims.flatMap((claim) => {
     const { path } = claim;
     const above = places.filter((one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/');
     const nearest = above.reduce((a, b) => (b.path.length >= a.path.length ? b : a), above[0]!);
-    const isNear = nearest !== undefined && !DISTANT.test(nearest.type);
+    const isNear = nearest !== undefined && !NETWORK_FILE_SYSTEMS.test(nearest.type);
     return isNear ? [{ ...claim, path: nearest.path }] : [];
   });
 }
 
-export interface ClaimRoom extends UsedClaim, Omit<DiskRoom, keyof MountedDisk> {}
+export interface ClaimSpace extends UsedClaim, Omit<DiskSpace, keyof MountedDisk> {}
 
-const CLAIM_ROOM: readonly (readonly [string, string, (room: ClaimRoom) => number])[] = [
+const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (room: ClaimSpace) => number])[] = [
   ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
   ['available_bytes', 'What is free.', ({ availableBytes }) => availableBytes],
   ['used_bytes', 'What is used.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
@@ -125,8 +128,8 @@ const CLAIM_ROOM: readonly (readonly [string, string, (room: ClaimRoom) => numbe
 ];
 
 /** Under the kubelet's metric names. */
-export const claimSeries = (rooms: readonly ClaimRoom[]): readonly MetricFamily[] =>
-  CLAIM_ROOM.map(([name, help, valueOf]) => ({
+export const claimSeries = (rooms: readonly ClaimSpace[]): readonly MetricFamily[] =>
+  CLAIM_SPACE_METRICS.map(([name, help, valueOf]) => ({
     name: `kubelet_volume_stats_${name}`,
     help,
     type: 'gauge',
@@ -136,7 +139,7 @@ export const claimSeries = (rooms: readonly ClaimRoom[]): readonly MetricFamily[
     })),
   }));
 
-export interface DiskRoom extends MountedDisk {
+export interface DiskSpace extends MountedDisk {
   readonly sizeBytes: number;
   readonly freeBytes: number;
   readonly availableBytes: number;
@@ -144,7 +147,7 @@ export interface DiskRoom extends MountedDisk {
   readonly filesFree: number;
 }
 
-const ROOM: readonly (readonly [string, string, (disk: DiskRoom) => number])[] = [
+const DISK_SPACE_METRICS: readonly (readonly [string, string, (disk: DiskSpace) => number])[] = [
   ['size_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
   ['free_bytes', 'What is free.', ({ freeBytes }) => freeBytes],
   ['avail_bytes', 'What is free for users other than root.', (disk) => disk.availableBytes],
@@ -152,8 +155,8 @@ const ROOM: readonly (readonly [string, string, (disk: DiskRoom) => number])[] =
   ['files_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
 ];
 
-export const diskSeries = (disks: readonly DiskRoom[]): readonly MetricFamily[] =>
-  ROOM.map(([name, help, valueOf]) =>
+export const diskSeries = (disks: readonly DiskSpace[]): readonly MetricFamily[] =>
+  DISK_SPACE_METRICS.map(([name, help, valueOf]) =>
     family(
       'gauge',
       `filesystem_${name}`,

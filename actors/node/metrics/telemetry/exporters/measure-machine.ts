@@ -9,16 +9,16 @@ import {
   diskSeries,
   machineSeries,
   mountedDisks,
-  nearClaims,
+  claimsOnLocalDisks,
 } from './machine-text.ts';
-import type { DiskRoom, MountedDisk, UsedClaim } from './machine-text.ts';
+import type { DiskSpace, MountedDisk, UsedClaim } from './machine-text.ts';
 
 const read = (name: string): Promise<string> => readFile(`/proc/${name}`, 'latin1').catch(() => '');
 
-type Room = Omit<DiskRoom, keyof MountedDisk>;
+type Space = Omit<DiskSpace, keyof MountedDisk>;
 
 /** Undefined for a path that was just removed, or that this user may not access. */
-async function roomAt(path: string): Promise<Room | undefined> {
+async function spaceAt(path: string): Promise<Space | undefined> {
   try {
     const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
     return {
@@ -33,11 +33,11 @@ async function roomAt(path: string): Promise<Room | undefined> {
   }
 }
 
-async function withRoom<T>(
+async function withSpace<T>(
   places: readonly T[],
   pathOf: (place: T) => string,
-): Promise<readonly (T & Room)[]> {
-  const rooms = await Promise.all(places.map((place) => roomAt(pathOf(place))));
+): Promise<readonly (T & Space)[]> {
+  const rooms = await Promise.all(places.map((place) => spaceAt(pathOf(place))));
   return places.flatMap((place, at) => {
     const room = rooms[at];
     return room === undefined ? [] : [{ ...place, ...room }];
@@ -50,7 +50,7 @@ export async function measureClaims(
 ): Promise<readonly MetricFamily[]> {
   if (claims.length === 0) return [];
   return claimSeries(
-    await withRoom(nearClaims(await read('self/mounts'), claims), ({ path }) => path),
+    await withSpace(claimsOnLocalDisks(await read('self/mounts'), claims), ({ path }) => path),
   );
 }
 
@@ -67,7 +67,7 @@ export async function measureMachine(): Promise<readonly MetricFamily[]> {
   if (meminfo === '') {
     return [single('gauge', 'node_memory_MemTotal_bytes', 'Memory of the machine.', totalmem())];
   }
-  const disks = await withRoom(mountedDisks(mounts), ({ mountpoint }) => mountpoint);
+  const disks = await withSpace(mountedDisks(mounts), ({ mountpoint }) => mountpoint);
   return [
     ...machineSeries({ stat, meminfo, loadavg, diskstats, netDev, vmstat }),
     ...diskSeries(disks),

@@ -17,7 +17,7 @@ import { nodeSeries } from './node-series.ts';
 import { podSeries } from './pod-series.ts';
 import { zoneSeries } from './zone-series.ts';
 
-export interface OwnExportsParts {
+export interface OwnExportsDependencies {
   readonly node: string;
   readonly view: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>;
   readonly readMachine: () => Promise<MachineState>;
@@ -40,7 +40,9 @@ interface OwnExport {
   readonly text: string;
 }
 
-export function createOwnExports(parts: OwnExportsParts): () => Promise<readonly OwnExport[]> {
+export function createOwnExports(
+  parts: OwnExportsDependencies,
+): () => Promise<readonly OwnExport[]> {
   const { node, view, clock } = parts;
   const exported = (job: string, text: string, path = '/metrics'): OwnExport => ({
     key: `${job}${path}`,

@@ -13,23 +13,23 @@ const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'];
 
 const flag = (isSo: boolean): number => (isSo ? 1 : 0);
 
-interface Told {
+interface ExportedPod {
   readonly pod: Stored<'Pod'>;
   readonly labels: Labels;
 }
 
-interface ToldContainer {
+interface ExportedContainer {
   readonly labels: Labels;
   readonly spec: Container;
   readonly status: ContainerStatus | undefined;
 }
 
-const told = (pod: Stored<'Pod'>): Told => {
+const told = (pod: Stored<'Pod'>): ExportedPod => {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
   return { pod, labels: { namespace, pod: name, uid } };
 };
 
-const containersOf = ({ pod, labels }: Told): readonly ToldContainer[] => {
+const containersOf = ({ pod, labels }: ExportedPod): readonly ExportedContainer[] => {
   const statuses = [
     ...(pod.status?.containerStatuses ?? []),
     ...(pod.status?.initContainerStatuses ?? []),
@@ -57,7 +57,7 @@ export function amountsAsSamples(
   });
 }
 
-const ofPods: readonly (readonly [string, string, (told: Told) => readonly Sample[]])[] = [
+const ofPods: readonly (readonly [string, string, (told: ExportedPod) => readonly Sample[]])[] = [
   [
     'kube_pod_info',
     'The pod, its addresses and what made it; always 1.',
@@ -112,12 +112,12 @@ type OfContainer = readonly [
   name: string,
   help: string,
   type: 'counter' | 'gauge',
-  samples: (container: ToldContainer) => readonly Sample[],
+  samples: (container: ExportedContainer) => readonly Sample[],
 ];
 
 const withStatus =
   (samples: (labels: Labels, status: ContainerStatus) => readonly Sample[]) =>
-  ({ labels, status }: ToldContainer): readonly Sample[] =>
+  ({ labels, status }: ExportedContainer): readonly Sample[] =>
     status === undefined ? [] : samples(labels, status);
 
 const reason = (labels: Labels, word: string | undefined): readonly Sample[] =>

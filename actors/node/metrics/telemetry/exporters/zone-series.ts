@@ -16,7 +16,7 @@ type Told<K extends KindName> = readonly [
 ];
 
 /** The label that names the object, and the metrics exported for it. */
-interface ToldKind<K extends KindName> {
+interface ExportedKind<K extends KindName> {
   readonly kind: K;
   readonly label: string;
   readonly series: readonly Told<K>[];
@@ -26,7 +26,7 @@ const told = <K extends KindName>(
   kind: K,
   label: string,
   series: readonly Told<K>[],
-): ToldKind<K> => ({ kind, label, series });
+): ExportedKind<K> => ({ kind, label, series });
 
 const phases = (all: readonly string[], present: string | undefined): readonly Sample[] =>
   all.map((phase) => ({ labels: { phase }, value: phase === present ? 1 : 0 }));
@@ -98,7 +98,7 @@ const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
 
 function seriesOf<K extends KindName>(
   view: Pick<ObjectView, 'list'>,
-  { kind, label, series }: ToldKind<K>,
+  { kind, label, series }: ExportedKind<K>,
 ): readonly MetricFamily[] {
   const prefix = label === 'job_name' ? 'job' : label;
   const objects = view.list(kind).slice(0, OBJECTS_LIMIT);

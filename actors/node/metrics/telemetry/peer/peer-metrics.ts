@@ -6,7 +6,7 @@ import type { ObjectView } from '../../../../objects/objects.ts';
 import type { MetricFamily } from './metric-family.ts';
 import { single } from './metric-family.ts';
 
-const STANDINGS = ['alive', 'suspect', 'dead', 'left'] as const;
+const MEMBER_STATES = ['alive', 'suspect', 'dead', 'left'] as const;
 const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'] as const;
 
 /** One sample per value, even with count 0, since a missing series carries no information. */
@@ -78,7 +78,7 @@ export const memberMetrics = (members: readonly Member[]): readonly MetricFamily
     type: 'gauge',
     samples: tally(
       'status',
-      STANDINGS,
+      MEMBER_STATES,
       members.map(({ status }) => status),
     ),
   },

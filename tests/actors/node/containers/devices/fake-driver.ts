@@ -10,7 +10,7 @@ import {
   DEVICE_DRIVER,
   encodeMessage,
   PLUGIN_CALLS,
-  SPOKEN_VERSION,
+  SUPPORTED_VERSION,
 } from '../../../../../actors/node/containers/devices/plugins/plugin-protocol.ts';
 import type {
   ClaimsRequest,
@@ -69,7 +69,7 @@ export async function startFakeDriver(options: FakeDriverOptions): Promise<FakeD
       type: DEVICE_DRIVER,
       name,
       endpoint: '',
-      supportedVersions: [SPOKEN_VERSION],
+      supportedVersions: [SUPPORTED_VERSION],
     }),
     '/pluginregistration.Registration/NotifyRegistrationStatus': async () => ({}),
     '/k8s.io.kubelet.pkg.apis.dra.v1.DRAPlugin/NodePrepareResources': async (request) => {

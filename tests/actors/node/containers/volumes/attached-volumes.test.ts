@@ -1,20 +1,20 @@
 // Volumes that a machine brings for its pods: once for all of them, and away again whatever happened meanwhile.
 
 import assert from 'node:assert/strict';
-import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
+import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
-  BroughtRecord,
-  BroughtVolumes,
+  AttachmentRecord,
+  AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
-  AskedVolume,
-  VolumeBringer,
+  RequestedVolume,
+  VolumeAttacher,
 } from '../../../../../actors/objects/storage/volume-attacher.ts';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
 
-const ask = (podUid: string, handle: string, life = 'first'): AskedVolume => ({
+const ask = (podUid: string, handle: string, life = 'first'): RequestedVolume => ({
   pod: { metadata: { name: podUid, namespace: 'default', uid: podUid } },
   name: 'data',
   source: { name: 'data', csi: { driver: 'a', volumeAttributes: { handle, life } } },
@@ -25,7 +25,7 @@ describe('containers/volumes/brought-volumes', () => {
   let calls: string[];
   /** Calls that begin with it fail. */
   let broken: string;
-  let kept: readonly BroughtRecord[];
+  let kept: readonly AttachmentRecord[];
 
   const call = async <T>(text: string, value: T): Promise<Result<T>> => {
     calls.push(text);
@@ -33,7 +33,7 @@ describe('containers/volumes/brought-volumes', () => {
     const isBroken = broken !== '' && text.startsWith(broken);
     return isBroken ? failed(new SkeinError('unavailable', `${broken} hangs`)) : ok(value);
   };
-  const bringer: VolumeBringer = {
+  const bringer: VolumeAttacher = {
     name: 'test',
     volumeFor: ({ source }) => {
       const { handle = '', life = '' } = source.csi?.volumeAttributes ?? {};
@@ -47,15 +47,15 @@ describe('containers/volumes/brought-volumes', () => {
       close: ({ id }, { podUid }) => call(`close ${id} ${podUid}`, undefined),
     },
   };
-  const start = (): BroughtVolumes =>
-    createBroughtVolumes([bringer], {
+  const start = (): AttachedVolumes =>
+    createAttachedVolumes([bringer], {
       read: () => Promise.resolve(ok(kept)),
       write: (records) => {
         kept = structuredClone(records);
         return Promise.resolve(ok(undefined));
       },
     });
-  const open = async (volumes: BroughtVolumes, asked: AskedVolume) =>
+  const open = async (volumes: AttachedVolumes, asked: RequestedVolume) =>
     volumes.open(valueOf(volumes.planFor(asked)!));
 
   beforeEach(() => {

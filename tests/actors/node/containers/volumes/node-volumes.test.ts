@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Container, Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
+import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
-  BroughtRecord,
-  BroughtVolumes,
+  AttachmentRecord,
+  AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
@@ -15,7 +15,7 @@ import type { Mount } from '../../../../../actors/node/containers/driver/contain
 import type { PodSandbox } from '../../../../../actors/node/containers/driver/container-driver.ts';
 import type { AccountClaims } from '../../../../../actors/objects/pki/account-claims.ts';
 import type { VolumeDisk } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
-import type { VolumeBringer } from '../../../../../actors/objects/storage/volume-attacher.ts';
+import type { VolumeAttacher } from '../../../../../actors/objects/storage/volume-attacher.ts';
 import {
   createRingLogger,
   createSimulation,
@@ -47,7 +47,7 @@ const sandbox: PodSandbox = {
 
 /** A server with one directory for pods, which the test lets fail. */
 function createServer() {
-  let kept: readonly BroughtRecord[] = [];
+  let kept: readonly AttachmentRecord[] = [];
   const server = {
     isUp: true,
     /** Answers come after it. */
@@ -55,8 +55,8 @@ function createServer() {
     /** What it was asked for. */
     asked: [] as string[],
     isMounted: () => kept.length > 0,
-    open: (): BroughtVolumes =>
-      createBroughtVolumes([bringer], {
+    open: (): AttachedVolumes =>
+      createAttachedVolumes([bringer], {
         read: () => Promise.resolve(ok(kept)),
         write: (records) => {
           kept = structuredClone(records);
@@ -69,7 +69,7 @@ function createServer() {
     await server.silence;
     return server.isUp ? ok(value) : failed(new SkeinError('timeout', 'no answer'));
   };
-  const bringer: VolumeBringer = {
+  const bringer: VolumeAttacher = {
     name: 'nfs',
     volumeFor: ({ source }) =>
       source.nfs === undefined ? undefined : ok({ id: 'a', details: {} }),
@@ -91,7 +91,7 @@ describe('containers/volumes/node-volumes', () => {
   /** Tokens of an authority that is being replaced. */
   const ageing = new Set<string>();
 
-  const open = (disk: VolumeDisk, brought?: BroughtVolumes): NodeVolumes =>
+  const open = (disk: VolumeDisk, brought?: AttachedVolumes): NodeVolumes =>
     createNodeVolumes({
       ...(brought !== undefined && { brought }),
       nodeName: 'node-a',

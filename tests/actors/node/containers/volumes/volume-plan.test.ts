@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';
-import { judgeHostPath } from '../../../../../actors/node/containers/volumes/host-path-type.ts';
+import { decideHostPath } from '../../../../../actors/node/containers/volumes/host-path-type.ts';
 import { planVolume } from '../../../../../actors/node/containers/volumes/volume-plan.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { createStoredObjects } from '../stored-objects.ts';
@@ -185,7 +185,7 @@ describe('containers/volumes/host-path-type', () => {
   ] as const;
   for (const [wanted, found, expected] of cases) {
     it(`says "${expected}" to type "${wanted}" where there is ${found}`, () => {
-      const verdict = judgeHostPath('/x', wanted, found);
+      const verdict = decideHostPath('/x', wanted, found);
       const said = typeof verdict === 'string' ? verdict : verdict.refusal;
       assert.equal(said.replace('hostPath type check failed: ', ''), expected);
     });

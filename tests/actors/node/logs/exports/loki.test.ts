@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { openLogFile } from '../../../../../actors/node/containers/keeper/log-file.ts';
-import { archivePlaces } from '../../../../../actors/node/logs/archive-paths.ts';
-import { openCopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
-import type { CopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import { archivePaths } from '../../../../../actors/node/logs/archive-paths.ts';
+import { openReplicationSession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import type { ReplicationSession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
 import { createDiskOwnLogs } from '../../../../../actors/node/logs/replicas/disk/disk-own-logs.ts';
 import { createExportLink } from '../../../../../actors/node/logs/exports/export-link.ts';
 import type { LokiStream } from '../../../../../actors/node/logs/exports/loki-lines.ts';
@@ -32,7 +32,7 @@ describe('logs that are sent on to a Loki', () => {
 
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'skein-loki-'));
-    const places = archivePlaces(directory);
+    const places = archivePaths(directory);
     for (const path of Object.values(places)) mkdirSync(path);
     const pod = { uid: 'a', what: 'logs', namespace: 'shop', namespaceUid: 'ns', name: 'web-0' };
     const record = JSON.stringify({ ...pod, labels: { app: 'web' }, owners: [] });
@@ -56,13 +56,13 @@ describe('logs that are sent on to a Loki', () => {
     rmSync(directory, { recursive: true });
   });
 
-  const open = (): Promise<CopySession> => {
+  const open = (): Promise<ReplicationSession> => {
     const [file, cursor] = [join(directory, 'loki'), join(directory, 'exported.json')];
     const own = createDiskOwnLogs(directory);
     const link = createExportLink(createLokiTarget({ file, cursor, log }), 'one');
-    return openCopySession(link, own, createSystemClock(), own.files(live()));
+    return openReplicationSession(link, own, createSystemClock(), own.files(live()));
   };
-  const send = async (session: CopySession): Promise<void> => {
+  const send = async (session: ReplicationSession): Promise<void> => {
     while (await session.round(createDiskOwnLogs(directory).files(live())));
   };
   const texts = (): readonly string[] =>

@@ -14,20 +14,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openLogFile } from '../../../../../actors/node/containers/keeper/log-file.ts';
 import type { LogFile } from '../../../../../actors/node/containers/keeper/log-file.ts';
-import { archivePlaces, copyPlaces } from '../../../../../actors/node/logs/archive-paths.ts';
+import { archivePaths, logReplicaPaths } from '../../../../../actors/node/logs/archive-paths.ts';
 import type { LiveLog } from '../../../../../actors/node/logs/archive-paths.ts';
-import { packArchive } from '../../../../../actors/node/logs/worker/compression.ts';
+import { compressArchive } from '../../../../../actors/node/logs/worker/compression.ts';
 import { searchLogs } from '../../../../../actors/node/logs/worker/search.ts';
 import { BATCH_BYTES } from '../../../../../actors/node/logs/replicas/replica-batch.ts';
-import { openCopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
-import type { CopySession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
-import { createDiskHeldCopies } from '../../../../../actors/node/logs/replicas/disk/disk-held-replicas.ts';
+import { openReplicationSession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import type { ReplicationSession } from '../../../../../actors/node/logs/replicas/replica-session.ts';
+import { createDiskHeldReplicas } from '../../../../../actors/node/logs/replicas/disk/disk-held-replicas.ts';
 import { createDiskOwnLogs } from '../../../../../actors/node/logs/replicas/disk/disk-own-logs.ts';
-import type { HeldCopies } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
+import type { HeldLogReplicas } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
 import type { FoundLine } from '../../../../../actors/node/logs/found-line.ts';
-import type { LogQuestion } from '../../../../../actors/node/logs/peer-query.ts';
+import type { PeerLogQuery } from '../../../../../actors/node/logs/peer-query.ts';
 import type { PodRecord } from '../../../../../actors/node/logs/pod-record.ts';
-import { letGoAll, letGoTo } from '../../../../../actors/objects/logs/log-inbox.ts';
+import { handOverAll, handOverTo } from '../../../../../actors/objects/logs/log-inbox.ts';
 import { createSystemClock } from '../../../../../runtime/index.ts';
 
 const SOURCE = 'peer-a';
@@ -45,7 +45,7 @@ const record = (uid: string, more: Partial<PodRecord> = {}): PodRecord => ({
   ...more,
 });
 
-const QUESTION: LogQuestion = {
+const QUESTION: PeerLogQuery = {
   what: 'logs',
   scope: [{ uid: 'ns-1' }],
   selector: [],
@@ -61,13 +61,13 @@ describe('copies of logs at another peer', () => {
   let away: string;
   let live: LiveLog[];
   let logs: LogFile[];
-  let held: HeldCopies;
+  let held: HeldLogReplicas;
   beforeEach(() => {
     [home, away] = ['home', 'away'].map((name) =>
       mkdtempSync(join(tmpdir(), `skein-copies-${name}-`)),
     ) as [string, string];
     for (const directory of [home, away]) {
-      for (const path of Object.values(archivePlaces(directory))) mkdirSync(path);
+      for (const path of Object.values(archivePaths(directory))) mkdirSync(path);
     }
     [live, logs] = [[], []];
     held = holder();
@@ -77,21 +77,21 @@ describe('copies of logs at another peer', () => {
     for (const directory of [home, away]) rmSync(directory, { recursive: true });
   });
 
-  const holder = (budgetBytes = GIBIBYTE): HeldCopies =>
-    createDiskHeldCopies({
+  const holder = (budgetBytes = GIBIBYTE): HeldLogReplicas =>
+    createDiskHeldReplicas({
       directory: away,
       budgetBytes,
       arrived: () => undefined,
       searchIn: async function* () {},
     });
   const letGo = (uid: string) =>
-    letGoTo({ path: archivePlaces(home).inbox, limitBytes: Infinity }, `${uid}_main_0`);
+    handOverTo({ path: archivePaths(home).inbox, limitBytes: Infinity }, `${uid}_main_0`);
   const start = (
     uid: string,
     more: Partial<PodRecord> = {},
     logFileBytes = FILE_BYTES,
   ): ((text: string) => void) => {
-    writeFileSync(join(archivePlaces(home).pods, `${uid}.json`), JSON.stringify(record(uid, more)));
+    writeFileSync(join(archivePaths(home).pods, `${uid}.json`), JSON.stringify(record(uid, more)));
     const path = join(home, `${uid}.log`);
     live.push({ podUid: uid, container: 'main', attempt: 0, path });
     const log = openLogFile(path, { logFileBytes, logFiles: 3 }, letGo(uid));
@@ -101,13 +101,13 @@ describe('copies of logs at another peer', () => {
   /** Its pod is gone: the archive has its log. */
   const end = (uid: string): void => {
     live = live.filter(({ podUid }) => podUid !== uid);
-    letGoAll(join(home, `${uid}.log`), letGo(uid));
+    handOverAll(join(home, `${uid}.log`), letGo(uid));
   };
   const packHome = (): void =>
-    void packArchive({ type: 'pack', directory: home, budgetBytes: GIBIBYTE, living: [] });
+    void compressArchive({ type: 'pack', directory: home, budgetBytes: GIBIBYTE, living: [] });
   const own = () => createDiskOwnLogs(home);
-  const open = (at = held, took = (): void => undefined): Promise<CopySession> =>
-    openCopySession(
+  const open = (at = held, took = (): void => undefined): Promise<ReplicationSession> =>
+    openReplicationSession(
       {
         begin: () => at.begin(SOURCE, 'one', undefined),
         take: async (batch) => {
@@ -120,11 +120,11 @@ describe('copies of logs at another peer', () => {
       createSystemClock(),
       own().files(live),
     );
-  const copyAll = async (session: CopySession): Promise<void> => {
+  const copyAll = async (session: ReplicationSession): Promise<void> => {
     while (await session.round(own().files(live)));
   };
-  const copied = (asked: Partial<LogQuestion> = {}): readonly string[] => {
-    const { place: directory } = copyPlaces(away, SOURCE);
+  const copied = (asked: Partial<PeerLogQuery> = {}): readonly string[] => {
+    const { place: directory } = logReplicaPaths(away, SOURCE);
     const question = { ...QUESTION, ...asked };
     const task = { type: 'search', directory, live: [], question, withinMs: 600_000 } as const;
     const lines = [...searchLogs(task)].filter((part): part is FoundLine => 'text' in part);
@@ -166,17 +166,17 @@ describe('copies of logs at another peer', () => {
       assert.deepEqual(copied(), lines((part + 1) * 1_000));
       if (part % 3 === 0) packHome();
       if (part % 4 === 1) {
-        packArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
+        compressArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
       }
       // One of the two has restarted.
       if (part === 5) session = await open(holder());
     }
     end('a');
-    for (const name of readdirSync(archivePlaces(home).inbox)) session.arrived(name);
+    for (const name of readdirSync(archivePaths(home).inbox)) session.arrived(name);
     await copyAll(session);
     await copyAll(session);
-    assert.deepEqual(readdirSync(copyPlaces(away, SOURCE).growing), []);
-    packArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
+    assert.deepEqual(readdirSync(logReplicaPaths(away, SOURCE).growing), []);
+    compressArchive({ type: 'pack', directory: away, budgetBytes: GIBIBYTE, living: [] });
     assert.deepEqual(copied(), lines(10_000));
     assert.deepEqual(copied({ scope: [{ uid: 'ns-2' }] }), []);
   });
@@ -212,7 +212,7 @@ describe('copies of logs at another peer', () => {
     assert.ok(first![1] > 0 && first![1] <= BATCH_BYTES && second![1] > first![1]);
     assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
     // What is long enough can be packed, although its file still grows.
-    assert.equal(readdirSync(copyPlaces(away, SOURCE).inbox).length, 2);
+    assert.equal(readdirSync(logReplicaPaths(away, SOURCE).inbox).length, 2);
     await copyAll(await open(holder()));
     assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
   });
@@ -221,7 +221,7 @@ describe('copies of logs at another peer', () => {
     start('secret', { staysHere: true })('a password');
     const session = await open();
     start('new')('whose is it?');
-    const path = join(archivePlaces(home).pods, 'new.json');
+    const path = join(archivePaths(home).pods, 'new.json');
     rmSync(path);
     assert.equal(await session.round(own().files(live)), false);
     assert.deepEqual(copied({ scope: 'all' }), []);
@@ -237,19 +237,19 @@ describe('copies of logs at another peer', () => {
     const session = await open(tight);
     for (let i = 0; i < 5; i++) write('x'.repeat(16_000));
     await assert.rejects(copyAll(session), /no room for copies/);
-    rmSync(copyPlaces(away, SOURCE).place, { recursive: true });
+    rmSync(logReplicaPaths(away, SOURCE).place, { recursive: true });
     await copyAll(await open());
     end('a');
     await copyAll(await open());
     const budgetBytes = 3 * 4096;
-    packArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
-    const { packed, about, place } = copyPlaces(away, SOURCE);
+    compressArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
+    const { packed, about, place } = logReplicaPaths(away, SOURCE);
     assert.ok(readdirSync(packed).length <= 1);
-    packArchive({ type: 'pack', directory: away, budgetBytes: 0, living: [] });
+    compressArchive({ type: 'pack', directory: away, budgetBytes: 0, living: [] });
     assert.deepEqual(readdirSync(packed), []);
     // Its machine was not heard of for long.
     utimesSync(about, 1, 1);
-    packArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
+    compressArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
     assert.equal(existsSync(place), false);
   });
 

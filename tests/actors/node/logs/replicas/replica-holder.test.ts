@@ -1,7 +1,7 @@
 // Who keeps the copies of a peer's logs: somebody who fails by himself, and not always the same one.
 
 import assert from 'node:assert/strict';
-import { copyHolder } from '../../../../../actors/node/logs/replicas/replica-holder.ts';
+import { chooseReplicaHolder } from '../../../../../actors/node/logs/replicas/replica-holder.ts';
 import type { Member, NodeFacts } from '../../../../../mesh/index.ts';
 
 const member = (
@@ -22,34 +22,34 @@ const inDomain = (domain: string): NodeFacts => ({
 describe('the choice of who keeps copies of logs', () => {
   it('spreads them over all peers, and moves few when one more comes', () => {
     const peers = Array.from({ length: 30 }, (_, i) => member(`12D3KooW${i * 7_919}peer`));
-    const holders = peers.map(({ peer }) => copyHolder(peer, peers)!);
+    const holders = peers.map(({ peer }) => chooseReplicaHolder(peer, peers)!);
     assert.ok(holders.every((holder, i) => holder !== peers[i]!.peer));
     const loads = [...new Set(holders)].map((one) => holders.filter((h) => h === one).length);
     assert.ok(loads.length >= 12 && Math.max(...loads) <= 6, String(loads));
     const more = [...peers, member('12D3KooWnewcomer')];
-    const moved = peers.filter(({ peer }, i) => copyHolder(peer, more) !== holders[i]);
+    const moved = peers.filter(({ peer }, i) => chooseReplicaHolder(peer, more) !== holders[i]);
     assert.ok(moved.length <= 5);
   });
 
   it('prefers another failure domain, then who has copies already', () => {
     const facts = { a: inDomain('left'), b: inDomain('left'), c: inDomain('right') };
     const [a, b, c] = Object.entries(facts).map(([peer, one]) => member(peer, one));
-    assert.equal(copyHolder('a', [a!, b!, c!], 'b'), 'c');
-    assert.equal(copyHolder('a', [a!, b!]), 'b');
+    assert.equal(chooseReplicaHolder('a', [a!, b!, c!], 'b'), 'c');
+    assert.equal(chooseReplicaHolder('a', [a!, b!]), 'b');
     const others = ['p', 'q', 'r', 's'].map((peer) => member(peer));
     for (const { peer } of others) {
       const known = others.map((one) =>
         one.peer === peer ? member(peer, { logCopies: { a: 'node-a' } }) : one,
       );
-      assert.equal(copyHolder('a', [member('a'), ...known]), peer);
-      assert.equal(copyHolder('a', [member('a'), ...others], peer), peer);
+      assert.equal(chooseReplicaHolder('a', [member('a'), ...known]), peer);
+      assert.equal(chooseReplicaHolder('a', [member('a'), ...others], peer), peer);
     }
   });
 
   it('leaves out the dead, and those that do not say that they take any', () => {
     const old = { ...member('old'), facts: {} };
     const members = [member('a'), old, member('dead', {}, 'dead'), member('left', {}, 'left')];
-    assert.equal(copyHolder('a', members), undefined);
-    assert.equal(copyHolder('a', [...members, member('b', {}, 'suspect')]), 'b');
+    assert.equal(chooseReplicaHolder('a', members), undefined);
+    assert.equal(chooseReplicaHolder('a', [...members, member('b', {}, 'suspect')]), 'b');
   });
 });

@@ -1,10 +1,10 @@
 // When logs are sent to another peer, and to which one, as peers come and go.
 
 import assert from 'node:assert/strict';
-import { copierActor } from '../../../../../actors/node/logs/replicas/sender-actor.ts';
-import { copiesActor } from '../../../../../actors/node/logs/replicas/receiver-actor.ts';
-import { copiesProtocol } from '../../../../../actors/node/logs/replicas/replica-protocol.ts';
-import type { HeldCopies } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
+import { logSenderActor } from '../../../../../actors/node/logs/replicas/sender-actor.ts';
+import { logReceiverActor } from '../../../../../actors/node/logs/replicas/receiver-actor.ts';
+import { logReplicationProtocol } from '../../../../../actors/node/logs/replicas/replica-protocol.ts';
+import type { HeldLogReplicas } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
 import type { OwnFile, OwnLogs } from '../../../../../actors/node/logs/replicas/own-logs.ts';
 import type { Member } from '../../../../../mesh/index.ts';
 import {
@@ -59,7 +59,7 @@ function world(others: readonly string[]) {
     const alive = (): void => {
       if (status.get(peer) !== 'alive') throw new SkeinError('unavailable', 'it is gone');
     };
-    const held: HeldCopies = {
+    const held: HeldLogReplicas = {
       nodes: () => (there.has(peer) ? { a: 'a' } : {}),
       begin: async () => {
         alive();
@@ -78,7 +78,7 @@ function world(others: readonly string[]) {
       search: async function* () {},
     };
     const mesh = { setFacts: ({ logCopies = {} }) => void facts.set(peer, logCopies) };
-    system.spawn(`${copiesProtocol.path}-${peer}`, copiesActor, { mesh, held });
+    system.spawn(`${logReplicationProtocol.path}-${peer}`, logReceiverActor, { mesh, held });
   }
   const own: OwnLogs = {
     files: () => (state.hasPods ? [{ ...file, bytes: state.written }] : []),
@@ -100,7 +100,7 @@ function world(others: readonly string[]) {
     }),
     zip: async ({ parts }) => parts[0]!.bytes,
   };
-  system.spawn('copier', copierActor, {
+  system.spawn('copier', logSenderActor, {
     node: 'a',
     mesh: { self: 'a', members, member: (peer) => members().find((one) => one.peer === peer) },
     system: {

@@ -1,9 +1,9 @@
 // Peers sum, count and compare their own series: the answer is the same, and may be of more series than could be sent.
 
 import assert from 'node:assert/strict';
-import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../../../../actors/node/metrics/queries/local-results.ts';
 import type { LeafSeries, LeafSource } from '../../../../../actors/promql/leaf.ts';
-import { answerQuestion } from '../../../../../actors/promql/query.ts';
+import { evaluateQuery } from '../../../../../actors/promql/query.ts';
 import { createStoreFixture, PERIOD_MS } from '../store-fixture.ts';
 
 const ROWS = 4;
@@ -22,7 +22,7 @@ async function zone(count: number) {
         await run(add(store, row * PERIOD_MS, { key, text: lines.join('\n') }));
       }
       const parts = { store: async () => store, description: () => undefined, clock };
-      return { run, ...createPeerAnswers(parts) };
+      return { run, ...createLocalQueryEngine(parts) };
     }),
   );
   const answer: LeafSource['answer'] = async (questions) => {
@@ -38,7 +38,7 @@ async function zone(count: number) {
     return { series, missing: [] };
   };
   const steps = { startMs: 0, endMs: ROWS * PERIOD_MS, stepMs: PERIOD_MS };
-  return async (text: string) => (await answerQuestion({ answer }, { text, steps })).value;
+  return async (text: string) => (await evaluateQuery({ answer }, { text, steps })).value;
 }
 
 describe('what peers aggregate themselves', () => {

@@ -1,7 +1,7 @@
 // A long range with many steps is the work of many turns, and the answer is the same.
 
 import assert from 'node:assert/strict';
-import { answerInTurns } from '../../../../../actors/node/metrics/queries/incremental-evaluation.ts';
+import { evaluateIncrementally } from '../../../../../actors/node/metrics/queries/incremental-evaluation.ts';
 import { answerLeaf } from '../../../../../actors/promql/leaf-answer.ts';
 import type { Leaf } from '../../../../../actors/promql/leaf.ts';
 import { QueryBudget } from '../../../../../actors/promql/query-budget.ts';
@@ -21,7 +21,7 @@ describe('the answer of a leaf in turns', () => {
       let pauses = 0;
       const counting = new QueryBudget({ rest: () => void pauses++ });
       const leaf: Leaf = { matchers: [], apply, rangeMs: 60_000_000, numbers };
-      const answers = await answerInTurns(leaf, steps, stored, counting);
+      const answers = await evaluateIncrementally(leaf, steps, stored, counting);
       assert.deepEqual(answers, answerLeaf(leaf, steps, stored));
       assert.ok(pauses >= 5, `${pauses} pauses`);
     });

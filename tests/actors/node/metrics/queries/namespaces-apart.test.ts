@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { createCollector } from '../../../../../actors/node/metrics/collector.ts';
-import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../../../../actors/node/metrics/queries/local-results.ts';
 import { scrapeTargets } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
 import { createOwnExports } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
-import type { OwnExportsParts } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
+import type { OwnExportsDependencies } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
 import type { ObjectView } from '../../../../../actors/objects/objects.ts';
 import { labelsText, NAMESPACE_UID } from '../../../../../actors/promql/labels.ts';
 import { NO_VALUE } from '../../../../../actors/promql/leaf.ts';
@@ -53,7 +53,7 @@ async function world(namespaces: Record<string, { uid: string; text: string }>) 
     tellsZone: () => false,
     printPeer: () => '',
     tellUsage: () => undefined,
-  } as unknown as OwnExportsParts;
+  } as unknown as OwnExportsDependencies;
   const start = () => {
     const { collect, description } = createCollector({
       store: async () => store,
@@ -64,7 +64,7 @@ async function world(namespaces: Record<string, { uid: string; text: string }>) 
       clock,
     });
     return {
-      ...createPeerAnswers({ store: async () => store, description, clock }),
+      ...createLocalQueryEngine({ store: async () => store, description, clock }),
       turn: (afterMs = PERIOD_MS) => {
         time.nowMs += afterMs;
         return run(collect(new AbortController().signal));

@@ -5,10 +5,10 @@ import { PassThrough } from 'node:stream';
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createSeriesSource } from '../../../../../actors/node/metrics/queries/series-source.ts';
-import type { SeriesSourceParts } from '../../../../../actors/node/metrics/queries/series-source.ts';
-import type { PeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';
-import type { LeafQuestion } from '../../../../../actors/promql/leaf.ts';
-import { QuestionError } from '../../../../../actors/promql/query-error.ts';
+import type { SeriesSourceDependencies } from '../../../../../actors/node/metrics/queries/series-source.ts';
+import type { LocalQueryEngine } from '../../../../../actors/node/metrics/queries/local-results.ts';
+import type { LeafQuery } from '../../../../../actors/promql/leaf.ts';
+import { QueryError } from '../../../../../actors/promql/query-error.ts';
 import type { Member } from '../../../../../mesh/index.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createOwnTime } from '../../../../own-time.ts';
@@ -25,7 +25,7 @@ const ends = (): readonly [Duplex, Duplex] => {
   ];
 };
 
-const question: LeafQuestion = {
+const question: LeafQuery = {
   leaf: {
     matchers: [{ label: '__name__', operator: '=', value: 'up' }],
     apply: 'newest',
@@ -35,7 +35,7 @@ const question: LeafQuestion = {
   steps: { startMs: 0, endMs: 60_000, stepMs: 30_000 },
 };
 
-const saying = (node: string, count = 1): PeerAnswers => ({
+const saying = (node: string, count = 1): LocalQueryEngine => ({
   answer: async function* () {
     const series = Array.from({ length: count }, (_, at) => ({
       labels: ['__name__', 'up', 'n', String(at), 'node', node],
@@ -55,7 +55,9 @@ const saying = (node: string, count = 1): PeerAnswers => ({
 
 /** Nodes whose peers are as these say. */
 function zone(
-  peers: Readonly<Record<string, { readonly answers?: PeerAnswers; readonly status?: string }>>,
+  peers: Readonly<
+    Record<string, { readonly answers?: LocalQueryEngine; readonly status?: string }>
+  >,
 ) {
   const handlers = new Map<string, Handler>();
   const facts = new Map<string, object>();
@@ -80,7 +82,7 @@ function zone(
       },
     };
     const parts = { node, view, mesh, clock, answers };
-    return [node, createSeriesSource(parts as unknown as SeriesSourceParts)] as const;
+    return [node, createSeriesSource(parts as unknown as SeriesSourceDependencies)] as const;
   });
   return new Map(sources);
 }
@@ -119,23 +121,23 @@ describe('a question about series', () => {
   });
 
   it('is refused where too much would answer, at whichever peer', async () => {
-    const refusing: PeerAnswers = {
+    const refusing: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {
         yield [];
-        throw new QuestionError('too much of b');
+        throw new QueryError('too much of b');
       },
     };
-    const answer = (answers: PeerAnswers) =>
+    const answer = (answers: LocalQueryEngine) =>
       zone({ a: { answers: saying('a') }, b: { answers } })
         .get('a')!
         .answer([question]);
-    await assert.rejects(answer(refusing), new QuestionError('too much of b'));
+    await assert.rejects(answer(refusing), new QueryError('too much of b'));
     await assert.rejects(answer(saying('b', 10_000)), /more than 10000 series/);
   });
 
   it('is refused as soon as too much was heard, and not only at the end', async () => {
-    const talkative: PeerAnswers = {
+    const talkative: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {
         for (;;) {
@@ -161,7 +163,7 @@ describe('a question about series', () => {
   });
 
   it('is missing an answer that breaks off', async () => {
-    const breaking: PeerAnswers = {
+    const breaking: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {
         yield [];

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { scrapeTargets } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
-import type { PodPlace } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
+import type { PodScrapeAddress } from '../../../../../actors/node/metrics/scrape/scrape-targets.ts';
 import type { KindId, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
 import { labelValue } from '../../../../../actors/promql/labels.ts';
 
@@ -13,7 +13,7 @@ const pod = (annotations: Record<string, string>, ports: readonly object[] = [])
   spec: { nodeName: 'one', containers: [{ name: 'log' }, { name: 'main', ports }] },
 });
 
-function plan(objects: Objects, place: Partial<PodPlace> = {}) {
+function plan(objects: Objects, place: Partial<PodScrapeAddress> = {}) {
   const view = {
     kinds: () => ({ stored: (kind: string) => objects[kind] }),
     get: () => ({ metadata: { uid: 'uid-of-shop' } }),
@@ -24,7 +24,7 @@ function plan(objects: Objects, place: Partial<PodPlace> = {}) {
   return scrapeTargets('one', view, () => placed);
 }
 
-function targets(objects: Objects, place: Partial<PodPlace> = {}) {
+function targets(objects: Objects, place: Partial<PodScrapeAddress> = {}) {
   return plan(objects, place).targets.map(({ labels, address, name }) => {
     const { host, port, path, isTls } = address;
     return {

@@ -3,23 +3,23 @@
 import assert from 'node:assert/strict';
 import {
   filesToDelete,
-  filesToOutline,
+  filesToDownsample,
   nameOfFile,
   oldestFiles,
   readFileName,
 } from '../../../../../actors/node/metrics/store/retention.ts';
-import type { FileKind, KeptFile } from '../../../../../actors/node/metrics/store/retention.ts';
+import type { FileKind, SeriesFile } from '../../../../../actors/node/metrics/store/retention.ts';
 
 const HOUR_MS = 3_600_000;
 
-const file = (number: number, hours = 2, kind: FileKind = 'series'): KeptFile => {
+const file = (number: number, hours = 2, kind: FileKind = 'series'): SeriesFile => {
   const fromMs = number * 2 * HOUR_MS;
   const named = { number, kind, fromMs, untilMs: fromMs + hours * HOUR_MS };
   return { ...named, name: nameOfFile(named), bytes: 10 };
 };
-const files = (count: number): readonly KeptFile[] =>
+const files = (count: number): readonly SeriesFile[] =>
   Array.from({ length: count }, (_, number) => file(number));
-const numbers = (some: readonly KeptFile[]): readonly number[] => some.map((one) => one.number);
+const numbers = (some: readonly SeriesFile[]): readonly number[] => some.map((one) => one.number);
 
 describe('files of series', () => {
   it('say in their names what they are', () => {
@@ -56,12 +56,12 @@ describe('files of series', () => {
   });
 
   it('get an outline once there are enough for a day', () => {
-    assert.deepEqual(filesToOutline(files(11), Infinity), []);
-    assert.deepEqual(numbers(filesToOutline(files(13), Infinity)), [...files(12).keys()]);
-    assert.deepEqual(numbers(filesToOutline(files(4), 45)), [0, 1, 2, 3], 'before they go');
+    assert.deepEqual(filesToDownsample(files(11), Infinity), []);
+    assert.deepEqual(numbers(filesToDownsample(files(13), Infinity)), [...files(12).keys()]);
+    assert.deepEqual(numbers(filesToDownsample(files(4), 45)), [0, 1, 2, 3], 'before they go');
     const outlined = [...files(26), file(23, 24, 'outline')];
-    assert.deepEqual(filesToOutline(outlined, 300), [], 'older ones go first');
-    const next = filesToOutline([...files(26), file(11, 24, 'outline')], Infinity);
+    assert.deepEqual(filesToDownsample(outlined, 300), [], 'older ones go first');
+    const next = filesToDownsample([...files(26), file(11, 24, 'outline')], Infinity);
     assert.deepEqual(
       numbers(next),
       Array.from({ length: 12 }, (_, at) => at + 12),

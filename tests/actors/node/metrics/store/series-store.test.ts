@@ -1,7 +1,7 @@
 // Series outlive restarts, power failures, full disks and clocks that jump; what is lost is little, and said.
 
 import assert from 'node:assert/strict';
-import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';
+import { createLocalQueryEngine } from '../../../../../actors/node/metrics/queries/local-results.ts';
 import type { SeriesStore } from '../../../../../actors/node/metrics/store/series-store.ts';
 import { createStoreFixture, PERIOD_MS } from '../store-fixture.ts';
 
@@ -50,7 +50,7 @@ describe('the store of series', () => {
     const text = Array.from({ length: 10_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
     await run(add(store, START_MS, { text }));
     const parts = { store: async () => store, description: () => undefined, clock };
-    const { find } = createPeerAnswers(parts);
+    const { find } = createLocalQueryEngine(parts);
     const found = (only?: string) => run(find([[]], START_MS, START_MS, only));
     assert.deepEqual(await found('pod'), [['pod', 'web']]);
     assert.deepEqual(await found(''), [['__name__', '', 'n', '', 'pod', '']]);
@@ -64,7 +64,7 @@ describe('the store of series', () => {
       (_, at) => `sent{n="${at}",pad="${'x'.repeat(200)}"} 1`,
     );
     const countIn = async (store: Awaited<ReturnType<typeof open>>): Promise<number> => {
-      const { find } = createPeerAnswers({
+      const { find } = createLocalQueryEngine({
         store: async () => store,
         description: () => undefined,
         clock,

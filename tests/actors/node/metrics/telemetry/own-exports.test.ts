@@ -7,10 +7,10 @@ import { printMetrics } from '../../../../../actors/node/metrics/telemetry/peer/
 import {
   machineSeries,
   mountedDisks,
-  nearClaims,
+  claimsOnLocalDisks,
 } from '../../../../../actors/node/metrics/telemetry/exporters/machine-text.ts';
 import { createOwnExports } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
-import type { OwnExportsParts } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
+import type { OwnExportsDependencies } from '../../../../../actors/node/metrics/telemetry/exporters/own-exports.ts';
 import type { UsageSample } from '../../../../../actors/node/metrics/telemetry/usage-report.ts';
 import { createSystemClock } from '../../../../../runtime/index.ts';
 
@@ -60,7 +60,7 @@ describe('what a peer measures itself', () => {
         get: () => undefined,
         list: (kind: string) => (kind === 'Deployment' ? [DEPLOYMENT] : []),
         podsOnNode: () => [POD],
-      } as unknown as OwnExportsParts['view'],
+      } as unknown as OwnExportsDependencies['view'],
       readMachine: async () =>
         ({ cpuMs: 5, memoryBytes: 10, memoryAvailableBytes: 4 }) as MachineState,
       readContainers: async () => [
@@ -139,6 +139,6 @@ describe('what a peer measures itself', () => {
       claim: path,
       path,
     }));
-    assert.deepEqual(nearClaims(mounts, claims), [{ ...claims[1], path: '/' }]);
+    assert.deepEqual(claimsOnLocalDisks(mounts, claims), [{ ...claims[1], path: '/' }]);
   });
 });

@@ -9,7 +9,7 @@ import { nodeFactsActor } from '../../../../../actors/node/metrics/telemetry/nod
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import type { MemoryStore } from '../../../objects/memory-store.ts';
 import { nodeFacts } from '../../../../../actors/node/metrics/telemetry/node-facts.ts';
-import { tellIntervalMs } from '../../../../../actors/node/metrics/telemetry/publish-interval.ts';
+import { publishIntervalMs } from '../../../../../actors/node/metrics/telemetry/publish-interval.ts';
 import type { ObjectChange } from '../../../../../actors/objects/objects.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
@@ -67,7 +67,7 @@ function world() {
 describe('load', () => {
   it('is told less often the more peers there are', () => {
     deepEqual(
-      [1, 50, 75, 100, 1_000, 2_000].map(tellIntervalMs),
+      [1, 50, 75, 100, 1_000, 2_000].map(publishIntervalMs),
       [5_000, 5_000, 7_500, 10_000, 30_000, 60_000],
     );
   });

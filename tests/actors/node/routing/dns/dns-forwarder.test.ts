@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { encode } from 'dns-packet';
-import { createNameForwarder } from '../../../../../actors/node/routing/dns/dns-forwarder.ts';
+import { createDnsForwarder } from '../../../../../actors/node/routing/dns/dns-forwarder.ts';
 import { createSeededRandom, createSimulation, wait } from '../../../../../runtime/index.ts';
 
 const question = encode({
@@ -18,7 +18,7 @@ type Behaviour = 'answers' | 'fails' | 'is silent';
 /** Servers by address; each gives its place in the list as id of nobody, and its code. */
 function forwarderTo(servers: Readonly<Record<string, Behaviour>>) {
   const asked: string[] = [];
-  const forward = createNameForwarder({
+  const forward = createDnsForwarder({
     servers: () => Object.keys(servers),
     clock: createSimulation(1).peer('a').clock,
     random: createSeededRandom(1),
@@ -63,7 +63,7 @@ describe('a question for somebody else’s name', () => {
 
   it('fails at once when its client has too many under way, and not for ever', async () => {
     const settles: (() => void)[] = [];
-    const forward = createNameForwarder({
+    const forward = createDnsForwarder({
       servers: () => ['a'],
       clock: createSimulation(1).peer('a').clock,
       random: createSeededRandom(1),
@@ -128,7 +128,7 @@ describe('servers that are slow or dead', () => {
     it(what, async () => {
       const simulation = createSimulation(1);
       const { clock, random } = simulation.peer('a');
-      const forward = createNameForwarder({
+      const forward = createDnsForwarder({
         servers: () => manners.map((_, index) => String(index)),
         clock,
         random,
@@ -160,7 +160,7 @@ describe('servers that are slow or dead', () => {
     const { clock, random } = simulation.peer('a');
     let isDead = true;
     const asked: string[] = [];
-    const forward = createNameForwarder({
+    const forward = createDnsForwarder({
       servers: () => ['first', 'second'],
       clock,
       random,

@@ -5,7 +5,7 @@ import { decode, encode } from 'dns-packet';
 import type { Answer, Packet, Question } from 'dns-packet';
 import fc from 'fast-check';
 import type { ObjectView } from '../../../../../actors/objects/objects.ts';
-import { createNameServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
+import { createDnsServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
 import { view } from './cluster-zone.ts';
 
 const RCODES = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'];
@@ -20,7 +20,7 @@ const forward = (question: Buffer): Promise<Buffer | undefined> => {
   return Promise.resolve(encode({ type: 'response', id, questions, answers }));
 };
 const serverOf = (seen: ObjectView, ask = forward) =>
-  createNameServer({
+  createDnsServer({
     ranges: ['10.96.0.0/12', 'fd00:96::/108'],
     view: seen,
     forward: ask,

@@ -1,11 +1,11 @@
 // Places that clients share: nobody takes all, and what is given back can be taken again.
 
 import assert from 'node:assert/strict';
-import { createFairPlaces } from '../../../../../actors/node/routing/dns/fair-slots.ts';
+import { createFairSlots } from '../../../../../actors/node/routing/dns/fair-slots.ts';
 
 describe('places that clients share', () => {
   it('are never all taken by one, nor by two', () => {
-    const places = createFairPlaces(12);
+    const places = createFairSlots(12);
     const most = (client: string): readonly (() => void)[] => {
       const taken: (() => void)[] = [];
       for (let leave = places.take(client); leave; leave = places.take(client)) taken.push(leave);

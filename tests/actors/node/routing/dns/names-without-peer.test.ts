@@ -6,12 +6,15 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { nameChanges, namePackets } from '../../../../../actors/node/routing/dns/dns-rules.ts';
-import { nameReliefActor } from '../../../../../actors/node/routing/dns/dns-failover-actor.ts';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import type { PacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
+import {
+  dnsRuleChanges,
+  dnsRuleSection,
+} from '../../../../../actors/node/routing/dns/dns-rules.ts';
+import { dnsFailoverActor } from '../../../../../actors/node/routing/dns/dns-failover-actor.ts';
+import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import {
   createActorSystem,
   createImmediateDispatcher,
@@ -33,7 +36,7 @@ const log = createRingLogger(clock, 100);
 describe('the places for questions', () => {
   it('are shared by the machines there are, each family by its own', () => {
     const valuesOf = (others: readonly string[]): readonly (string | undefined)[] =>
-      nameChanges('ip', ADDRESS, others).flatMap((change) =>
+      dnsRuleChanges('ip', ADDRESS, others).flatMap((change) =>
         'in' in change && change.in === 'other-names'
           ? [change.type === 'element' ? change.value : undefined]
           : [],
@@ -46,13 +49,13 @@ describe('the places for questions', () => {
       ...two,
     ]);
     assert.deepEqual(new Set(valuesOf([])), new Set([undefined]));
-    assert.ok(nameChanges('ip6', ADDRESS, two).every(({ type }) => type === 'no-element'));
+    assert.ok(dnsRuleChanges('ip6', ADDRESS, two).every(({ type }) => type === 'no-element'));
   });
 });
 
 describe('a pod whose peer is down', () => {
   let machines: readonly MachineNetwork[] = [];
-  let rules: PacketWriter | undefined;
+  let rules: RulesetWriter | undefined;
   const children: ChildProcess[] = [];
   const spaces: string[] = [];
 
@@ -106,8 +109,8 @@ describe('a pod whose peer is down', () => {
     await inside(there, 'ip', 'address', 'add', '10.244.2.0/32', 'dev', 'lo');
 
     const families = ['ip', 'ip6'] as const;
-    const program = createNftPacketProgram(['nsenter', here[1]!, 'nft', '-i']);
-    rules = createPacketWriter({ program, parts: [namePackets], families, clock, log });
+    const program = createNftProcess(['nsenter', here[1]!, 'nft', '-i']);
+    rules = createRulesetWriter({ program, parts: [dnsRuleSection], families, clock, log });
     const system = createActorSystem({
       peer: 'a',
       clock,
@@ -116,8 +119,8 @@ describe('a pod whose peer is down', () => {
       dispatcher: createImmediateDispatcher(),
       onFailure: (_, error) => assert.fail(error),
     });
-    const ways = createPodWayBoard();
-    system.spawn('relief', nameReliefActor, { node: 'a', address: ADDRESS, ways, rules });
+    const ways = createPodPathTable();
+    system.spawn('relief', dnsFailoverActor, { node: 'a', address: ADDRESS, ways, rules });
     ways.show(new Map([['b', ['10.244.2.0/24']]]), new Set(['b']));
     const settled = await rules.settled();
     assert.ok(settled.ok, settled.ok ? '' : settled.error.message);

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { promisify } from 'node:util';
 import { encode } from 'dns-packet';
 import { isReplyTo } from '../../../../../actors/node/routing/dns/dns-message.ts';
-import { createNameServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
+import { createDnsServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
 import { createNodeDnsSockets } from '../../../../../actors/node/routing/dns/node-dns-sockets.ts';
 import { missingPackages } from '../../../../debian-packages.ts';
 import { somePorts } from '../../../../some-ports.ts';
@@ -20,7 +20,7 @@ const HOST = '127.0.0.1';
 const EXCHANGE_MS = 60_000;
 
 describe('a name server', () => {
-  const answer = createNameServer({
+  const answer = createDnsServer({
     ranges: [],
     view,
     forward: () => Promise.resolve(undefined),

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createBalancer } from '../../../../../actors/node/routing/balancer.ts';
-import { leadGuests } from '../../../../../actors/node/routing/federation/remote-connections.ts';
-import { createElsewhere } from '../../../../../actors/node/routing/federation/serving-zones.ts';
+import { routeRemoteConnections } from '../../../../../actors/node/routing/federation/remote-connections.ts';
+import { createRemoteZoneRouter } from '../../../../../actors/node/routing/federation/serving-zones.ts';
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
 import type { KindName, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
@@ -14,9 +14,9 @@ import { objectKey, storeKey } from '../../../../../actors/objects/store/object-
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
-import { openEntrances } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
+import { acceptCrossZoneConnections } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
 import { countsKey } from '../../../../../actors/objects/federation/zone-records.ts';
-import type { Ties } from '../../../../../mesh/index.ts';
+import type { FederationLinks } from '../../../../../mesh/index.ts';
 import { createSimulation, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { connectedPair } from '../../../../mesh/federation/connected-pair.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
@@ -38,7 +38,7 @@ const charter: Charter = {
 /** A zone whose pods answer with their name. `serving` says which pods each Service has, as NAMESPACE/NAME. */
 function zone(
   self: string,
-  ties: Ties,
+  ties: FederationLinks,
   serving: Readonly<Record<string, readonly string[]>>,
   over: object = {},
 ) {
@@ -80,8 +80,8 @@ function zone(
   };
   const mesh = { member: () => undefined, memberNamed: () => undefined };
   const guests = { node: 'n', records: store.view, view, mesh, streams, clock, random };
-  openEntrances(ties, { service: leadGuests(guests) });
-  const elsewhere = createElsewhere(store, ties, clock);
+  acceptCrossZoneConnections(ties, { service: routeRemoteConnections(guests) });
+  const elsewhere = createRemoteZoneRouter(store, ties, clock);
   const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'not here')));
   const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
   const outlook = { node: 'n', isReachable: () => true, isDoubted: () => false };
@@ -114,7 +114,7 @@ describe('a Service without a pod here', () => {
 
   it('is answered by the nearest zone that is heard and has some, and by pods here once there are any', async () => {
     const tied = createTiedZones(names);
-    const far: Ties = {
+    const far: FederationLinks = {
       ...tied.of('office'),
       zones: () =>
         tied

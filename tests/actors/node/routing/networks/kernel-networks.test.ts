@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import {
-  beyond,
+  outsideLocalRanges,
   connectedIn,
   localRangesIn,
   networks6In,
@@ -57,6 +57,6 @@ describe('the networks that a kernel knows', () => {
       ['10.100.1.5/32', '10.96.0.10/32'],
     );
     assert.deepEqual(localRangesIn(LOCAL), ['10.96.0.0/12']);
-    assert.deepEqual(beyond(['10.96.0.0/16'], connected), [connected[0]]);
+    assert.deepEqual(outsideLocalRanges(['10.96.0.0/16'], connected), [connected[0]]);
   });
 });

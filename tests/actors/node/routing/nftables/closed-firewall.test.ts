@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import {
-  LEAVE_FIREWALL,
+  REMOVE_FIREWALL_RULES,
   openFirewall,
 } from '../../../../../actors/node/routing/nftables/firewall-openings.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
@@ -39,7 +39,7 @@ describe('a firewall that refuses by default', function () {
       echo '# first'; ${openFirewall(network)}
       echo '# open'; rules
       echo '# second'; ${openFirewall(network)}
-      ${LEAVE_FIREWALL}
+      ${REMOVE_FIREWALL_RULES}
       echo '# after'; rules`);
     assert.match(first, /FORWARD[^]*INPUT/);
     assert.equal(second, '');

@@ -5,18 +5,18 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
-import type { PacketProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
-import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
-import { createPacketTable } from '../../../../../actors/node/routing/nftables/table-state.ts';
+import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
+import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
+import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 
 describe('the program for packet rules', function () {
-  let program: PacketProgram;
+  let program: NftProgram;
   before(async function () {
     await ownNetworkOrSkip(this, [{ name: 'nftables', holds: '/usr/sbin/nft' }]);
   });
-  beforeEach(() => (program = createNftPacketProgram(['unshare', '-n', 'nft', '-i'])));
+  beforeEach(() => (program = createNftProcess(['unshare', '-n', 'nft', '-i'])));
   afterEach(() => program.close());
 
   const refused = async (commands: string): Promise<string> => {
@@ -26,7 +26,7 @@ describe('the program for packet rules', function () {
 
   it('takes the tables of all parts, then changes, each as a whole or not at all', async () => {
     for (const family of ['ip', 'ip6'] as const) {
-      const table = createPacketTable(family, packetParts);
+      const table = createTableState(family, ruleSections);
       table.change([{ type: 'set', name: 'some', holds: 'type inet_service;' }]);
       assert.match(await refused(table.look), /^Error: No such file or directory/);
       assert.equal(await refused(table.whole()), '');
@@ -63,7 +63,7 @@ describe('the program for packet rules', function () {
       const { pid } = spawnSync('true');
       mkdirSync(join(own, `skein-packets-${pid}-a`));
       mkdirSync(join(own, `skein-packets-${process.pid}-a`));
-      createNftPacketProgram(['nft', '-i']).close();
+      createNftProcess(['nft', '-i']).close();
       assert.deepEqual(readdirSync(own), [`skein-packets-${process.pid}-a`]);
       assert.equal(await refused(long), '');
       for (const name of readdirSync(own)) rmSync(join(own, name), { recursive: true });
@@ -82,7 +82,7 @@ describe('the program for packet rules', function () {
   it('replaces the program before it remembers too much', async () => {
     // Its number is the answer to each command.
     const answer = `while read -r line; do read -r line; printf '%s\\n\\n%s\\n^\\n' $$ "$line" >&2; done`;
-    const talker = createNftPacketProgram(['sh', '-c', answer]);
+    const talker = createNftProcess(['sh', '-c', answer]);
     const numbers = new Set<string>();
     for (let count = 0; count <= 1_000; count++) {
       const written = await talker.write('who');
@@ -93,14 +93,14 @@ describe('the program for packet rules', function () {
   });
 
   it('says when no program can be started, each time', async () => {
-    const none = createNftPacketProgram(['nft', 'x'.repeat(1_000_000)]);
+    const none = createNftProcess(['nft', 'x'.repeat(1_000_000)]);
     assert.equal((await none.write('add table ip a')).ok, false);
     assert.equal((await none.write('add table ip a')).ok, false);
     none.close();
   });
 
   it('says when there is no such program', async () => {
-    const none = createNftPacketProgram(['no-such-program']);
+    const none = createNftProcess(['no-such-program']);
     const written = await none.write('add table ip a');
     assert.match(written.ok ? '' : written.error.message, /ENOENT/);
     none.close();

@@ -1,7 +1,7 @@
 // How the peer looks after the rules of others on its machine.
 
 import assert from 'node:assert/strict';
-import { openPackets } from '../../../../../actors/node/routing/nftables/open-nftables.ts';
+import { openNftables } from '../../../../../actors/node/routing/nftables/open-nftables.ts';
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { createRingLogger, createSimulation, ok } from '../../../../../runtime/index.ts';
 
@@ -26,7 +26,7 @@ describe('the firewall of a machine', () => {
       hasShortWays: false,
       release: () => undefined,
     } as const;
-    const opened = await openPackets(
+    const opened = await openNftables(
       () => Promise.resolve(ok(machine)),
       () => FIRST_NETWORK,
       clock,

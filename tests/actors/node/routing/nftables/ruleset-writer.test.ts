@@ -1,9 +1,9 @@
 // When the kernel's rules are written: together, only changes, and everything anew after a failure.
 
 import assert from 'node:assert/strict';
-import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
-import type { PacketProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
+import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
+import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import {
   createRingLogger,
   createSimulation,
@@ -17,7 +17,7 @@ function start() {
   const { clock } = simulation.peer('a');
   const written: string[] = [];
   let refusals = 0;
-  const program: PacketProgram = {
+  const program: NftProgram = {
     write: (commands) => {
       written.push(commands);
       const isRefused = refusals > 0;
@@ -30,7 +30,7 @@ function start() {
   };
   const log = createRingLogger(clock, 10);
   const families = ['ip', 'ip6'] as const;
-  const writer = createPacketWriter({ program, parts: packetParts, families, clock, log });
+  const writer = createRulesetWriter({ program, parts: ruleSections, families, clock, log });
   const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
   const refuse = (times: number): void => void (refusals = times);
   return { pass, writer, written, refuse, log };

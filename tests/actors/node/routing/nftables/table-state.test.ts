@@ -1,10 +1,10 @@
 // What is written of a table: only what changed, together, and in an order that nft takes.
 
 import assert from 'node:assert/strict';
-import type { PacketPart } from '../../../../../actors/node/routing/nftables/ruleset.ts';
-import { createPacketTable } from '../../../../../actors/node/routing/nftables/table-state.ts';
+import type { RuleSection } from '../../../../../actors/node/routing/nftables/ruleset.ts';
+import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 
-const part: PacketPart = {
+const part: RuleSection = {
   sets: () => ({
     'map services': 'type ipv4_addr . inet_proto . inet_service : verdict;',
     'set members': 'type ipv4_addr;',
@@ -19,7 +19,7 @@ const pick = (name: string, ...rules: string[]) => ({ type: 'chain', name, rules
 
 describe('a table of packet rules', () => {
   it('writes only what differs from what the kernel has', () => {
-    const table = createPacketTable('ip', [part]);
+    const table = createTableState('ip', [part]);
     const web = '10.96.0.9 . tcp . 80';
     table.change([pick('pick-1', 'accept'), service(web, 'goto pick-1')]);
     assert.deepEqual(table.changes(), [
@@ -39,7 +39,7 @@ describe('a table of packet rules', () => {
   });
 
   it('leaves out what was refused, but not what has changed since it was tried', () => {
-    const table = createPacketTable('ip', [part]);
+    const table = createTableState('ip', [part]);
     const web = { ...service('10.96.0.9 . tcp . 80', 'nonsense'), of: 'default/web' };
     const refused = ['chain a', 'chain b', 'default/web'];
     table.change([pick('a', 'nonsense'), pick('b', 'nonsense'), web]);
@@ -53,7 +53,7 @@ describe('a table of packet rules', () => {
   });
 
   it('still removes a set that goes while others are being removed', () => {
-    const table = createPacketTable('ip', [part]);
+    const table = createTableState('ip', [part]);
     const names = ['one', 'other'];
     const holds = 'type ipv4_addr;';
     table.change(names.map((name) => ({ type: 'set', name, holds }) as const));
@@ -68,7 +68,7 @@ describe('a table of packet rules', () => {
   });
 
   it('removes chains and sets later, and keeps those that are wanted again', () => {
-    const table = createPacketTable('ip', [part]);
+    const table = createTableState('ip', [part]);
     const set = { type: 'set', name: 'pods-1', holds: 'type ipv4_addr;' } as const;
     table.change([set, pick('a', 'ip saddr @pods-1 accept'), pick('b', 'drop')]);
     table.changes();
@@ -91,7 +91,7 @@ describe('a table of packet rules', () => {
   });
 
   it('is whole as a file, after which nothing is left to write', () => {
-    const table = createPacketTable('ip6', [part]);
+    const table = createTableState('ip6', [part]);
     table.change([pick('pick-1', 'accept'), service('fd00::1 . tcp . 80', 'goto pick-1')]);
     const whole = table.whole();
     assert.match(whole, /^add table ip6 skein\ndelete table ip6 skein\ntable ip6 skein \{\n/);

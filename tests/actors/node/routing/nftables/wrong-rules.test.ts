@@ -1,18 +1,18 @@
 // What the kernel refuses is found and left out, so that all other rules work; against the real kernel.
 
 import assert from 'node:assert/strict';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
-import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
-import type { PacketProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
-import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import type { PacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
+import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
+import type { RulesetChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
+import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
 import type { RingLogger } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 
 /** Two elements of one Service's port: the place, and its endpoint. */
-const service = (place: number, port: number | string): readonly PacketChange[] => {
+const service = (place: number, port: number | string): readonly RulesetChange[] => {
   const [address, of] = [`10.96.1.${place}`, `default/web-${place}:80`];
   const key = `${address} . tcp . ${port}`;
   return [
@@ -22,18 +22,18 @@ const service = (place: number, port: number | string): readonly PacketChange[] 
 };
 
 describe('a rule that the kernel refuses', function () {
-  let program: PacketProgram;
-  let writer: PacketWriter;
+  let program: NftProgram;
+  let writer: RulesetWriter;
   let log: RingLogger;
 
   before(async function () {
     await ownNetworkOrSkip(this, [{ name: 'nftables', holds: '/usr/sbin/nft' }]);
   });
   beforeEach(() => {
-    program = createNftPacketProgram(['unshare', '-n', 'nft', '-i']);
+    program = createNftProcess(['unshare', '-n', 'nft', '-i']);
     const clock = createSystemClock();
     log = createRingLogger(clock, 20);
-    writer = createPacketWriter({ program, parts: packetParts, families: ['ip'], clock, log });
+    writer = createRulesetWriter({ program, parts: ruleSections, families: ['ip'], clock, log });
     writer.change('ip', [{ type: 'chain', name: 'one', rules: ['accept'] }]);
   });
   afterEach(() => writer.close());

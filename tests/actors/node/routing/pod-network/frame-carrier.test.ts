@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { Duplex, PassThrough } from 'node:stream';
 import { openFrameCarrier } from '../../../../../actors/node/routing/pod-network/frame-carrier.ts';
 import {
-  createFrameCutter,
+  createFrameSplitter,
   isFromRange,
   withLength,
 } from '../../../../../actors/node/routing/pod-network/mesh-frames.ts';
@@ -67,7 +67,7 @@ describe('the carrier of frames', () => {
     await new Promise(setImmediate);
     assert.deepEqual(opened, ['b']);
     const cut: Buffer[] = [];
-    createFrameCutter((frame) => cut.push(frame))(Buffer.concat(written));
+    createFrameSplitter((frame) => cut.push(frame))(Buffer.concat(written));
     assert.deepEqual(cut, frames);
     carrier.close();
   });
@@ -106,7 +106,7 @@ describe('frames', () => {
     const bytes = Buffer.concat(frames.map(withLength));
     for (let at = 0; at <= bytes.length; at++) {
       const cut: Buffer[] = [];
-      const take = createFrameCutter((frame) => cut.push(Buffer.from(frame)));
+      const take = createFrameSplitter((frame) => cut.push(Buffer.from(frame)));
       assert.ok(take(bytes.subarray(0, at)) && take(bytes.subarray(at)));
       assert.deepEqual(cut, frames);
     }

@@ -1,7 +1,7 @@
 // Which way to a machine is used, and when a better one is looked for.
 
 import assert from 'node:assert/strict';
-import { createKnownWays } from '../../../../../actors/node/routing/pod-network/known-paths.ts';
+import { createKnownPaths } from '../../../../../actors/node/routing/pod-network/known-paths.ts';
 import type { KnownMachine } from '../../../../../actors/node/routing/pod-network/remote-machines.ts';
 
 const machine = (over: Partial<KnownMachine> = {}): KnownMachine => ({
@@ -20,7 +20,7 @@ const both = { lanAddress: '192.168.0.1', hasWire: true };
 
 describe('the known ways', () => {
   it('lead over the mesh until a better one is found, and again when that is lost', () => {
-    const ways = createKnownWays(both);
+    const ways = createKnownPaths(both);
     ways.take([machine()], 0);
     assert.equal(ways.to('b').link, 'skein-mesh');
     const [search] = ways.searches(0);
@@ -34,7 +34,7 @@ describe('the known ways', () => {
   });
 
   it('are searched in turn, at each address, and then ever more rarely', () => {
-    const ways = createKnownWays(both);
+    const ways = createKnownPaths(both);
     ways.take([machine()], 0);
     const tried = [0, 0, 0, 0].map((nowMs) => {
       const [search] = ways.searches(nowMs);
@@ -53,7 +53,7 @@ describe('the known ways', () => {
   });
 
   it('are searched anew when a machine moves or comes back, and not while it is away', () => {
-    const ways = createKnownWays({ lanAddress: undefined, hasWire: true });
+    const ways = createKnownPaths({ lanAddress: undefined, hasWire: true });
     const lone = machine({ hosts: ['203.0.113.7'] });
     ways.take([lone], 0);
     ways.searches(0);
@@ -67,7 +67,7 @@ describe('the known ways', () => {
   });
 
   it('are not looked for again and again while as many are searched as may be', () => {
-    const ways = createKnownWays(both);
+    const ways = createKnownPaths(both);
     const machines = Array.from({ length: 20 }, (_, index) => machine({ peer: `b${index}` }));
     ways.take(machines, 0);
     const [first, ...others] = ways.searches(0);
@@ -78,7 +78,7 @@ describe('the known ways', () => {
   });
 
   it('are none in the clear to machines of the internet, nor through WireGuard to one without a key', () => {
-    const ways = createKnownWays(both);
+    const ways = createKnownPaths(both);
     ways.take([machine({ address: '203.0.113.7', key: undefined })], 0);
     assert.deepEqual(ways.searches(0), []);
   });

@@ -1,7 +1,7 @@
 // When the pods of a machine count as gone with it.
 
 import assert from 'node:assert/strict';
-import { createLosses } from '../../../../../actors/node/routing/pod-network/lost-machines.ts';
+import { createLostMachines } from '../../../../../actors/node/routing/pod-network/lost-machines.ts';
 import type { KnownMachine } from '../../../../../actors/node/routing/pod-network/remote-machines.ts';
 
 const dead: KnownMachine = {
@@ -18,7 +18,7 @@ const dead: KnownMachine = {
 
 describe('losses', () => {
   it('count at once where packets need the peer', () => {
-    const losses = createLosses();
+    const losses = createLostMachines();
     losses.take([dead], () => false, 0);
     assert.deepEqual(losses.gone(0), [dead]);
     losses.take([{ ...dead, isDead: false, isAlive: true }], () => false, 1);
@@ -26,7 +26,7 @@ describe('losses', () => {
   });
 
   it('wait for a peer that said when it is back', () => {
-    const losses = createLosses();
+    const losses = createLostMachines();
     losses.take([{ ...dead, returnsWithinMs: 30_000 }], () => false, 1_000);
     assert.equal(losses.gone(1_000).length, 0);
     assert.equal(losses.dueInMs(1_000), 30_000);
@@ -34,7 +34,7 @@ describe('losses', () => {
   });
 
   it('ask the kernel of the machine where that answers without its peer, again and again', () => {
-    const losses = createLosses();
+    const losses = createLostMachines();
     losses.take([dead], () => true, 0);
     assert.equal(losses.questions(0).length, 1);
     assert.equal(losses.questions(0).length, 0);

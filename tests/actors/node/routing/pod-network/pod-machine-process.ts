@@ -15,17 +15,17 @@ import {
 } from '../../../../../runtime/index.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../../../actors/objects/routing/zone-network.ts';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import { REMOVE_ALL } from '../../../../../actors/node/routing/pod-network/leftover-entries.ts';
-import { createNetworkDoor } from '../../../../../actors/node/routing/pod-network/network-gate.ts';
+import { createNetworkGate } from '../../../../../actors/node/routing/pod-network/network-gate.ts';
 import { podNetworkActor } from '../../../../../actors/node/routing/pod-network/pod-network-actor.ts';
 import { createPodNetworkMemory } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
-import { podPackets } from '../../../../../actors/node/routing/pod-network/pod-network-rules.ts';
-import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
+import { podNetworkRuleSection } from '../../../../../actors/node/routing/pod-network/pod-network-rules.ts';
+import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import { createShellNetworkLinks } from '../../../../../actors/node/routing/pod-network/shell-network-links.ts';
 import { openUdpFrameSocket } from '../../../../../actors/node/routing/pod-network/udp-frame-socket.ts';
-import { openUdpWayProbes } from '../../../../../actors/node/routing/pod-network/udp-path-probes.ts';
+import { openUdpPathProbes } from '../../../../../actors/node/routing/pod-network/udp-path-probes.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
@@ -96,10 +96,10 @@ const set = (next: ZoneNetwork): void =>
 set(network);
 
 const links = createShellNetworkLinks(['sh']);
-const door = createNetworkDoor(clock);
-const rules = createPacketWriter({
-  program: createNftPacketProgram(['nft', '-i']),
-  parts: [podPackets],
+const door = createNetworkGate(clock);
+const rules = createRulesetWriter({
+  program: createNftProcess(['nft', '-i']),
+  parts: [podNetworkRuleSection],
   families: ['ip', 'ip6'],
   clock,
   log,
@@ -146,13 +146,13 @@ system.spawn('pod-network', podNetworkActor, {
   },
   links,
   openFrames: openUdpFrameSocket,
-  openProbes: openUdpWayProbes,
+  openProbes: openUdpPathProbes,
   isEngineFree: () => Promise.resolve(ok(true)),
   hasEngineNetwork: () => Promise.resolve(false),
   configureEngine: () => Promise.resolve(ok(undefined)),
   wireKeys: keysOf(own),
   rules,
-  ways: createPodWayBoard(),
+  ways: createPodPathTable(),
   door,
   memory: createPodNetworkMemory(),
 });

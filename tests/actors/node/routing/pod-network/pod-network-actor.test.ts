@@ -1,11 +1,11 @@
 // When pods may start, by what their engine and the kernel have.
 
 import assert from 'node:assert/strict';
-import { createNetworkDoor } from '../../../../../actors/node/routing/pod-network/network-gate.ts';
+import { createNetworkGate } from '../../../../../actors/node/routing/pod-network/network-gate.ts';
 import { podNetworkActor } from '../../../../../actors/node/routing/pod-network/pod-network-actor.ts';
 import { createPodNetworkMemory } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
 import type { PodNetworkOptions } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
-import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
+import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import type { Member, MemberEvent, MemberStatus } from '../../../../../mesh/index.ts';
 import {
   createActorSystem,
@@ -30,7 +30,7 @@ describe('pods on a machine', () => {
     const onFailure = (path: string, why: Error): void => assert.fail(`${path}: ${why.message}`);
     const system = createActorSystem({ peer: 'a', clock, random, log, dispatcher, onFailure });
     const refuse = () => Promise.resolve(failed(new SkeinError('unavailable', 'no such link')));
-    const door = createNetworkDoor(clock);
+    const door = createNetworkGate(clock);
     system.spawn('pod-network', podNetworkActor, {
       node: 'a',
       address: '10.0.0.1',
@@ -62,7 +62,7 @@ describe('pods on a machine', () => {
         expect: () => () => undefined,
         settled: () => Promise.resolve(ok(undefined)),
       },
-      ways: createPodWayBoard(),
+      ways: createPodPathTable(),
       door,
       memory: createPodNetworkMemory(),
       ...over,
@@ -145,8 +145,8 @@ describe('pods on a machine', () => {
         },
         settled: done,
       },
-      ways: createPodWayBoard(),
-      door: createNetworkDoor(clock),
+      ways: createPodPathTable(),
+      door: createNetworkGate(clock),
       memory: createPodNetworkMemory(),
     };
     const start = (over: Partial<PodNetworkOptions> = {}): void => {

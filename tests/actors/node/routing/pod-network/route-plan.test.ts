@@ -11,7 +11,7 @@ import type {
   OtherMachine,
   PodLink,
 } from '../../../../../actors/node/routing/pod-network/route-plan.ts';
-import { createPodWayBoard } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
+import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 
 const OWN = ['10.244.1.0/24', 'fd00:0:0:1::/64'];
 const links: readonly PodLink[] = ['skein-mesh', 'skein-lan'];
@@ -75,7 +75,7 @@ describe('what the rules know of the network', () => {
 
 describe('the board of ways', () => {
   it('says which addresses are reached, and tells which nodes changed', () => {
-    const board = createPodWayBoard();
+    const board = createPodPathTable();
     const told: (readonly string[])[] = [];
     const stop = board.onChange((nodes) => told.push(nodes));
     board.show(new Map([['b', OWN]]));

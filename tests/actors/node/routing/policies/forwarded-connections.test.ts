@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { createBalancer } from '../../../../../actors/node/routing/balancer.ts';
 import { createForwarder } from '../../../../../actors/node/routing/forwarder.ts';
-import type { Reach } from '../../../../../actors/node/routing/forwarder.ts';
-import { createPolicyJudge } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
+import type { EndpointDialers } from '../../../../../actors/node/routing/forwarder.ts';
+import { createPolicyEvaluator } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
 import type { Route } from '../../../../../actors/node/routing/route-table.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createOwnTime } from '../../../../own-time.ts';
@@ -25,7 +25,7 @@ const routeTo = (pods: typeof people): Route =>
 describe('connections through a front', () => {
   /** What is reached, as `pod UID for CLIENT`, and zones. */
   let reached: string[];
-  const reach = (policies: Parameters<typeof createPolicyCluster>[0]): Reach => ({
+  const reach = (policies: Parameters<typeof createPolicyCluster>[0]): EndpointDialers => ({
     streams: {
       connect: async (target, _port, client) => {
         reached.push(`${target.uid} for ${client}`);
@@ -43,9 +43,13 @@ describe('connections through a front', () => {
         return ok(new PassThrough());
       },
     },
-    judge: createPolicyJudge(createPolicyCluster(policies).view, 'here'),
+    judge: createPolicyEvaluator(createPolicyCluster(policies).view, 'here'),
   });
-  const connect = async (on: Reach, client: string, route: Route): Promise<readonly string[]> => {
+  const connect = async (
+    on: EndpointDialers,
+    client: string,
+    route: Route,
+  ): Promise<readonly string[]> => {
     reached = [];
     const forwarder = createForwarder(on, createBalancer(), createOwnTime());
     await forwarder.accept(route, new PassThrough(), client);

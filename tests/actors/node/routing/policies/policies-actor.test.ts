@@ -5,15 +5,15 @@ import * as fc from 'fast-check';
 import type { KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
 import type {
   Family,
-  PacketChange,
-  PacketRules,
+  RulesetChange,
+  Ruleset,
 } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import {
   createPolicyMemory,
   policiesActor,
 } from '../../../../../actors/node/routing/policies/policies-actor.ts';
 import { CLUSTER_POLICY } from '../../../../../actors/node/routing/policies/policies-in-view.ts';
-import { policyPart } from '../../../../../actors/node/routing/policies/base-rules.ts';
+import { policyRuleSection } from '../../../../../actors/node/routing/policies/base-rules.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import {
   createActorSystem,
@@ -30,9 +30,9 @@ import { createPolicyCluster, kindOf, podOf } from './policy-cluster.ts';
 function createKernel() {
   const sets = new Map<string, Map<string, string>>();
   const chains = new Map<string, readonly string[]>();
-  for (const words of Object.keys(policyPart.sets('ip', 'numbers')))
+  for (const words of Object.keys(policyRuleSection.sets('ip', 'numbers')))
     sets.set(words.split(' ')[1]!, new Map());
-  const apply = (change: PacketChange): void => {
+  const apply = (change: RulesetChange): void => {
     switch (change.type) {
       case 'set':
         sets.set(change.name, sets.get(change.name) ?? new Map());
@@ -72,10 +72,10 @@ function scene() {
   const system = createActorSystem({ peer: 'a', clock, random, dispatcher, log, onFailure });
   const cluster = createPolicyCluster([]);
   const kernel = createKernel();
-  let told: PacketChange[] = [];
+  let told: RulesetChange[] = [];
   let writing: ((result: Result<void>) => void)[] = [];
   let isBroken = false;
-  const rules: PacketRules = {
+  const rules: Ruleset = {
     change: (family: Family, changes) => {
       if (isBroken) {
         isBroken = false;

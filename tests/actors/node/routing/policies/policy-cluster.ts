@@ -1,7 +1,7 @@
 // The pods of the cases as a peer's store has them.
 
 import type { KindId, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
-import { withStanding } from '../../../../../actors/kinds/custom/accepted-names.ts';
+import { withAcceptedNames } from '../../../../../actors/kinds/custom/accepted-names.ts';
 import { CLUSTER_POLICY } from '../../../../../actors/node/routing/policies/policies-in-view.ts';
 import { clusterPolicyDefinition } from '../../../../../actors/zone/routing/policies/cluster-policy-definition.ts';
 import type { Objects } from '../../../../../actors/objects/objects.ts';
@@ -65,7 +65,7 @@ export function createPolicyCluster(policies: readonly AnyPolicy[]): PolicyClust
   for (const person of people) put('Pod', podOf(person));
   put(
     'CustomResourceDefinition',
-    withStanding(clusterPolicyDefinition, [], '2026-01-01T00:00:00Z'),
+    withAcceptedNames(clusterPolicyDefinition, [], '2026-01-01T00:00:00Z'),
   );
   for (const policy of policies) put(kindOf(policy), policy);
   return {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { NetworkPolicy, NetworkPolicyIngressRule } from 'kubernetes-types/networking/v1.d.ts';
 import { validatePolicySize } from '../../../../../actors/kinds/networking/network-policy-validation.ts';
-import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
+import type { RulesetChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import { createKernelPolicies } from '../../../../../actors/node/routing/policies/kernel-policies.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import { createPolicyCluster, podOf } from './policy-cluster.ts';
@@ -49,7 +49,7 @@ function createNode(budget: number, ...policies: readonly NetworkPolicy[]) {
   };
 }
 
-const chainsIn = (changes: readonly PacketChange[]): readonly (readonly string[])[] =>
+const chainsIn = (changes: readonly RulesetChange[]): readonly (readonly string[])[] =>
   changes.flatMap((change) => (change.type === 'chain' ? [change.rules] : []));
 
 describe('the cost of network policies', () => {

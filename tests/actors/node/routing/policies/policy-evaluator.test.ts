@@ -1,7 +1,7 @@
 // What policies mean: everybody tries to reach everybody, at all doors.
 
 import assert from 'node:assert/strict';
-import { createPolicyJudge } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
+import { createPolicyEvaluator } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
 import { cases, doors, isLet, outsider, people } from './policy-cases.ts';
 import type { Moment } from './policy-cases.ts';
@@ -20,7 +20,7 @@ describe('the judge of policies', () => {
   function assertMoment(cluster: PolicyCluster, { policies, labelled, lines }: Moment): void {
     for (const policy of policies) cluster.put(kindOf(policy), policy);
     label(cluster, labelled);
-    const judge = createPolicyJudge(cluster.view, 'here');
+    const judge = createPolicyEvaluator(cluster.view, 'here');
     const wrong: string[] = [];
     for (const from of [...people, outsider]) {
       for (const to of [...people, outsider]) {
@@ -38,7 +38,7 @@ describe('the judge of policies', () => {
 
   it('lets programs of the machine reach everybody, as probes must', () => {
     const [, closed] = cases;
-    const judge = createPolicyJudge(createPolicyCluster(closed!.policies).view, 'here');
+    const judge = createPolicyEvaluator(createPolicyCluster(closed!.policies).view, 'here');
     const to = { podUid: people[0]!.uid, port: 80, protocol: 'TCP' };
     assert.deepEqual(
       ['127.0.0.1', '::1', '::ffff:127.0.0.1', '192.0.2.9'].map((from) => judge.mayReach(from, to)),
@@ -53,7 +53,7 @@ describe('the judge of policies', () => {
     const [both] = cases.find(({ says }) => says.startsWith('wants either'))!.policies;
     const cluster = createPolicyCluster([both!]);
     const pods = createRunningPods(cluster.view, 'here');
-    const judge = createPolicyJudge(cluster.view, 'here', pods);
+    const judge = createPolicyEvaluator(cluster.view, 'here', pods);
     const [closed] = people as [(typeof people)[0]];
     const friend = people.find(({ uid }) => uid === 'y-b')!;
     const address = '10.244.1.99';

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { createKernelPolicies } from '../../../../../actors/node/routing/policies/kernel-policies.ts';
-import { policyPart } from '../../../../../actors/node/routing/policies/base-rules.ts';
+import { policyRuleSection } from '../../../../../actors/node/routing/policies/base-rules.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
-import { createPacketTable } from '../../../../../actors/node/routing/nftables/table-state.ts';
+import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { machineTrouble } from '../../../../containerd/machine.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { createPodNetworks } from './pod-networks.ts';
@@ -21,7 +21,7 @@ const spoken = doors.filter(({ protocol }) => protocol !== 'SCTP');
 describe('policies in the kernel', () => {
   let networks: PodNetworks;
   const cluster = createPolicyCluster([]);
-  const table = createPacketTable('ip', [policyPart]);
+  const table = createTableState('ip', [policyRuleSection]);
   const policies = createKernelPolicies({
     family: 'ip',
     node: 'here',

@@ -2,10 +2,13 @@
 
 import assert from 'node:assert/strict';
 import type { Endpoint, Route } from '../../../../../actors/node/routing/route-table.ts';
-import { createPlaceBook } from '../../../../../actors/node/routing/services/frontend-table.ts';
-import { placeKey, placeRules } from '../../../../../actors/node/routing/services/dnat-rules.ts';
-import type { PlaceRules } from '../../../../../actors/node/routing/services/dnat-rules.ts';
-import { placesOf } from '../../../../../actors/node/routing/services/frontends.ts';
+import { createFrontendTable } from '../../../../../actors/node/routing/services/frontend-table.ts';
+import {
+  frontendKey,
+  frontendRules,
+} from '../../../../../actors/node/routing/services/dnat-rules.ts';
+import type { FrontendRules } from '../../../../../actors/node/routing/services/dnat-rules.ts';
+import { frontendsOf } from '../../../../../actors/node/routing/services/frontends.ts';
 import { someRoute } from '../some-route.ts';
 
 const pod = (last: number, isDirect = true): Endpoint => ({
@@ -16,14 +19,14 @@ const pod = (last: number, isDirect = true): Endpoint => ({
 });
 const front = { address: '10.96.0.9', port: 40_000 };
 
-const rulesOf = (over: Partial<Route>, hasFront = true): ReadonlyMap<string, PlaceRules> =>
+const rulesOf = (over: Partial<Route>, hasFront = true): ReadonlyMap<string, FrontendRules> =>
   new Map(
-    placesOf(someRoute({ clusterIP: '10.96.0.9', ...over }), ['192.0.2.1']).flatMap((place) => {
-      const rules = placeRules(place, hasFront ? front : undefined);
-      return rules === undefined ? [] : [[placeKey(place), rules]];
+    frontendsOf(someRoute({ clusterIP: '10.96.0.9', ...over }), ['192.0.2.1']).flatMap((place) => {
+      const rules = frontendRules(place, hasFront ? front : undefined);
+      return rules === undefined ? [] : [[frontendKey(place), rules]];
     }),
   );
-const elementsOf = (rules: PlaceRules | undefined, name: string): readonly string[] =>
+const elementsOf = (rules: FrontendRules | undefined, name: string): readonly string[] =>
   (rules?.kept ?? []).flatMap((kept) =>
     kept.type === 'element' && kept.in === name ? [`${kept.key} : ${kept.value}`] : [],
   );
@@ -57,7 +60,7 @@ describe('the place of a Service', () => {
     const outside = { ...someRoute().outside, addresses: ['192.0.2.2'], endpoints: [pod(1)] };
     const route = someRoute({ clusterIP: '10.96.0.9', port: 6443, nodePort: 30_080, outside });
     assert.deepEqual(
-      placesOf(route, ['192.0.2.1'], (_, at) => at === 6443).map(
+      frontendsOf(route, ['192.0.2.1'], (_, at) => at === 6443).map(
         ({ address, port }) => `${address}:${port}`,
       ),
       ['10.96.0.9:6443', '192.0.2.1:30080'],
@@ -67,7 +70,10 @@ describe('the place of a Service', () => {
   it('hides refusals at its cluster address alone, since other programs use those of the machine', () => {
     const route = someRoute({ clusterIP: '10.96.0.1', nodePort: 30_080, isRetried: true });
     assert.deepEqual(
-      placesOf(route, ['192.0.2.1']).map(({ address, isRetried }) => [address, isRetried === true]),
+      frontendsOf(route, ['192.0.2.1']).map(({ address, isRetried }) => [
+        address,
+        isRetried === true,
+      ]),
       [
         ['10.96.0.1', true],
         ['192.0.2.1', false],
@@ -108,7 +114,7 @@ describe('the place of a Service', () => {
 
 describe('places of several owners', () => {
   it('are given to the first, then to the next, and leave nothing behind', () => {
-    const book = createPlaceBook();
+    const book = createFrontendTable();
     const [one, two] = [rulesOf({ endpoints: [pod(1)] }), rulesOf({ endpoints: [pod(1), pod(2)] })];
     assert.equal(book.put('a', one).changes.length, 4);
     assert.deepEqual(book.put('b', two), { changes: [], left: [] });

@@ -1,12 +1,12 @@
 // What the kernel is told of Services over several lives of who tells it, and which flows are ended.
 
 import assert from 'node:assert/strict';
-import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
+import type { RulesetChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import { createKernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
-import type { Place } from '../../../../../actors/node/routing/services/frontends.ts';
+import type { Frontend } from '../../../../../actors/node/routing/services/frontends.ts';
 import { ok } from '../../../../../runtime/index.ts';
 
-const place = (address: string, pods: readonly string[], protocol: 'TCP' | 'UDP'): Place => ({
+const place = (address: string, pods: readonly string[], protocol: 'TCP' | 'UDP'): Frontend => ({
   address,
   port: 80,
   protocol,
@@ -21,7 +21,7 @@ const place = (address: string, pods: readonly string[], protocol: 'TCP' | 'UDP'
 /** `flows` are what the machine has, in the form of `ask`. */
 function start(flows: readonly string[] = []) {
   const elements = new Set<string>();
-  const change = (one: PacketChange): void => {
+  const change = (one: RulesetChange): void => {
     if (one.type === 'element') elements.add(`${one.in} ${one.key}`);
     if (one.type === 'no-element') elements.delete(`${one.in} ${one.key}`);
   };
@@ -46,7 +46,7 @@ function start(flows: readonly string[] = []) {
     hasShortWays: true,
     isLedByOthers: (address) => address === '10.96.0.5',
   });
-  const put = (owner: string, ...places: readonly Place[]): void =>
+  const put = (owner: string, ...places: readonly Frontend[]): void =>
     kernel.put(owner, places, () => undefined);
   return { kernel, put, elements, asked, ran };
 }

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
-import { followPodsHere } from '../../../../../actors/node/routing/services/local-pods.ts';
-import type { Place } from '../../../../../actors/node/routing/services/frontends.ts';
+import { watchLocalPods } from '../../../../../actors/node/routing/services/local-pods.ts';
+import type { Frontend } from '../../../../../actors/node/routing/services/frontends.ts';
 
 describe('host ports', () => {
   async function follow(ports: readonly object[]) {
@@ -12,8 +12,8 @@ describe('host ports', () => {
       spec: { nodeName: 'n', containers: [{ name: 'a', ports }] },
       status: { podIP: '10.244.0.1' },
     } as unknown as Stored<'Pod'>;
-    const [led, strays]: [Place[], string[]] = [[], []];
-    const { stop } = followPodsHere(
+    const [led, strays]: [Frontend[], string[]] = [[], []];
+    const { stop } = watchLocalPods(
       { podsOnNode: () => [pod], watch: () => () => undefined },
       'n',
       ['192.0.2.1'],

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { allowLoops } from '../../../../../actors/node/routing/services/hairpin.ts';
+import { enableHairpin } from '../../../../../actors/node/routing/services/hairpin.ts';
 
 const run = promisify(execFile);
 
@@ -21,7 +21,7 @@ async function changedLinks(route: string): Promise<string> {
       esac
     }
     bridge() { echo "$4"; }`;
-  const { stdout } = await run('sh', ['-c', `${machine}\n${allowLoops('10.88.0.5')}`]);
+  const { stdout } = await run('sh', ['-c', `${machine}\n${enableHairpin('10.88.0.5')}`]);
   return stdout.trim();
 }
 

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
-import { healthAnswer } from '../../../../../actors/node/routing/services/health-check-node-port.ts';
+import { healthResponse } from '../../../../../actors/node/routing/services/health-check-node-port.ts';
 import {
-  isLedByOthers,
-  ledService,
+  isProxiedByOthers,
+  proxiedService,
 } from '../../../../../actors/node/routing/services/proxied-services.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 
@@ -44,7 +44,7 @@ describe('a Service that another program leads to', () => {
       slice('names', { 'service.kubernetes.io/headless': '' }),
     ].map((object) => ({ kind: 'EndpointSlice' as const, object }));
     const led = (labels?: Labels) =>
-      ledService(
+      proxiedService(
         viewOf([{ kind: 'Service', object: service(labels) }, ...slices]),
         'default',
         'web',
@@ -56,7 +56,7 @@ describe('a Service that another program leads to', () => {
     assert.equal(led(proxy), undefined);
     for (const labels of [{}, proxy]) {
       const view = viewOf([{ kind: 'Service', object: service(labels) }]);
-      assert.equal(isLedByOthers(view, '10.96.0.9'), labels === proxy);
+      assert.equal(isProxiedByOthers(view, '10.96.0.9'), labels === proxy);
     }
   });
 });
@@ -67,7 +67,7 @@ describe('a load balancer', () => {
     const answer = (conditions: object): string => {
       const [route] = routesOf(service(), [slice('s', {}, conditions)], outlook);
       assert.equal(route?.outside.endpoints.length, 1);
-      return healthAnswer(route);
+      return healthResponse(route);
     };
     assert.match(answer({ ready: true }), /^HTTP\/1.1 200 /);
     assert.match(answer(ending), /^HTTP\/1.1 503 /);

@@ -4,16 +4,16 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';
-import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
-import { createPacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import type { PacketWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
+import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
+import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
+import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import { createShellNetworkLinks } from '../../../../../actors/node/routing/pod-network/shell-network-links.ts';
-import { createKeptShell } from '../../../../../actors/node/routing/services/persistent-shell.ts';
+import { createPersistentShell } from '../../../../../actors/node/routing/services/persistent-shell.ts';
 import { createKernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
 import type { KernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
 import type { MachineShell } from '../../../../../actors/node/routing/services/machine-shell.ts';
-import type { Place } from '../../../../../actors/node/routing/services/frontends.ts';
+import type { Frontend } from '../../../../../actors/node/routing/services/frontends.ts';
 import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
 import type { RingLogger } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
@@ -23,14 +23,14 @@ import type { Question, ServiceNetworks } from './service-networks.ts';
 
 const SERVICES = { ip: '10.96.0.1', ip6: 'fd00:96::1' };
 
-const endpoint = (last: number): Place['endpoints'][number] => ({
+const endpoint = (last: number): Frontend['endpoints'][number] => ({
   node: 'n',
   podUid: `pod-${last}`,
   port: 8080,
   addresses: [`10.244.0.${last}`, `fd00:244::${last}`],
 });
 
-const places = (pods: readonly number[], more: Partial<Place> = {}): readonly Place[] =>
+const places = (pods: readonly number[], more: Partial<Frontend> = {}): readonly Frontend[] =>
   Object.values(SERVICES).flatMap((address) =>
     (['TCP', 'UDP'] as const).map((protocol) => ({
       address,
@@ -49,7 +49,7 @@ const places = (pods: readonly number[], more: Partial<Place> = {}): readonly Pl
 for (const choosing of ['numbers', 'clients'] as const) {
   describe(`connections to Services, chosen by ${choosing}`, function () {
     let networks: ServiceNetworks;
-    let writer: PacketWriter;
+    let writer: RulesetWriter;
     let shell: MachineShell;
     let kernel: KernelServices;
     let log: RingLogger;
@@ -70,12 +70,12 @@ for (const choosing of ['numbers', 'clients'] as const) {
       const program = [first, ...words, 'nft', '-i'] as const;
       const families = ['ip', 'ip6'] as const;
       const services = { services: ['10.96.0.0/12', 'fd00:96::/112'] };
-      shell = createKeptShell(createShellNetworkLinks([first, ...words, 'sh']), log);
+      shell = createPersistentShell(createShellNetworkLinks([first, ...words, 'sh']), log);
       begin = () => {
         writer?.close();
-        writer = createPacketWriter({
-          program: createNftPacketProgram(program),
-          parts: packetParts,
+        writer = createRulesetWriter({
+          program: createNftProcess(program),
+          parts: ruleSections,
           families,
           clock,
           log,
@@ -95,7 +95,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       await networks?.close();
     });
 
-    const lead = async (all: readonly Place[]): Promise<void> => {
+    const lead = async (all: readonly Frontend[]): Promise<void> => {
       kernel.put('web', all, () => undefined);
       await kernel.settled();
       assert.deepEqual(log.lines(), []);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
-import { hostPortPlaces } from '../../../../../actors/node/routing/services/local-pods.ts';
+import { hostPortFrontends } from '../../../../../actors/node/routing/services/local-pods.ts';
 import { directAddress } from '../../../../../actors/node/routing/services/frontends.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 
@@ -65,7 +65,7 @@ describe('texts of users in rules for the kernel', () => {
     const addressesOf = (hostIP: string, podIP = '10.244.0.1'): readonly string[] => {
       const containers = [{ name: 'a', ports: [{ hostPort: 80, hostIP, containerPort: 80 }] }];
       const pod = { metadata: { uid: 'p' }, spec: { containers }, status: { podIP } };
-      return hostPortPlaces(pod as unknown as Stored<'Pod'>, ['192.0.2.1']).map(
+      return hostPortFrontends(pod as unknown as Stored<'Pod'>, ['192.0.2.1']).map(
         ({ address }) => address,
       );
     };

@@ -13,10 +13,10 @@ import { openCsiDirectory } from '../../../../../actors/node/storage/csi/csi-dir
 import { createCsiNode } from '../../../../../actors/node/storage/csi/csi-node.ts';
 import { createCsiVolumes } from '../../../../../actors/node/storage/csi/csi-volumes.ts';
 import { createMachineRecordsFile } from '../../../../../actors/node/containers/machine-records-file.ts';
-import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
+import { createAttachedVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import type {
-  BroughtRecord,
-  BroughtVolumes,
+  AttachmentRecord,
+  AttachedVolumes,
 } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';
 import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 import { createVolumeHolding } from '../../../../../actors/node/containers/volumes/volume-holding.ts';
@@ -61,7 +61,7 @@ describe('volumes of storage drivers', () => {
   let store: DriverStore;
   let driver: RunningDriver;
   let sidecars: Sidecars;
-  let brought: BroughtVolumes;
+  let brought: AttachedVolumes;
 
   const create = async <K extends KindName>(kind: K, object: ObjectTypes[K]): Promise<void> => {
     const written = await objects.write([{ type: 'create', kind, object } as never]);
@@ -83,7 +83,7 @@ describe('volumes of storage drivers', () => {
     driver = await startDriver(machine, join(directory, 'plugins', DRIVER, 'csi.sock'), registry);
     sidecars = startSidecars(DRIVER, driver.socket);
   };
-  const open = (): BroughtVolumes => {
+  const open = (): AttachedVolumes => {
     const [clock, random] = [createSystemClock(), createSystemRandom()];
     const log = createRingLogger(clock);
     const found = openCsiDirectory(registry, clock, log);
@@ -96,12 +96,12 @@ describe('volumes of storage drivers', () => {
       holding: createVolumeHolding({ nodeName: NODE, objects, clock }),
       tokensFor: (_pod, wishes) => Promise.resolve(ok(wishes.map((one) => one.audience).join())),
     });
-    const records = createMachineRecordsFile<BroughtRecord>(
+    const records = createMachineRecordsFile<AttachmentRecord>(
       join(directory, 'kept.json'),
       'volumes',
       log,
     );
-    return createBroughtVolumes([bringer], records);
+    return createAttachedVolumes([bringer], records);
   };
   const describeDriver = (spec: CSIDriverSpec): Promise<void> =>
     create('CSIDriver', { metadata: { name: DRIVER }, spec });
@@ -292,7 +292,7 @@ describe('volumes of storage drivers', () => {
     const sources = { objects: objects.view, nodeName: NODE, brought };
     const plan = valueOf(planVolume(pod, pod.spec!.volumes![0]!, sources));
     for (let twice = 0; twice < 2; twice++) {
-      valueOf(await brought.refresh(plan as Parameters<BroughtVolumes['refresh']>[0]));
+      valueOf(await brought.refresh(plan as Parameters<AttachedVolumes['refresh']>[0]));
     }
     assert.deepEqual(
       driver.calls.filter((call) => call.startsWith('NodeExpand')),

@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import type {
-  CopyPlace,
+  LocalReplica,
   DeviceStep,
 } from '../../../../../actors/node/storage/drbd/replica-devices.ts';
 import type { Device } from '../../../../../actors/node/storage/drbd/device.ts';
@@ -37,7 +37,7 @@ interface Seen {
 interface Machine {
   readonly address: string;
   readonly ask: <T>(call: string, ...words: readonly unknown[]) => Promise<T>;
-  readonly act: (place: CopyPlace, step: DeviceStep) => Promise<void>;
+  readonly act: (place: LocalReplica, step: DeviceStep) => Promise<void>;
   readonly look: () => Promise<Seen>;
   readonly run: (...words: readonly string[]) => Promise<string>;
 }
@@ -100,7 +100,7 @@ describe('copies on kernels of their own', function () {
   // Kernels that are processes are slow, and those of a busy machine even more so.
   this.timeout(15 * 60_000);
   const directory = mkdtempSync(join(tmpdir(), 'skein-kernels-'));
-  const place: CopyPlace = {
+  const place: LocalReplica = {
     volume: 'data',
     number: 3,
     sizeBytes: 64 * MEBIBYTE,
@@ -144,7 +144,7 @@ describe('copies on kernels of their own', function () {
   };
   const both = (act: (own: Machine, other: Machine) => Promise<void>): Promise<unknown> =>
     Promise.all([act(ada, bob), act(bob, ada)]);
-  const connect = (where: CopyPlace) =>
+  const connect = (where: LocalReplica) =>
     both((own, other) =>
       own.act(where, { type: 'connect', to: other.address, isBehind: false, isOnly: false }),
     );

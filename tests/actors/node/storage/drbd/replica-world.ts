@@ -1,11 +1,14 @@
 // Two machines with copies of one volume, and the zone's log, while anything may fail at any time.
 
-import type { CopyNeeds, CopyStep } from '../../../../../actors/node/storage/drbd/replica-steps.ts';
+import type {
+  ReplicaNeeds,
+  ReplicaStep,
+} from '../../../../../actors/node/storage/drbd/replica-steps.ts';
 import { nextStep } from '../../../../../actors/node/storage/drbd/replica-steps.ts';
-import { HEARD } from '../../../../../actors/node/storage/drbd/replica-state.ts';
+import { DECISION_AFTER_STEP } from '../../../../../actors/node/storage/drbd/replica-state.ts';
 import { decide } from '../../../../../actors/objects/storage/replica-decisions.ts';
-import type { Decision } from '../../../../../actors/objects/storage/replica-decisions.ts';
-import type { VolumeCopies } from '../../../../../actors/objects/storage/volume-replicas.ts';
+import type { ReplicaDecision } from '../../../../../actors/objects/storage/replica-decisions.ts';
+import type { VolumeReplicas } from '../../../../../actors/objects/storage/volume-replicas.ts';
 import { pick } from '../../../../../runtime/index.ts';
 import type { Random } from '../../../../../runtime/index.ts';
 import { createSimulatedCopies } from '../../../../simulation/simulated-replicas.ts';
@@ -16,17 +19,17 @@ type Name = (typeof MACHINES)[number];
 
 /** It may arrive after its sender has given it up. */
 interface Proposal {
-  readonly decision: Decision;
-  readonly next: VolumeCopies;
+  readonly decision: ReplicaDecision;
+  readonly next: VolumeReplicas;
   readonly revision: number;
 }
 
 interface Peer {
   readonly machine: CopyMachine;
   reachesLog: boolean;
-  wish: CopyNeeds['wish'];
+  wish: ReplicaNeeds['wish'];
   /** A step that was decided, and is not done yet. */
-  step: { readonly step: CopyStep; readonly revision: number } | undefined;
+  step: { readonly step: ReplicaStep; readonly revision: number } | undefined;
   /** What the log has not answered yet. */
   asked: Proposal | undefined;
   takenAt: number;
@@ -64,7 +67,7 @@ export function createCopyWorld(
     takenAt: 0,
     aloneAt: 0,
   }));
-  let log: VolumeCopies = {
+  let log: VolumeReplicas = {
     number: 0,
     sizeBytes: 1,
     secret: 'secret-of-a-test',
@@ -90,7 +93,7 @@ export function createCopyWorld(
       if (lost > 0) fail(`${name} lacks ${lost} acknowledged writes`);
     }
   };
-  const propose = (peer: Peer, decision: Decision): void => {
+  const propose = (peer: Peer, decision: ReplicaDecision): void => {
     const next = decide(decision, log, peer.machine.name, isLost);
     if (!next.ok || !peer.reachesLog) return;
     peer.asked = { decision, next: next.value, revision };
@@ -122,7 +125,7 @@ export function createCopyWorld(
     if (needsNews && !isNew) return;
     copies.act(peer.machine, step);
     tell(`${peer.machine.name}: ${step.type}`);
-    const heard = HEARD[step.type];
+    const heard = DECISION_AFTER_STEP[step.type];
     if (heard !== undefined) propose(peer, heard);
     if (step.type === 'mount') judge();
   };

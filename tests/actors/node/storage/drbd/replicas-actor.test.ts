@@ -1,10 +1,13 @@
 // The keeper of a machine's copies, beside peers of a later release, and on a full disk.
 
 import assert from 'node:assert/strict';
-import { copiesActor } from '../../../../../actors/node/storage/drbd/replicas-actor.ts';
-import type { CopyDevices } from '../../../../../actors/node/storage/drbd/replica-devices.ts';
+import { replicasActor } from '../../../../../actors/node/storage/drbd/replicas-actor.ts';
+import type { ReplicaDevices } from '../../../../../actors/node/storage/drbd/replica-devices.ts';
 import type { Device } from '../../../../../actors/node/storage/drbd/device.ts';
-import { copiesKey, encodeCopies } from '../../../../../actors/objects/storage/volume-replicas.ts';
+import {
+  volumeReplicasKey,
+  encodeVolumeReplicas,
+} from '../../../../../actors/objects/storage/volume-replicas.ts';
 import {
   createActorSystem,
   createRingLogger,
@@ -31,10 +34,10 @@ describe('the keeper of copies', () => {
     const objects = createStoredObjects();
     const { store } = objects;
     await objects.put('Node', { metadata: { name: 'a' } });
-    const key = copiesKey('pvc-1');
+    const key = volumeReplicasKey('pvc-1');
     store.apply({ compare: [], success: [{ type: 'put', key, value: '{"later":true}' }] });
     const steps: string[] = [];
-    const devices: CopyDevices = {
+    const devices: ReplicaDevices = {
       address: '10.0.0.1',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),
@@ -49,7 +52,7 @@ describe('the keeper of copies', () => {
       },
     };
     const system = systemOf(peer);
-    system.spawn('copies', copiesActor, { node: 'a', store, objects, devices });
+    system.spawn('copies', replicasActor, { node: 'a', store, objects, devices });
     const pass = () => simulation.run({ untilMs: simulation.nowMs() + 10_000 });
     await pass();
     assert.deepEqual(steps, []);
@@ -71,7 +74,7 @@ describe('the keeper of copies', () => {
       const annotations = { 'skein.dev/copies-address': name };
       await objects.put('Node', { metadata: { name, annotations } });
     }
-    const value = encodeCopies({
+    const value = encodeVolumeReplicas({
       number: 0,
       sizeBytes: 1,
       growsTo: 2,
@@ -81,12 +84,15 @@ describe('the keeper of copies', () => {
       current: ['a', 'b'],
       writer: 'a',
     });
-    store.apply({ compare: [], success: [{ type: 'put', key: copiesKey('pvc-1'), value }] });
+    store.apply({
+      compare: [],
+      success: [{ type: 'put', key: volumeReplicasKey('pvc-1'), value }],
+    });
     const mounted = new Set<string>();
     let role: Device['role'] = 'Primary';
     const [connection, disk] = ['Connected', 'UpToDate'];
     const device = { connection, otherRole: 'Secondary', disk, otherDisk: disk, isFrozen: false };
-    const devices: CopyDevices = {
+    const devices: ReplicaDevices = {
       address: 'a',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),
@@ -110,7 +116,7 @@ describe('the keeper of copies', () => {
       },
     };
     const system = systemOf(peer);
-    const keeper = system.spawn('copies', copiesActor, { node: 'a', store, objects, devices });
+    const keeper = system.spawn('copies', replicasActor, { node: 'a', store, objects, devices });
     const pass = () => simulation.run({ untilMs: simulation.nowMs() + 60_000 });
     await pass();
     for (const wish of ['here', 'away'] as const) {

@@ -9,7 +9,7 @@ import type {
 import type { IscsiDisk } from '../../../../../actors/node/storage/iscsi/iscsi-disk.ts';
 import { createIscsiVolumes } from '../../../../../actors/node/storage/iscsi/iscsi-volumes.ts';
 import { createVolumeHolding } from '../../../../../actors/node/containers/volumes/volume-holding.ts';
-import type { AskedVolume } from '../../../../../actors/objects/storage/volume-attacher.ts';
+import type { RequestedVolume } from '../../../../../actors/objects/storage/volume-attacher.ts';
 import { holdersOf } from '../../../../../actors/objects/storage/volume-holders.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
@@ -56,29 +56,29 @@ describe('containers/volumes/iscsi-volumes', () => {
         unmount: () => done('unmount', undefined),
       },
     });
-    const volumeFor = (asked: AskedVolume) => bringer.volumeFor(asked)!;
+    const volumeFor = (asked: RequestedVolume) => bringer.volumeFor(asked)!;
     return {
       state,
       volumeFor,
-      bring: async (asked: AskedVolume) => {
+      bring: async (asked: RequestedVolume) => {
         const volume = volumeFor(asked);
         return volume.ok ? bringer.bring(volume.value, asked) : volume;
       },
-      takeAway: (asked: AskedVolume) => bringer.takeAway(valueOf(volumeFor(asked))),
+      takeAway: (asked: RequestedVolume) => bringer.takeAway(valueOf(volumeFor(asked))),
     };
   }
 
   const claimed = async (
     iscsi: Partial<ISCSIPersistentVolumeSource> = {},
     more: PersistentVolumeSpec = {},
-  ): Promise<AskedVolume> => {
+  ): Promise<RequestedVolume> => {
     const spec = { accessModes: ['ReadWriteOnce'], iscsi: { ...DISK, ...iscsi }, ...more };
     const volume = { metadata: { name: 'pv' }, spec };
     await objects.put('PersistentVolume', volume);
     const pod = { metadata: { name: 'db', namespace: 'default' } };
     return { pod, name: 'data', source: spec, volume, isReadOnly: false };
   };
-  const inline = async (nodeName: string, iscsi: object = {}): Promise<AskedVolume> => {
+  const inline = async (nodeName: string, iscsi: object = {}): Promise<RequestedVolume> => {
     const source = { name: 'data', iscsi: { ...DISK, ...iscsi } };
     const metadata = { name: `on-${nodeName}`, namespace: 'default' };
     const pod: Pod = { metadata, spec: { nodeName, containers: [], volumes: [source] } };

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { createServiceClient } from '../../../../../actors/objects/routing/services/service-client.ts';
-import type { ServiceQuestion } from '../../../../../actors/objects/routing/services/service-client.ts';
+import type { ServiceRequest } from '../../../../../actors/objects/routing/services/service-client.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import { createAuthority } from '../../../api/certificates.ts';
@@ -74,7 +74,7 @@ describe('a question to a Service', () => {
     clock: createSystemClock(),
     random: createSeededRandom(1),
   });
-  const question = (more: Partial<ServiceQuestion> = {}): ServiceQuestion => ({
+  const question = (more: Partial<ServiceRequest> = {}): ServiceRequest => ({
     service: place,
     tls: { servername: 'hook.default.svc', ca: authority.certificate },
     method: 'POST',

@@ -1,7 +1,7 @@
 // Zones in memory, each with a log and one peer, whose desks agree on charters over ties that can be cut.
 
-import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
-import type { CharterDesk } from '../../../../../actors/objects/federation/charter.ts';
+import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
+import type { CharterClient } from '../../../../../actors/objects/federation/charter.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
@@ -20,14 +20,14 @@ export const entryOf = (name: string) => ({
 export interface TiedDesks {
   readonly ties: TiedZones;
   readonly stores: ReadonlyMap<string, MemoryStore>;
-  readonly desks: ReadonlyMap<string, CharterDesk>;
+  readonly desks: ReadonlyMap<string, CharterClient>;
 }
 
 export function createTiedDesks(names: readonly string[]): TiedDesks {
   const ties = createTiedZones(names);
   const clock = createSystemClock();
   const stores = new Map<string, MemoryStore>();
-  const desks = new Map<string, CharterDesk>();
+  const desks = new Map<string, CharterClient>();
   for (const name of names) {
     const memory = createMemoryStore();
     const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
@@ -36,7 +36,10 @@ export function createTiedDesks(names: readonly string[]): TiedDesks {
     const store = judgedStore(memory, 'peer', judgeOf(memory, clock));
     const random = createSeededRandom(1);
     const entry = () => ok(entryOf(name));
-    desks.set(name, createCharterDesk({ store, ties: ties.of(name), clock, random, name, entry }));
+    desks.set(
+      name,
+      createCharterClient({ store, ties: ties.of(name), clock, random, name, entry }),
+    );
   }
   return { ties, stores, desks };
 }

@@ -1,12 +1,12 @@
 // Whole zones in virtual time, tied in memory: each has one peer with a desk and the charter's duty.
 
 import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
-import type { Charter, CharterDesk } from '../../../../../actors/objects/federation/charter.ts';
+import type { Charter, CharterClient } from '../../../../../actors/objects/federation/charter.ts';
 import {
-  coveredPrefix,
-  followedPrefix,
+  syncedNamespacesPrefix,
+  cursorsPrefix,
 } from '../../../../../actors/objects/federation/home-zone.ts';
-import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
+import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSimulation, ok } from '../../../../../runtime/index.ts';
@@ -19,7 +19,7 @@ import { entryOf } from './charter-clients.ts';
 
 export interface ZoneInTime {
   readonly zone: Zone;
-  readonly desk: CharterDesk;
+  readonly desk: CharterClient;
   readonly charter: () => Charter | undefined;
 }
 
@@ -47,7 +47,7 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
     const { clock, random } = simulated;
     const own = ties.of(name);
     const entry = () => ok(entryOf(name));
-    const desk = createCharterDesk({ store, ties: own, clock, random, name, entry });
+    const desk = createCharterClient({ store, ties: own, clock, random, name, entry });
     sit([charterDuty({ store, ties: own, charter: desk })]);
     zones.set(name, { zone, desk, charter: () => charterOf(zone.memory.view) });
   }
@@ -68,8 +68,8 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
     follow: (zone, home, namespace, revision) => {
       const put = (key: string, value: object) =>
         ({ type: 'put', key: `${key}${home}`, value: JSON.stringify(value) }) as const;
-      const place = put(followedPrefix, { epoch: 1, revision });
-      const covered = put(coveredPrefix, { [namespace]: [1, 1] });
+      const place = put(cursorsPrefix, { epoch: 1, revision });
+      const covered = put(syncedNamespacesPrefix, { [namespace]: [1, 1] });
       of(zone).zone.memory.apply({ compare: [], success: [place, covered] });
     },
     settled: async (work) => {

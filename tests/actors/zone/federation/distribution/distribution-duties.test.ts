@@ -2,15 +2,15 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { answerOffers } from '../../../../../actors/zone/federation/distribution/offer-cache.ts';
-import { sharesDuties } from '../../../../../actors/zone/federation/distribution/distribution-duties.ts';
+import { distributionDuties } from '../../../../../actors/zone/federation/distribution/distribution-duties.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../../actors/objects/federation/charter.ts';
 import {
   countsOf,
-  sharesOf,
-  standingOf,
+  distributionOf,
+  failoverStateOf,
 } from '../../../../../actors/objects/federation/zone-records.ts';
-import type { OfferQuestion } from '../../../../../actors/objects/federation/capacity-offers.ts';
+import type { OfferRequest } from '../../../../../actors/objects/federation/capacity-offers.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createCluster, testDeployment, testService } from '../../replication/cluster.ts';
 
@@ -30,7 +30,7 @@ async function openParis(seed: number) {
   const office = { isHeard: true, sinceMs: 0 };
   const listeners = new Set<() => void>();
   const tied = createTiedZones(['office', 'paris']);
-  const offerHere = ({ count }: OfferQuestion) => ({
+  const offerHere = ({ count }: OfferRequest) => ({
     fits: [{ count, price: 0 }],
     runs: [],
     isPriced: false,
@@ -45,7 +45,7 @@ async function openParis(seed: number) {
     },
   };
   for (const peer of cluster.peers)
-    peer.sit(sharesDuties({ ...peer, ties, clock: peer.simulated.clock, offerHere }));
+    peer.sit(distributionDuties({ ...peer, ties, clock: peer.simulated.clock, offerHere }));
   const hear = (isHeard: boolean): void => {
     Object.assign(office, { isHeard, sinceMs: cluster.eye().simulated.clock.monotonicMs() });
     listeners.forEach((changed) => changed());
@@ -59,7 +59,7 @@ async function openParis(seed: number) {
       ],
     });
   const { view } = cluster.memory;
-  return { ...cluster, hear, tie, view, copies: () => sharesOf(view, web)?.copies };
+  return { ...cluster, hear, tie, view, copies: () => distributionOf(view, web)?.copies };
 }
 
 describe('duties of a zone that shares its work', () => {
@@ -86,7 +86,7 @@ describe('duties of a zone that shares its work', () => {
     await paris.until('two run here', () => paris.readyPods().length === 2);
     paris.hear(false);
     await paris.run(29_000);
-    equal(standingOf(paris.view, 'office'), undefined);
+    equal(failoverStateOf(paris.view, 'office'), undefined);
     equal(paris.readyPods().length, 2);
     await paris.until('all run here', () => paris.readyPods().length === 4, 15_000);
     deepEqual(paris.copies(), { office: 2, paris: 2 });
@@ -115,7 +115,7 @@ describe('duties of a zone that shares its work', () => {
     await paris.until('a wave begins', () => readyOf('web') > 15, 40_000);
     equal(readyOf('early'), 15);
     await paris.until('all run here', () => readyOf('web') + readyOf('early') === 60, 15_000);
-    equal(standingOf(paris.view, 'office')?.wave, undefined);
+    equal(failoverStateOf(paris.view, 'office')?.wave, undefined);
   });
 
   it('count the pods that serve, for the other zones', async () => {

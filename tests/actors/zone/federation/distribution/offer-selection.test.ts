@@ -3,8 +3,8 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
 import type { Offer, Tranche } from '../../../../../actors/objects/federation/capacity-offers.ts';
-import { decideShares } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
-import type { ShareWish } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import { decideDistribution } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import type { DistributionRequest } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
 
 const ZONES = ['paris', 'aws', 'office'];
 
@@ -20,8 +20,8 @@ const offer = (
 const wish = (
   replicas: number,
   offers: Readonly<Record<string, Offer>>,
-  change: Partial<ShareWish> & { readonly prefer?: 'even' | 'order' } = {},
-): ShareWish => ({
+  change: Partial<DistributionRequest> & { readonly prefer?: 'even' | 'order' } = {},
+): DistributionRequest => ({
   replicas,
   atLeast: 2,
   zones: ZONES,
@@ -42,7 +42,7 @@ const aws = offer([[24, 0.031]]);
 
 describe('the market of zones', () => {
   it('fills the cheapest first, but for a tenth of its room, and has stand-ins in the same order', () => {
-    const { copies, standIns, prices } = decideShares({}, wish(20, { office, paris, aws }));
+    const { copies, standIns, prices } = decideDistribution({}, wish(20, { office, paris, aws }));
     deepEqual(copies, { aws: 0, office: 11, paris: 9 });
     deepEqual(standIns, { office: { paris: 11 }, paris: { office: 9 } });
     deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
@@ -55,38 +55,45 @@ describe('the market of zones', () => {
       paris: offer([[24, 0.009]], [[7, 0.009]]),
       aws: offer([[24, 0.031]], [[2, 0.031]]),
     };
-    deepEqual(decideShares(before, wish(15, offers)).copies, { aws: 0, office: 11, paris: 4 });
-    deepEqual(decideShares(before, wish(3, offers)).copies, { aws: 0, office: 2, paris: 1 });
+    deepEqual(decideDistribution(before, wish(15, offers)).copies, {
+      aws: 0,
+      office: 11,
+      paris: 4,
+    });
+    deepEqual(decideDistribution(before, wish(3, offers)).copies, { aws: 0, office: 2, paris: 1 });
   });
 
   it('follows an order that somebody has given', () => {
     const zones = ['office', 'aws', 'paris'];
     const given = wish(20, { office, paris, aws }, { prefer: 'order', zones });
-    const { copies } = decideShares({}, { ...given, market: { ...given.market, zones } });
+    const { copies } = decideDistribution({}, { ...given, market: { ...given.market, zones } });
     deepEqual(copies, { aws: 9, office: 11, paris: 0 });
   });
 
   it('gives nothing to a zone that did not answer', () => {
-    const { copies } = decideShares({}, wish(4, { paris, aws }, { prefer: 'even' }));
+    const { copies } = decideDistribution({}, wish(4, { paris, aws }, { prefer: 'even' }));
     deepEqual(copies, { aws: 2, office: 0, paris: 2 });
   });
 
   it('leads copies elsewhere that have no room where they should run', () => {
-    const before = decideShares({}, wish(20, { office, paris, aws }));
+    const before = decideDistribution({}, wish(20, { office, paris, aws }));
     const offers = { office: offer([], [[6, 0]]), paris, aws };
-    const next = decideShares(before, wish(20, offers));
+    const next = decideDistribution(before, wish(20, offers));
     deepEqual(next.copies, { aws: 0, office: 6, paris: 14 });
     const full = { office: offer([], [[6, 0]]), paris: offer([], [[9, 0.009]]), aws: offer([]) };
-    deepEqual(decideShares(before, wish(20, full)).copies, before.copies);
+    deepEqual(decideDistribution(before, wish(20, full)).copies, before.copies);
   });
 
   it('stops where the money ends', () => {
-    const { copies, unpaid } = decideShares({}, wish(20, { office, paris, aws }, { money: 0.05 }));
+    const { copies, unpaid } = decideDistribution(
+      {},
+      wish(20, { office, paris, aws }, { money: 0.05 }),
+    );
     deepEqual(copies, { aws: 0, office: 11, paris: 5 });
     equal(unpaid, 4);
     const kept = { copies: { aws: 0, office: 11, paris: 9 } };
     const poor = wish(20, { office: offer([], [[11, 0]]), paris, aws }, { money: -1 });
-    deepEqual(decideShares(kept, poor).copies, kept.copies);
+    deepEqual(decideDistribution(kept, poor).copies, kept.copies);
   });
 
   it('gives each copy one place, and never more than there is room for while others have some', () => {
@@ -99,7 +106,7 @@ describe('the market of zones', () => {
     fc.assert(
       fc.property(offers, fc.integer({ min: 2, max: 20 }), preferences, (rooms, size, prefer) => {
         const given = Object.entries(rooms).map(([zone, one]) => [zone, offer([one])] as const);
-        const { copies, unpaid } = decideShares(
+        const { copies, unpaid } = decideDistribution(
           {},
           wish(size, Object.fromEntries(given), prefer && { prefer }),
         );

@@ -1,10 +1,13 @@
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
-import { decideShares } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
-import type { ShareWish } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import { decideDistribution } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
+import type { DistributionRequest } from '../../../../../actors/zone/federation/distribution/replica-distribution.ts';
 
 const ZONES = ['paris', 'aws', 'office'];
-const wish = (replicas: number, change: { zones?: string[]; open?: string[] } = {}): ShareWish => {
+const wish = (
+  replicas: number,
+  change: { zones?: string[]; open?: string[] } = {},
+): DistributionRequest => {
   const { zones = ZONES, open = zones } = change;
   return {
     replicas,
@@ -19,10 +22,10 @@ const sum = (copies: Readonly<Record<string, number>>): number =>
 
 describe('shares of a workload', () => {
   it('are even, and each zone has stand-ins for all of its copies', () => {
-    const { copies, standIns } = decideShares({}, wish(7));
+    const { copies, standIns } = decideDistribution({}, wish(7));
     deepEqual(copies, { aws: 2, office: 2, paris: 3 });
     deepEqual(standIns['paris'], { aws: 2, office: 1 });
-    deepEqual(decideShares({}, wish(1)), {
+    deepEqual(decideDistribution({}, wish(1)), {
       unpaid: 0,
       copies: { aws: 0, office: 0, paris: 1 },
       standIns: { paris: { aws: 1 } },
@@ -31,21 +34,25 @@ describe('shares of a workload', () => {
 
   it('leave what runs where it is, but for a copy in a second zone', () => {
     const before = { copies: { paris: 6 } };
-    deepEqual(decideShares(before, wish(6)).copies, { aws: 1, office: 0, paris: 5 });
-    deepEqual(decideShares(before, wish(9)).copies, { aws: 2, office: 1, paris: 6 });
+    deepEqual(decideDistribution(before, wish(6)).copies, { aws: 1, office: 0, paris: 5 });
+    deepEqual(decideDistribution(before, wish(9)).copies, { aws: 2, office: 1, paris: 6 });
   });
 
   it('give nothing new to silent zones, and take nothing from them for being silent', () => {
     const open = ['paris', 'aws'];
     const before = { copies: { aws: 2, office: 2, paris: 2 } };
-    deepEqual(decideShares(before, wish(6, { open })).copies, before.copies);
-    deepEqual(decideShares(before, wish(8, { open })).copies, { aws: 3, office: 2, paris: 3 });
+    deepEqual(decideDistribution(before, wish(6, { open })).copies, before.copies);
+    deepEqual(decideDistribution(before, wish(8, { open })).copies, {
+      aws: 3,
+      office: 2,
+      paris: 3,
+    });
   });
 
   it('leave a zone that may not have the namespace any more', () => {
     const zones = ['paris', 'aws'];
-    const before = decideShares({}, wish(6));
-    const next = decideShares(before, wish(6, { zones }));
+    const before = decideDistribution({}, wish(6));
+    const next = decideDistribution(before, wish(6, { zones }));
     deepEqual(next, {
       unpaid: 0,
       copies: { aws: 3, paris: 3 },
@@ -60,9 +67,9 @@ describe('shares of a workload', () => {
     });
     fc.assert(
       fc.property(sizes, (replicas) => {
-        let before = decideShares({}, wish(replicas[0]!));
+        let before = decideDistribution({}, wish(replicas[0]!));
         for (const size of replicas.slice(1)) {
-          const next = decideShares(before, wish(size));
+          const next = decideDistribution(before, wish(size));
           equal(sum(next.copies), size);
           const changes = ZONES.map((zone) => next.copies[zone]! - before.copies[zone]!);
           const isGrowing = size >= sum(before.copies);
@@ -70,7 +77,7 @@ describe('shares of a workload', () => {
           const having = ZONES.filter((zone) => next.copies[zone]! > 0).length;
           ok(having >= Math.min(2, size));
           for (const zone of ZONES) equal(sum(next.standIns[zone] ?? {}), next.copies[zone]);
-          deepEqual(decideShares(next, wish(size)), next);
+          deepEqual(decideDistribution(next, wish(size)), next);
           before = next;
         }
       }),

@@ -1,5 +1,5 @@
 import { deepEqual, equal } from 'node:assert/strict';
-import { nextWave } from '../../../../../actors/zone/federation/distribution/staged-failover.ts';
+import { nextStage } from '../../../../../actors/zone/federation/distribution/staged-failover.ts';
 
 /** Workloads of so many copies each, none of them ready. */
 const workloads = (...copies: readonly number[]) =>
@@ -7,20 +7,20 @@ const workloads = (...copies: readonly number[]) =>
 
 describe('waves of copies for a lost zone', () => {
   it('take twenty pods or a tenth of the room, whatever one workload needs', () => {
-    equal(nextWave(workloads(8, 12), undefined, 0, 5).wave, undefined);
-    deepEqual(nextWave(workloads(8, 8, 8), undefined, 0, 5).wave, { upTo: '1', sinceMs: 5 });
-    deepEqual(nextWave(workloads(50, 8), undefined, 0, 5).wave, { upTo: '0', sinceMs: 5 });
-    equal(nextWave(workloads(8, 8, 8), undefined, 24, 5).wave, undefined);
+    equal(nextStage(workloads(8, 12), undefined, 0, 5).wave, undefined);
+    deepEqual(nextStage(workloads(8, 8, 8), undefined, 0, 5).wave, { upTo: '1', sinceMs: 5 });
+    deepEqual(nextStage(workloads(50, 8), undefined, 0, 5).wave, { upTo: '0', sinceMs: 5 });
+    equal(nextStage(workloads(8, 8, 8), undefined, 24, 5).wave, undefined);
   });
 
   it('follow each other when four of five pods are ready, or after a minute', () => {
     const all = workloads(20, 20, 20);
-    const first = nextWave(all, undefined, 0, 0).wave;
-    equal(nextWave(all, first, 0, 59_999).wave, first);
-    deepEqual(nextWave(all, first, 0, 60_000).wave, { upTo: '1', sinceMs: 60_000 });
+    const first = nextStage(all, undefined, 0, 0).wave;
+    equal(nextStage(all, first, 0, 59_999).wave, first);
+    deepEqual(nextStage(all, first, 0, 60_000).wave, { upTo: '1', sinceMs: 60_000 });
     const ready = all.with(0, { ...all[0]!, ready: 16 });
-    deepEqual(nextWave(ready, first, 0, 3_000).wave, { upTo: '1', sinceMs: 3_000 });
+    deepEqual(nextStage(ready, first, 0, 3_000).wave, { upTo: '1', sinceMs: 3_000 });
     const more = ready.with(1, { ...ready[1]!, ready: 20 });
-    equal(nextWave(more, { upTo: '1', sinceMs: 3_000 }, 0, 4_000).wave, undefined);
+    equal(nextStage(more, { upTo: '1', sinceMs: 3_000 }, 0, 4_000).wave, undefined);
   });
 });

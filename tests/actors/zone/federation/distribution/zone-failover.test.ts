@@ -1,6 +1,6 @@
 import { deepEqual, equal } from 'node:assert/strict';
-import { nextStanding } from '../../../../../actors/zone/federation/distribution/zone-failover.ts';
-import type { Standing } from '../../../../../actors/objects/federation/zone-records.ts';
+import { nextFailoverState } from '../../../../../actors/zone/federation/distribution/zone-failover.ts';
+import type { FailoverState } from '../../../../../actors/objects/federation/zone-records.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -11,11 +11,11 @@ function createWatch() {
   let isHeard = true;
   let sinceMs = 0;
   let brokenMs: number | undefined;
-  let standing: Standing | undefined;
+  let standing: FailoverState | undefined;
   let writes = 0;
   const look = (): number => {
     if (!isHeard) brokenMs = nowMs;
-    const next = nextStanding(standing, { isHeard, forMs: nowMs - sinceMs, brokenMs }, nowMs);
+    const next = nextFailoverState(standing, { isHeard, forMs: nowMs - sinceMs, brokenMs }, nowMs);
     if (next.standing !== standing) writes += 1;
     standing = next.standing;
     return next.lookInMs ?? Infinity;

@@ -1,10 +1,10 @@
 // Zones with stores of their own, tied in memory, whose virtual times go on side by side.
 
-import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
-import { followingDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
-import type { FollowingParts } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
-import type { SpreadingParts } from '../../../../../actors/zone/federation/mirroring/spreading-actor.ts';
-import { serveFollowers } from '../../../../../actors/zone/federation/mirroring/publisher-service.ts';
+import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
+import { mirroringDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
+import type { MirroringDependencies } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
+import type { SpreadingDependencies } from '../../../../../actors/zone/federation/mirroring/spreading-actor.ts';
+import { serveSubscribers } from '../../../../../actors/zone/federation/mirroring/publisher-service.ts';
 import type { KindName, KubernetesObject, ObjectTypes } from '../../../../../actors/kinds/kinds.ts';
 import { prepareCreate, prepareUpdate } from '../../../../../actors/kinds/write-preparation.ts';
 import type { Objects, ObjectWrite } from '../../../../../actors/objects/objects.ts';
@@ -12,7 +12,7 @@ import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation
 import type { Charter, SharedNamespace } from '../../../../../actors/objects/federation/charter.ts';
 import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
-import type { WriteLate } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
+import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
 import { createRingLogger, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import type { TiedZones } from '../../../../mesh/federation/memory-federation.ts';
@@ -45,7 +45,7 @@ export interface TiedClusters {
 }
 
 /** No zone takes late edits here. */
-export const noLateWrites: WriteLate = () =>
+export const noLateWrites: ReplayWrite = () =>
   Promise.resolve(failed(new SkeinError('unavailable', 'not in this test')));
 
 const STEP_MS = 20;
@@ -56,9 +56,9 @@ export const SHOP = 'shop';
 export async function createTiedClusters(
   seed: number,
   names: readonly string[],
-  duties: (parts: FollowingParts & SpreadingParts) => readonly DutyDefinition[] = (parts) => [
-    followingDuty(parts),
-  ],
+  duties: (parts: MirroringDependencies & SpreadingDependencies) => readonly DutyDefinition[] = (
+    parts,
+  ) => [mirroringDuty(parts)],
 ): Promise<TiedClusters> {
   const ties = createTiedZones(names);
   const clusters = new Map<string, TiedCluster>();
@@ -89,7 +89,7 @@ export async function createTiedClusters(
     for (const peer of zone.peers) {
       const { store, objects, simulated } = peer;
       const { clock, random } = simulated;
-      const charter = createCharterDesk({
+      const charter = createCharterClient({
         store,
         ties: own,
         clock,
@@ -97,7 +97,7 @@ export async function createTiedClusters(
         name,
         entry: () => ok(entry),
       });
-      serveFollowers({
+      serveSubscribers({
         store,
         view: objects.view,
         ties: own,

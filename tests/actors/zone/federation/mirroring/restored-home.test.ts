@@ -3,12 +3,12 @@
 import assert from 'node:assert/strict';
 import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
 import { sharingOf } from '../../../../../actors/objects/federation/charter.ts';
-import { followedPrefix } from '../../../../../actors/objects/federation/home-zone.ts';
+import { cursorsPrefix } from '../../../../../actors/objects/federation/home-zone.ts';
 import {
   acceptedKey,
-  findingOf,
+  conflictOf,
 } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
-import { followingDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
+import { mirroringDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
 import { pendingRollbacks } from '../../../../../actors/zone/federation/mirroring/rollback.ts';
 import { epochKey } from '../../../../../consensus/index.ts';
 import { createTiedClusters, SHOP } from './federated-clusters.ts';
@@ -24,7 +24,7 @@ describe('a restored home zone', () => {
       .map(({ metadata, data }) => `${metadata?.name}=${data?.['version']}`)
       .join();
   const ready = () => paris.get('Placement', PLACEMENT_NAME)?.status?.conditions?.[0];
-  const finding = () => findingOf(office.zone.memory.view, 'office', SHOP);
+  const finding = () => conflictOf(office.zone.memory.view, 'office', SHOP);
   const put = ({ zone }: TiedCluster, key: string, value: string) =>
     zone.memory.apply({ compare: [], success: [{ type: 'put', key, value }] });
   /** The home returns in a new epoch, with the differences that `revert` makes. */
@@ -33,7 +33,7 @@ describe('a restored home zone', () => {
     await revert();
     put(paris, epochKey, String(2 ** 33));
     // The revisions of a backup are lower than those that the office has seen.
-    put(office, `${followedPrefix}paris`, JSON.stringify({ epoch: 2 ** 32, revision: 10_000 }));
+    put(office, `${cursorsPrefix}paris`, JSON.stringify({ epoch: 2 ** 32, revision: 10_000 }));
     zones.ties.heal('paris', 'office');
   };
   const restoreOldBackup = async (): Promise<void> => {
@@ -47,7 +47,7 @@ describe('a restored home zone', () => {
   const [OLD, NEW] = ['changed=1,deleted=1', 'changed=2,created=2'];
 
   beforeEach(async () => {
-    zones = await createTiedClusters(1, ['paris', 'office'], followingDuties);
+    zones = await createTiedClusters(1, ['paris', 'office'], mirroringDuties);
     [paris, office] = [zones.at('paris'), zones.at('office')];
     await paris.create('Namespace', SHOP);
     await paris.create('Placement', PLACEMENT_NAME);

@@ -7,8 +7,8 @@ import { createObjects } from '../../../../../actors/objects/store/object-store.
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import { originKey } from '../../../../../actors/objects/federation/mirror-origins.ts';
 import { dutyKey } from '../../../../../actors/zone/duties/duty.ts';
-import { followingDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
-import { untied } from '../../../../../mesh/index.ts';
+import { mirroringDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
+import { standaloneLinks } from '../../../../../mesh/index.ts';
 import { createSystemClock } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { noLateWrites } from './federated-clusters.ts';
@@ -41,10 +41,10 @@ async function openOffice() {
   const parts = {
     store: memory,
     objects: createObjects(memory),
-    ties: untied,
+    ties: standaloneLinks,
     writeLate: noLateWrites,
   };
-  const judge = judgeOf(memory, createSystemClock(), [followingDuty(parts)]);
+  const judge = judgeOf(memory, createSystemClock(), [mirroringDuty(parts)]);
   const objects = createObjects(judgedStore(memory, 'one', judge));
   const to = memory.view.get(lock.key)!.createRevision;
   /** Why not; undefined when it was written. */

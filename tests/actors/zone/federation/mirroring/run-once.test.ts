@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import { kindNames } from '../../../../../actors/kinds/kind-table.ts';
-import { PARTS } from '../../../../../actors/objects/federation/mirrored-kinds.ts';
-import { followingDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
+import { MIRROR_MODES } from '../../../../../actors/objects/federation/mirrored-kinds.ts';
+import { mirroringDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
 import { replicationDuties } from '../../../../../actors/zone/replication/replication-duties.ts';
 import { NO_USAGE } from '../../replication/cluster.ts';
 import { createTiedClusters, SHOP } from './federated-clusters.ts';
@@ -27,7 +27,7 @@ describe('a StatefulSet of a shared namespace', () => {
 
   beforeEach(async () => {
     zones = await createTiedClusters(1, ['paris', 'office'], (parts) => [
-      followingDuty(parts),
+      mirroringDuty(parts),
       ...replicationDuties(parts.store, parts.objects, NO_USAGE, () => undefined),
     ]);
     await zones.at('paris').create('Namespace', SHOP);
@@ -57,5 +57,5 @@ describe('a StatefulSet of a shared namespace', () => {
 
 describe('the table of what zones share', () => {
   it('has decided on every kind', () =>
-    assert.deepEqual(Object.keys(PARTS).toSorted(), kindNames.toSorted()));
+    assert.deepEqual(Object.keys(MIRROR_MODES).toSorted(), kindNames.toSorted()));
 });

@@ -8,9 +8,9 @@ import {
   sealedWith,
 } from '../../../../../actors/objects/store/sealing/secret-cipher.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
-import { serveFollowers } from '../../../../../actors/zone/federation/mirroring/publisher-service.ts';
-import { followZone } from '../../../../../actors/zone/federation/mirroring/subscriber.ts';
-import { talkOver } from '../../../../../mesh/index.ts';
+import { serveSubscribers } from '../../../../../actors/zone/federation/mirroring/publisher-service.ts';
+import { mirrorZone } from '../../../../../actors/zone/federation/mirroring/subscriber.ts';
+import { openMessageStream } from '../../../../../mesh/index.ts';
 import { createRingLogger, createSystemClock, ok } from '../../../../../runtime/index.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
@@ -47,17 +47,17 @@ describe('a Secret of a shared namespace', () => {
     const metadata = { name: 'password', namespace: 'shop', uid: 'u' };
     const object = { metadata, data: { word: 'c2VjcmV0' }, type: 'Opaque' };
     assert.ok((await paris.objects.write([{ type: 'create', kind: 'Secret', object }])).ok);
-    serveFollowers({ ...paris, ties: ties.of('paris') });
+    serveSubscribers({ ...paris, ties: ties.of('paris') });
     const arrived = new Promise<void>((resolve) => {
       office.view.watch(['Secret'], () => resolve());
     });
     const opened = await ties.of('office').open('paris', 'follow', { type: 'follow', covered: {} });
     assert.ok(opened.ok);
     const fence = { key: 'no duty', createRevision: 0 };
-    const following = followZone(
+    const following = mirrorZone(
       { ...office, fence, writeLate: noLateWrites },
       'paris',
-      talkOver(opened.value),
+      openMessageStream(opened.value),
     );
     await arrived;
     assert.deepEqual(office.view.get('Secret', 'shop', 'password')?.data, object.data);

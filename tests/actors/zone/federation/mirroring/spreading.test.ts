@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
 import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
 import { countsKey } from '../../../../../actors/objects/federation/zone-records.ts';
-import { followingDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
+import { mirroringDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
 import { namespaceCollector } from '../../../../../actors/zone/replication/garbage-collection/namespace-collector.ts';
 import { controllerDuty } from '../../../../../actors/zone/duties/controller-actor.ts';
 import { createTiedClusters, SHOP } from './federated-clusters.ts';
@@ -21,7 +21,7 @@ describe('a Placement', () => {
 
   beforeEach(async () => {
     zones = await createTiedClusters(1, ['paris', 'office'], (parts) => [
-      ...followingDuties(parts),
+      ...mirroringDuties(parts),
       controllerDuty(namespaceCollector, parts.objects),
     ]);
     zones.share({}, []);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { ADOPT, PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
 import {
   acceptedKey,
-  findingOf,
+  conflictOf,
 } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
 import { createTiedClusters, SHOP } from './federated-clusters.ts';
@@ -62,7 +62,7 @@ describe('a shared namespace', () => {
   });
 
   const revision = (zone: string): number => zones.at(zone).zone.memory.view.revision();
-  const finding = (zone: string) => findingOf(zones.at('paris').zone.memory.view, zone, SHOP);
+  const finding = (zone: string) => conflictOf(zones.at('paris').zone.memory.view, zone, SHOP);
 
   it('is followed by a zone that was away, though the log has forgotten what happened', async () => {
     const paris = zones.at('paris');

@@ -4,8 +4,8 @@ import { deepEqual, equal } from 'node:assert/strict';
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
 import { parseStoreKey } from '../../../../../actors/objects/store/object-keys.ts';
 import {
-  forgottenEdits,
-  keptEdits,
+  expiredUnreplicatedWrites,
+  storedUnreplicatedWrites,
 } from '../../../../../actors/zone/federation/mirroring/unreplicated-writes.ts';
 import { createTiedClusters } from './federated-clusters.ts';
 
@@ -37,7 +37,7 @@ describe('edits that only the lost home had', () => {
     await zones.until('paris follows', () => valueOf(paris.get('ConfigMap', 'changed')) === 'old');
 
     const { view } = paris.zone.memory;
-    const found = keptEdits(view).map(([at, { home, before, after }]) => [
+    const found = storedUnreplicatedWrites(view).map(([at, { home, before, after }]) => [
       parseStoreKey(at)?.name,
       home,
       valueOf(before),
@@ -48,8 +48,10 @@ describe('edits that only the lost home had', () => {
       ['deleted', 'office', 'old', undefined],
       ['made', 'office', undefined, 'late'],
     ]);
-    const [[, { foundAtMs }]] = keptEdits(view) as [ReturnType<typeof keptEdits>[number]];
-    equal(forgottenEdits(view, foundAtMs + 6 * DAY_MS).length, 0);
-    equal(forgottenEdits(view, foundAtMs + 8 * DAY_MS).length, 3);
+    const [[, { foundAtMs }]] = storedUnreplicatedWrites(view) as [
+      ReturnType<typeof storedUnreplicatedWrites>[number],
+    ];
+    equal(expiredUnreplicatedWrites(view, foundAtMs + 6 * DAY_MS).length, 0);
+    equal(expiredUnreplicatedWrites(view, foundAtMs + 8 * DAY_MS).length, 3);
   });
 });

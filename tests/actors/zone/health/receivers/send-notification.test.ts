@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { AlertReceiverSpec } from '../../../../../actors/kinds/skein/alert-receiver-fields.ts';
 import type { ObjectView } from '../../../../../actors/objects/objects.ts';
-import { testNotice } from '../../../../../actors/zone/health/notification.ts';
+import { testNotification } from '../../../../../actors/zone/health/notification.ts';
 import { receiverOf } from '../../../../../actors/zone/health/receivers/receiver.ts';
-import { createTeller } from '../../../../../actors/zone/health/receivers/send-notification.ts';
+import { createNotificationSender } from '../../../../../actors/zone/health/receivers/send-notification.ts';
 import type { Result } from '../../../../../runtime/index.ts';
 import type { TestAuthority } from '../../../api/certificates.ts';
 import { createAuthority } from '../../../api/certificates.ts';
@@ -15,9 +15,9 @@ import { mailEar, webEar } from './small-servers.ts';
 import type { Ear } from './small-servers.ts';
 
 const place = { cluster: 'office', dashboard: 'https://one.test:6443/ui/' };
-const notice = testNotice(place, 'anna', Date.UTC(2026, 0, 1));
+const notice = testNotification(place, 'anna', Date.UTC(2026, 0, 1));
 const { signal } = new AbortController();
-const tell = createTeller(createOwnTime());
+const tell = createNotificationSender(createOwnTime());
 
 /** Tells a receiver whose Secret has these texts. */
 async function tellAs(

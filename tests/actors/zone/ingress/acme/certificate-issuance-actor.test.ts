@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts';
 import { acmeDuty } from '../../../../../actors/zone/ingress/acme/certificate-issuance-actor.ts';
 import type { AcmeClient } from '../../../../../actors/zone/ingress/acme/acme-client.ts';
-import { challengeAnswers } from '../../../../../actors/objects/ingress/acme-challenges.ts';
+import { challengeResponses } from '../../../../../actors/objects/ingress/acme-challenges.ts';
 import { createRouteWatch } from '../../../../../actors/objects/ingress/route-watch.ts';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createZone } from '../../duties/zone.ts';
@@ -38,7 +38,7 @@ describe('the duty for certificates', () => {
         const answered = await answer([{ token: 'token', answer: `for ${hosts.join()}` }]);
         assert.ok(answered.ok);
         // Whoever is asked has it by now.
-        assert.deepEqual(challengeAnswers(other!.objects.view), {
+        assert.deepEqual(challengeResponses(other!.objects.view), {
           '/.well-known/acme-challenge/token': 'for shop.org',
         });
         return accounts.length === 1

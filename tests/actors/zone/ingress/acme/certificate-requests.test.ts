@@ -1,7 +1,7 @@
 // Which certificates an authority is asked for.
 
 import assert from 'node:assert/strict';
-import { acmeWishes } from '../../../../../actors/zone/ingress/acme/certificate-requests.ts';
+import { acmeRequests } from '../../../../../actors/zone/ingress/acme/certificate-requests.ts';
 import { httpRoutes } from '../../../../../actors/objects/ingress/route-table.ts';
 import type { KindAndObject } from '../../../../../actors/objects/objects.ts';
 import { createAuthority } from '../../../api/certificates.ts';
@@ -30,7 +30,7 @@ describe('the certificates that an authority is asked for', () => {
   it('have the hosts of all Ingresses that share a Secret, and are not asked for again', async () => {
     const wished = (...more: readonly KindAndObject[]) => {
       const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
-      return acmeWishes(view, Date.now(), httpRoutes(view));
+      return acmeRequests(view, Date.now(), httpRoutes(view));
     };
     assert.deepEqual(
       wished().map(({ secret, hosts }) => [secret, hosts]),

@@ -10,7 +10,7 @@ import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import type { ObjectStore } from '../../../../../actors/objects/store/object-store.ts';
 import type { Moment, Note } from '../../../../../actors/zone/duties/controller.ts';
-import { lawfulPlan } from '../../../../../actors/zone/duties/plan-rules.ts';
+import { validPlan } from '../../../../../actors/zone/duties/plan-rules.ts';
 import { jobController } from '../../../../../actors/zone/replication/job/job-controller.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
@@ -78,11 +78,7 @@ export async function createJobWorld(spec: Partial<JobSpec> = {}): Promise<JobWo
   };
   const reconcile = async (key: string): Promise<boolean> => {
     const moment: Moment = { nowMs, random };
-    const plan = lawfulPlan(
-      jobController.reconcile(objects.view, key, moment),
-      objects.view,
-      nowMs,
-    );
+    const plan = validPlan(jobController.reconcile(objects.view, key, moment), objects.view, nowMs);
     if (plan.requeueAfterMs !== undefined) dueMs = Math.min(dueMs, nowMs + plan.requeueAfterMs);
     events.push(...(plan.notes ?? []).map(({ reason, message }: Note) => `${reason} ${message}`));
     if (plan.writes.length === 0) return false;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { heldOfPool } from '../../../../../actors/objects/routing/address-pool.ts';
+import { poolAllocations } from '../../../../../actors/objects/routing/address-pool.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
 import { createCluster, testNode, testService } from '../../replication/cluster.ts';
@@ -103,7 +103,7 @@ describe('a Service of type LoadBalancer', () => {
     const { view, write } = cluster.eye().objects;
     const freed = addressesOf('a');
     void write([{ type: 'delete', kind: 'Service', object: view.get('Service', 'default', 'a')! }]);
-    await cluster.until('it is free', () => heldOfPool(cluster.memory.view).size === 1);
+    await cluster.until('it is free', () => poolAllocations(cluster.memory.view).size === 1);
     await until('c', freed);
   });
 

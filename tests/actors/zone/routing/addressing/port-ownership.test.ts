@@ -5,7 +5,7 @@ import type { Pod, Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { KindId, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
 import { timestamp } from '../../../../../actors/kinds/meta/meta.ts';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
-import { placesHere } from '../../../../../actors/node/routing/services/owned-ports.ts';
+import { ownedFrontends } from '../../../../../actors/node/routing/services/owned-ports.ts';
 import { GATEWAY_KINDS } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import type { Gateway } from '../../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { createRouteWatch } from '../../../../../actors/objects/ingress/route-watch.ts';
@@ -143,7 +143,7 @@ async function createWorld(level = 3) {
       const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
       const here = { nodeName: 'a', nodeAddress: A, view, ports, ownPorts: [PEER_PORT] };
       return routesOf(view.get('Service', 'default', name)!, [], outlook)
-        .flatMap((route) => placesHere(here, route))
+        .flatMap((route) => ownedFrontends(here, route))
         .flatMap(({ address, port }) => (address === A ? port : []));
     },
     externalIPs: (name: string) => {
@@ -151,7 +151,7 @@ async function createWorld(level = 3) {
       const isInZoneRange = (ip: string) => rangeOwnerOf(ip, networkOf(store.view)) !== undefined;
       return routesOf(view.get('Service', 'default', name)!, [], outlook)
         .flatMap((route) =>
-          placesHere({ nodeName: 'a', nodeAddress: A, view, isInZoneRange }, route),
+          ownedFrontends({ nodeName: 'a', nodeAddress: A, view, isInZoneRange }, route),
         )
         .flatMap(({ address }) => address || []);
     },

@@ -8,7 +8,7 @@ import { encodeObject } from '../../../../../actors/objects/store/object-codec.t
 import { objectKey, storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import {
-  createCensus,
+  createPodCounts,
   inAll,
   ownedBy,
 } from '../../../../../actors/zone/scheduling/affinity/pod-counts.ts';
@@ -69,7 +69,7 @@ describe('scheduling/company/census', () => {
       fc.property(changes, (changes) => {
         const store = createMemoryStore();
         const { view } = createObjects(store);
-        const census = createCensus(view);
+        const census = createPodCounts(view);
         view.watch(['Pod', 'Namespace'], census.follow);
         const put = (kind: KindName, object: KubernetesObject): void => {
           const key = storeKey(objectKey(kind, object));
@@ -101,7 +101,7 @@ describe('scheduling/company/census', () => {
             } as Pod);
           }
         }
-        const fresh = createCensus(view);
+        const fresh = createPodCounts(view);
         for (const question of QUESTIONS) {
           assert.deepEqual(census.count(question), fresh.count(question));
         }
@@ -122,7 +122,7 @@ describe('scheduling/company/census', () => {
   it('tells whether a change matters to what was asked', () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
-    const census = createCensus(view);
+    const census = createPodCounts(view);
     const told: boolean[] = [];
     view.watch(['Pod'], (change) => told.push(census.follow(change)));
     const put = (pod: Pod): void => {

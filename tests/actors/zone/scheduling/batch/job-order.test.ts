@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import {
   createJobQueue,
-  LOOK_LIMIT,
+  PASS_LIMIT,
 } from '../../../../../actors/zone/scheduling/batch/job-queue.ts';
 import type { JobOfPod, Order } from '../../../../../actors/zone/scheduling/batch/job-queue.ts';
 import { amountsOf } from '../../../../../actors/zone/scheduling/batch/dominant-share.ts';
@@ -125,7 +125,7 @@ describe('scheduling/batch/job-queue', () => {
 
   it('tries each Job of a long queue again, though those at its head never fit', () => {
     const queue = createJobQueue();
-    const count = 5 * LOOK_LIMIT;
+    const count = 5 * PASS_LIMIT;
     for (let at = 0; at < count; at++) queue.add(`${at}`, about(`${at}`, at), amounts(1));
     look(queue, 0);
     const tried = new Set<string>();

@@ -9,7 +9,7 @@ import { createObjects } from '../../../../../actors/objects/store/object-store.
 import { bindings } from '../../../../../actors/zone/scheduling/binding.ts';
 import type { ClusterView } from '../../../../../actors/zone/scheduling/cluster-view.ts';
 import { createClusterReader } from '../../../../../actors/zone/scheduling/cluster-reader.ts';
-import { createCensus } from '../../../../../actors/zone/scheduling/affinity/pod-counts.ts';
+import { createPodCounts } from '../../../../../actors/zone/scheduling/affinity/pod-counts.ts';
 import { pendingPod } from '../../../../../actors/zone/scheduling/demand.ts';
 import { explainPod } from '../../../../../actors/zone/scheduling/explanation.ts';
 import { schedule } from '../../../../../actors/zone/scheduling/schedule.ts';
@@ -58,7 +58,7 @@ describe('a scheduler that gives devices', () => {
       objects: forgetful,
       records: store.view,
       mesh,
-      census: createCensus(objects.view),
+      census: createPodCounts(objects.view),
       nominated: () => [],
     });
     view = () => reader.read(0);
