@@ -1,8 +1,8 @@
-// The allow-list: the only files that may touch the outside world, and nothing else does.
+// The allow-list of adapters: the only files that may do I/O or otherwise touch the outside world.
 
 /** Paths from the project's root; one that ends in `/` is a folder that is an adapter as a whole. */
 export const adapters: readonly string[] = [
-  // The machine's clock, chance and turns.
+  // The machine's clock, randomness and event loop.
   'runtime/abort-within.ts',
   'runtime/immediate-dispatcher.ts',
   'runtime/immediate-macrotask.ts',
@@ -22,7 +22,7 @@ export const adapters: readonly string[] = [
   'mesh/identity/token-generator.ts',
   // The only use of libp2p.
   'mesh/libp2p/',
-  // The log's disk.
+  // The Raft log's disk.
   'consensus/log/node-directory-lock.ts',
   'consensus/log/node-disk.ts',
   // Certificates, and the files a peer keeps of its membership.
@@ -30,9 +30,9 @@ export const adapters: readonly string[] = [
   'actors/zone/pki/file-credentials.ts',
   'actors/zone/pki/file-kubeconfig.ts',
   'actors/zone/pki/x509-authority.ts',
-  // Certificate authorities outside.
+  // External certificate authorities (ACME).
   'actors/zone/ingress/acme/https-acme-client.ts',
-  // The kernels of silent peers.
+  // Probes of the kernels of unreachable peers.
   'actors/zone/replication/node-lifecycle/tcp-kernel-probe.ts',
   // Receivers of alerts.
   'actors/zone/health/receivers/send-notification.ts',
@@ -41,7 +41,7 @@ export const adapters: readonly string[] = [
   'actors/zone/backup/destinations/',
   // Sealed Secrets.
   'actors/objects/store/sealing/secret-cipher.ts',
-  // Where audit events go.
+  // Audit sinks.
   'actors/api/audit/sinks/',
   // Web servers of the cluster, over the mesh.
   'actors/objects/routing/services/service-client.ts',
@@ -60,17 +60,17 @@ export const adapters: readonly string[] = [
   'actors/node/containers/static/static-pod-directory.ts',
   // Pods as containers of an engine, and what fences them.
   'actors/node/containers/cri/',
-  // Images on their way: files, registries, and the door for this machine's engine.
+  // Image transfer: files, registries, and the image server for this machine's engine.
   'actors/node/images/disk-blob-files.ts',
   'actors/node/images/disk-loaded-blobs.ts',
   'actors/node/images/https-registries.ts',
   'actors/node/images/loopback-image-server.ts',
   // What was prepared on this machine for its pods.
   'actors/node/containers/machine-records-file.ts',
-  // Drivers of devices, by their sockets.
+  // Device plugins, reached through their sockets.
   'actors/node/containers/devices/plugins/plugin-registry.ts',
   'actors/node/containers/devices/plugins/plugin-socket.ts',
-  // Files of logs, their archive, and the program that packs and searches it.
+  // Pod log files, their archive, and the log worker that compresses and searches it.
   'actors/objects/logs/inbox-space.ts',
   'actors/objects/logs/log-inbox.ts',
   'actors/objects/logs/rotated-files.ts',
@@ -79,11 +79,11 @@ export const adapters: readonly string[] = [
   'actors/node/logs/replicas/disk/',
   'actors/node/logs/disk-log-archive.ts',
   'actors/node/logs/exports/loki-target.ts',
-  // Copies of replicated volumes, under devices of the kernel.
+  // Volume replicas, which back kernel block devices.
   'actors/node/storage/drbd/replica-files.ts',
   'actors/node/storage/drbd/drbd-devices.ts',
   'actors/node/storage/drbd/limited-program.ts',
-  // Storage drivers, by their sockets, and the directories that they share with a node.
+  // Storage drivers, reached through their sockets, and the directories that they share with a node.
   'actors/node/storage/iscsi/iscsi-records.ts',
   'actors/node/storage/iscsi/iscsi-sessions.ts',
   'actors/node/storage/iscsi/node-iscsi-disks.ts',
@@ -100,11 +100,11 @@ export const adapters: readonly string[] = [
   'actors/node/containers/node-status/node-capacity.ts',
   'actors/node/containers/node-status/node-machine-state.ts',
   'actors/node/containers/pod/node-prober.ts',
-  // What the doctor asks of the machine.
+  // The doctor's survey of the machine.
   'actors/node/health/node-machine-survey.ts',
-  // What this process takes of the machine.
+  // This process's resource usage.
   'actors/node/metrics/telemetry/peer/process-metrics.ts',
-  // What the machine has done, and what its pods export.
+  // Machine metrics, and the metrics that pods export.
   'actors/node/metrics/telemetry/exporters/measure-machine.ts',
   'actors/node/metrics/scrape/http-scrape.ts',
   // Sockets of Services.
@@ -120,9 +120,9 @@ export const adapters: readonly string[] = [
   'actors/node/routing/pod-network/shell-network-links.ts',
   'actors/node/routing/pod-network/udp-frame-socket.ts',
   'actors/node/routing/pod-network/udp-path-probes.ts',
-  // The proxy for HTTP from outside.
+  // The ingress proxy.
   'actors/node/ingress/haproxy/',
-  // How pods run here, as it was chosen before.
+  // Stored state from earlier runs, such as how pods are run on this machine.
   'actors/peer/safe-mode/crash-record.ts',
   'actors/peer/containers/adapters.ts',
   // What a peer asks of its machine when it starts.

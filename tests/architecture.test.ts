@@ -70,7 +70,7 @@ const BUILT_ON: Readonly<Record<string, string>> = {
 };
 const isIndex = (path: string): boolean => /^[a-z]+\/index\.ts$/.test(path);
 
-/** Without comments and the contents of strings, so that only code is judged. */
+/** The source without comments and string contents, so that only code is checked. */
 function codeOf(file: string): string {
   return texts
     .get(file)!
@@ -79,7 +79,7 @@ function codeOf(file: string): string {
     .replace(/'(?:[^'\\\n]|\\.)*'/g, "''");
 }
 
-/** What reaches outside, or differs from run to run. */
+/** Code that does I/O or is nondeterministic. */
 const impure: readonly (readonly [RegExp, string])[] = [
   [/\bDate\.now\(|\bnew Date\(\)|\bperformance\.now\(/, 'reads a clock: take a Clock'],
   [/\bMath\.random\(|\brandomUUID\(/, 'rolls dice: take a Random'],
@@ -97,7 +97,7 @@ const pureModules = new Set([
   'node:util',
   'node:buffer',
 ]);
-/** Of a module that reaches outside, what only computes. */
+/** The pure exports of modules that otherwise do I/O. */
 const pureNames = new Map([
   ['node:net', /^\{ (isIP(v4|v6)?(, )?)+ \}$/],
   ['node:crypto', /^\{ ((createHash|createP(rivate|ublic)Key|verify|X509Certificate)(, )?)+ \}$/],
@@ -123,11 +123,11 @@ function touches(file: string): string[] {
 const covers = (adapter: string, file: string): boolean =>
   adapter.endsWith('/') ? file.startsWith(adapter) : file === adapter;
 
-/** Modules that start programs or open connections: no quick test, nor what helps it, has any. */
+/** Modules that start programs or open connections. Quick tests and their helpers must not import them. */
 const outward =
   /^(node:(child_process|cluster|dgram|dns|http|http2|https|net|tls|worker_threads)\b|@kubernetes\/)/;
 
-/** A test file and all that it imports of tests/, by files. */
+/** A test file and every file under tests/ that it imports. */
 function withHelpers(file: string, known = new Set<string>()): ReadonlySet<string> {
   if (known.has(file)) return known;
   known.add(file);

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 
-/** A package of Debian, and a file by which one knows that it is there. */
+/** A Debian package, and a file whose presence shows that it is installed. */
 export interface DebianPackage {
   readonly name: string;
   readonly holds: string;

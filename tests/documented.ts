@@ -1,4 +1,4 @@
-// What the documents tell people to type and to apply, as it stands in their Markdown: for tests that do it.
+// Extracts the commands and manifests from the user documentation, for tests that run them.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { Command } from '../cli/shell/command.ts';
 import { commands } from '../cli/shell/command-table.ts';
 
 export interface CommandLine {
-  /** FILE: what stands there. */
+  /** The file and the line's text, as `FILE: TEXT`. */
   readonly at: string;
   /** The program first. */
   readonly words: readonly string[];
@@ -26,7 +26,7 @@ const markdownOf = (folder: string): readonly string[] =>
 
 const folders = readdirSync('.').filter((name) => ['docs', 'examples'].includes(name));
 
-/** Those written for users. */
+/** The documents written for users. */
 export const userDocuments: readonly string[] = ['README.md', ...folders.flatMap(markdownOf)];
 
 /** Fenced blocks and indented ones, each as its lines. Those of the language `console` are run by tests/acceptance/. */
@@ -41,14 +41,14 @@ function blocksOf(text: string): readonly string[] {
   return [...fenced, ...indented];
 }
 
-/** Words of a shell without anything that only a shell can do; undefined for a line that has more. */
+/** Splits a command line into arguments. Undefined if the line uses syntax that needs a shell. */
 function wordsOf(line: string): readonly string[] | undefined {
   const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [];
   if (words.some((word) => /^(?:[|<>&;]|&&)/.test(word))) return undefined;
   return words.map((word) => word.replace(/^(['"])(.*)\1$/, '$2'));
 }
 
-/** What is to be typed: without a prompt, and without what is said of it behind a `#` or a wide gap. */
+/** The command lines of a document, without prompts and without remarks after a `#` or a wide gap. */
 export function commandLines(path: string): readonly CommandLine[] {
   return blocksOf(readFileSync(path, 'utf8')).flatMap((block) =>
     block
@@ -63,7 +63,7 @@ export function commandLines(path: string): readonly CommandLine[] {
   );
 }
 
-/** The command of `skein` that a line is for. Throws wrong usage as the program would. */
+/** The `skein` command that a line invokes. Throws a usage error as the program would. */
 export function commandOf({ words: [, ...line] }: CommandLine): Command {
   const named = [2, 1].flatMap((length) => {
     const name = line.slice(0, length).join(' ');

@@ -47,7 +47,7 @@ const anchorsOf = (text: string): readonly string[] =>
       .replaceAll(' ', '-'),
   );
 
-/** Why a link leads nowhere; undefined when it is right, or leads out of the project. */
+/** Why a link is broken; undefined if it is valid or external. */
 function linkTrouble(document: Document, link: string): string | undefined {
   if (/^[a-z]+:/.test(link)) return undefined;
   const [file = '', anchor] = link.split('#');
@@ -77,7 +77,7 @@ function pathsIn(document: Document): readonly string[] {
     );
 }
 
-/** A path counts from its document's folder or from the root; what was compiled, by its source. */
+/** A path is relative to its document's folder or to the root. A compiled file is checked through its source. */
 function isThere(document: Document, path: string): boolean {
   const source = path.replace(/^dist\/(.*)\.js$/, '$1.ts');
   return [dirname(document.path), '.'].some((from) => existsSync(join(root, from, source)));

@@ -1,4 +1,4 @@
-// The examples do what whoever copies them expects.
+// Checks that the examples behave as a user who copies them would expect.
 
 import { deepEqual, match, notDeepEqual } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -22,7 +22,7 @@ interface Configuration {
   }[];
 }
 
-/** What Prometheus makes of a target's labels: those that begin with `__` are gone in the end. */
+/** Applies Prometheus' relabeling to a target's labels. Labels that begin with `__` are dropped at the end. */
 function relabelled(rules: readonly Relabeling[], found: Labels): Labels {
   let labels = found;
   for (const rule of rules.filter(({ target_label: target }) => target !== undefined)) {

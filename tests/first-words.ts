@@ -1,9 +1,9 @@
-// Waits for a program to say something, and tells why when it does not.
+// Waits for a child process's first output, and reports why if there is none.
 
 import type { ChildProcess } from 'node:child_process';
 import { HANG_MS } from './timeouts.ts';
 
-/** Resolves at its first output. Rejects with its complaints if it ends before, or stays silent. */
+/** Resolves at the first output. Rejects with the error output if the process exits first or prints nothing. */
 export function untilFirstWords(child: ChildProcess): Promise<void> {
   let complaints = '';
   child.stderr?.on('data', (chunk) => (complaints += String(chunk)));

@@ -1,9 +1,9 @@
-// What tests need once on a machine, such as packages: of several processes that want it, the first makes it and the others wait.
+// A machine-wide lock for one-time test setup, such as packages: the first process does the work and the others wait.
 
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 
-/** A port of loopback for each thing: who listens there has the turn, and loses it when it dies. */
+/** One loopback port per lock. The process that listens on it holds the lock, and releases it if it dies. */
 const TURNS = {
   packages: 19_990,
   images: 19_991,
@@ -16,7 +16,7 @@ const TURNS = {
 
 type End = () => void;
 
-/** Undefined when somebody else has the turn. */
+/** Undefined if the lock is already held. */
 const take = (port: number): Promise<End | undefined> =>
   new Promise((done, failed) => {
     const waiting = new Set<Socket>();
@@ -40,7 +40,7 @@ const turnEnds = (port: number): Promise<void> =>
     socket.resume();
   });
 
-/** Runs `work` while nobody else on this machine does any for that thing. */
+/** Runs `work` while holding the machine-wide lock for `thing`. */
 export async function oneAtATime<T>(thing: keyof typeof TURNS, work: () => Promise<T>): Promise<T> {
   const port = TURNS[thing];
   for (;;) {

@@ -1,4 +1,4 @@
-// For tests that run programs in a network of their own, so that nothing of this machine's changes.
+// For tests that run programs in a separate network namespace, so that this machine's network is not changed.
 
 import type { Context } from 'mocha';
 import { execFile } from 'node:child_process';
@@ -9,7 +9,7 @@ import { skipBecause } from './skip-because.ts';
 
 const run = promisify(execFile);
 
-/** Where there can be no such network, or a package is missing, says why and skips what asks. */
+/** Skips the calling test, with the reason, if no network namespace can be created or a package is missing. */
 export async function ownNetworkOrSkip(
   context: Context,
   packages: readonly DebianPackage[],

@@ -1,4 +1,4 @@
-// A clock that blinds nobody: what this process computes takes time, what the machine keeps from it does not.
+// Tests the clock of own-time.ts: time spent computing counts, and time during which the process is stalled does not.
 
 import { ok } from 'node:assert/strict';
 import { createOwnTime } from './own-time.ts';

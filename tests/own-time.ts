@@ -1,11 +1,11 @@
-// The time that this process had. While the machine lets it stand still no time passes for what runs in it, so none of that is late.
+// A clock that stops while the machine stalls this process, so that a stall causes no timeouts in tests.
 
 import { createSystemClock } from '../runtime/index.ts';
 import type { Clock } from '../runtime/index.ts';
 
-/** The clock is looked at this often, whatever else happens ... */
+/** The clock is sampled at least this often ... */
 const LOOK_MS = 10;
-/** ... so between two looks no more than this has passed, but for what was computed. */
+/** ... so at most this much time, plus the CPU time used, counts between two samples. */
 const STEP_MS = 50;
 
 /** For both ends of a connection in the process of their test. Its wall clock is the machine's. */

@@ -1,4 +1,4 @@
-// A fault at each adapter: one file, one message, one request or one connection is all that is lost.
+// Injects a fault at each adapter, and checks that only one file, message, request or connection is lost.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -47,11 +47,11 @@ const HOST = '127.0.0.1';
 type Faults = Readonly<Record<string, (directory: string) => Promise<void>>>;
 
 const untilThere = async (holds: () => boolean): Promise<void> => {
-  // Another process makes it so: a test that never sees it fails by its timeout.
+  // Another process makes the condition true. If that never happens, the test times out.
   while (!holds()) await new Promise((look) => setTimeout(look, 5));
 };
 
-/** What a program prints that runs in a network without any way out. Undefined where none can be made. */
+/** The output of a script run in an isolated network namespace. Undefined if none can be created. */
 async function printedWithoutNetwork(script: string): Promise<string | undefined> {
   const words = ['-n', process.execPath, '--input-type=module', '-e', script];
   const isPossible = await run('unshare', ['-n', 'true']).then(
@@ -190,7 +190,7 @@ const engine: Faults = {
     const fence = spawn(process.execPath, [program], { cwd: directory, stdio: 'ignore' });
     await untilThere(() => existsSync(join(directory, 'b.fired')));
     for (const name of ['a.json', 'b.json']) rmSync(join(directory, name));
-    // With nothing to guard it ends by itself, and puts out what would start another.
+    // With nothing left to guard, the fence process exits by itself and disables what would start another.
     await once(fence, 'exit');
   },
   'a sandbox whose annotation is damaged is none of ours': async () => {
@@ -390,12 +390,12 @@ const links: Faults = {
   },
 };
 
-/** How many this process has, where the kernel tells. */
+/** The number of files that this process has open, where the kernel reports it. */
 function openFiles(): number {
   return existsSync('/proc/self/fd') ? readdirSync('/proc/self/fd').length : 0;
 }
 
-/** Which of these are at which adapter; else the test that has them, or why there are none. */
+/** The faults tested for each adapter; otherwise the test that covers it, or the reason why there are none. */
 const faults: Readonly<Record<string, Faults | string>> = {
   'runtime/abort-within.ts': 'nothing of the outside fails here',
   'runtime/immediate-dispatcher.ts': 'runtime/adapters.test.ts',

@@ -1,4 +1,4 @@
-// The program that tests run as a person would: `node PROGRAM up`.
+// The program that tests run as a user would: `node PROGRAM up`.
 
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';

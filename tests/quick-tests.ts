@@ -1,10 +1,11 @@
-// Which tests are quick, by their names: `tests/a/b.test.ts` is about the source file `a/b.ts` alone, and that touches nothing outside.
+// Selects the quick tests by name: `tests/a/b.test.ts` is quick if it tests the source file `a/b.ts` and that file does
+// no I/O.
 
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { adapters } from './adapter-list.ts';
 
-/** From the project's root, without an ending. */
+/** Paths from the project's root, without an extension. */
 export const quickTests = (): readonly string[] =>
   readdirSync('tests', { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts'))

@@ -1,15 +1,15 @@
-// For tests of what not every machine can do.
+// Skips tests, with a reason, on machines that lack something they need.
 
 import type { Context, Runnable, Suite } from 'mocha';
 
-/** By the test that was skipped, or by the suite whose hook skipped it. */
+/** Keyed by the skipped test, or by the suite whose hook skipped it. */
 const messages = new WeakMap<Runnable | Suite, string>();
 
-/** What `skipBecause` said of a test or of a suite around it. */
+/** The message that `skipBecause` recorded for a test or an enclosing suite. */
 export const skipMessageOf = (skipped: Runnable | Suite | undefined): string | undefined =>
   skipped === undefined ? undefined : (messages.get(skipped) ?? skipMessageOf(skipped.parent));
 
-/** Skips what `context` belongs to and says why; goes on where there is no reason. */
+/** Skips the test or suite of `context` and prints why. Does nothing if `why` is undefined. */
 export function skipBecause(context: Context, missing: string, why: string | undefined): void {
   if (why !== undefined) skip(context, missing, why);
 }

@@ -1,14 +1,14 @@
-// Ports of loopback for whoever listens at a known place, stops, and must find that place free again.
+// Loopback ports for tests that listen on a fixed port, stop, and need that port to be free again.
 
 import { createServer } from 'node:net';
 import { freePorts } from '../cli/demo/ports.ts';
 
-/** Below what kernels hand out for outgoing connections (Linux: 32,768 on), or one of those may sit there meanwhile. */
+/** Below the ephemeral port range (from 32,768 on Linux), so that no outgoing connection takes a port meanwhile. */
 const RANGE = { first: 20_000, last: 32_000 } as const;
 /** Tests run in several processes: each has a block of its own. */
 const BLOCK_PORTS = 400;
 
-/** Whether this process now listens there, and so nobody else can until it ends. */
+/** Tries to listen on the port, which reserves it until this process exits. */
 const hold = (port: number): Promise<boolean> =>
   new Promise((done) => {
     const server = createServer().unref();
@@ -16,7 +16,7 @@ const hold = (port: number): Promise<boolean> =>
     server.listen({ host: '127.0.0.1', port, exclusive: true }, () => done(true));
   });
 
-/** The first port of a block is what holds it. */
+/** A process reserves a block by listening on its first port. */
 async function takeBlock(): Promise<number> {
   for (let first = RANGE.first; first + BLOCK_PORTS <= RANGE.last; first += BLOCK_PORTS) {
     if (await hold(first)) return first + 1;
@@ -27,7 +27,7 @@ async function takeBlock(): Promise<number> {
 let taking: Promise<number> | undefined;
 let next = 0;
 
-/** In a row, free now, and given to nobody else before the block has gone round. */
+/** Consecutive ports that are free now, and are not handed out again until the block wraps around. */
 export async function somePorts(count: number): Promise<readonly number[]> {
   const first = await (taking ??= takeBlock());
   if (next < first || next + count > first + BLOCK_PORTS - 1) next = first;

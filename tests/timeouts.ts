@@ -1,4 +1,4 @@
-// How long a test waits for what has to come. It only ends a hang: no machine that does anything at all needs so long.
+// The timeout for waits in tests. It only ends hangs: even a very slow machine needs less.
 
-/** Less than the time of a whole test, so that the wait can still say what it saw last. */
+/** Shorter than the test timeout, so that the wait can still report what it last saw. */
 export const HANG_MS = 120_000;
