@@ -1,4 +1,4 @@
-// Alerts of whole peers in virtual time: a machine that dies, and a zone whose quorum is gone.
+// Alerts in a simulated cluster: a machine dies, and a zone loses its quorum.
 
 import assert from 'node:assert/strict';
 import type { Notice } from '../../actors/zone/health/notification.ts';

@@ -1,4 +1,4 @@
-// Asks the API of one simulated peer, as a client that loses patience does.
+// An API client for one simulated peer, with a request timeout.
 
 import { bodyOf } from '../../actors/api/request/api-request.ts';
 import type { ApiResponse } from '../../actors/api/request/api-request.ts';
@@ -8,11 +8,11 @@ import type { UpMember, Cluster } from './cluster.ts';
 const patienceMs = 15_000;
 
 export interface ApiAnswer {
-  /** 0: no answer came, nobody knows what was done. */
+  /** 0 means that no response came and the outcome is unknown. */
   readonly status: number;
   // oxlint-disable-next-line typescript/no-explicit-any -- answers of any kind; the caller knows which it asked for
   readonly body: any;
-  /** Warning headers: tells whether a read was of old state. */
+  /** Warning headers, which show whether a read was stale. */
   readonly warnings: readonly string[];
 }
 
@@ -23,7 +23,7 @@ export interface ApiCall {
   readonly body?: unknown;
 }
 
-/** Whom the clients' certificate names. */
+/** The identity in the clients' certificate. */
 export const admin = { name: 'admin', groups: ['system:masters'] };
 
 /** Resolves in virtual time, with status 0 when the peer died or was too slow. */
@@ -34,7 +34,7 @@ export function call(cluster: Cluster, member: UpMember, asked: ApiCall): Promis
     const unknown: ApiAnswer = { status: 0, body: undefined, warnings: [] };
     const patience = cluster.simulation.schedule(patienceMs, () => resolve(unknown));
     const answered = (response: ApiResponse): void => {
-      // The answer of a process that has died meanwhile never leaves it.
+      // A process that has died meanwhile never sends its response.
       if (host.status() !== 'running') return;
       patience.cancel();
       const body = structuredClone(bodyOf(response));

@@ -1,4 +1,4 @@
-// The cluster's authority is replaced in a zone of whole peers, whose leader dies at each step.
+// Rotates the cluster's certificate authority in a simulated zone whose leader dies at each step.
 
 import assert from 'node:assert/strict';
 import { keepAuthority } from '../../actors/zone/pki/authority-holders.ts';
@@ -37,18 +37,18 @@ interface Zone {
   readonly given?: NewAuthority;
 }
 
-/** Peers that conduct and follow; those with a vote hold the authority. */
+/** Peers that drive and follow the rotation. The voters hold the CA. */
 async function zone({ seed, size, given }: Zone) {
   const cluster = createCluster({ seed, size });
   const names = cluster.members().map(({ name }) => name);
   const { simulation } = cluster;
   const first = given ?? (await createAuthority('test', 0));
-  // Made before, since real keys take real time.
+  // Created in advance, because generating keys takes real time.
   const second = await createAuthority('test', 0, 1);
   const later = await prolonged(first.keys, simulation.peer('calendar').clock.wallMs());
   const sealing = new Map(names.map((name) => [name, generateSealingKey()]));
   const holding = new Map<string, AuthorityKeeping>();
-  /** The last record of the cluster that each peer took up. */
+  /** The last cluster record that each peer applied. */
   const taken = new Map<string, ClusterRecord>();
   cluster.onUp(({ name }, { store, objects, mesh }) => {
     const { clock } = cluster.up().find((member) => member.name === name)!.life.host;
@@ -85,7 +85,7 @@ async function zone({ seed, size, given }: Zone) {
     const box = text(seal(publicKey, authorityPurpose, encodeAuthority(first.keys)));
     return [put(peerKey(peer), JSON.stringify(member)), put(sealedAuthorityKey(peer), box)];
   });
-  /** Writes as the leader, again until one could. */
+  /** Writes through the leader, and retries until a write succeeds. */
   const write = async (...success: ReturnType<typeof put>[]): Promise<void> => {
     let isDone = false;
     for (let attempt = 0; attempt < 20 && !isDone; attempt++) {
@@ -124,7 +124,7 @@ describe('a new authority in a simulated zone', () => {
   it('is taken up by all, though the leader dies at each step', async () => {
     const { cluster, first, until, clusterAt, heldBy, wish } = await zone({ seed: 11, size: 3 });
     const steps = new Set<string>();
-    /** Kills whoever leads once it has applied the step, and starts it again. */
+    /** Kills the leader once it has applied the step, and restarts it. */
     const untilDeadAt = async (step: string): Promise<void> => {
       const stepAt = (member: UpMember) => clusterAt(member).next?.step ?? 'none';
       await until(() => {

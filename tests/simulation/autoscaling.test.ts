@@ -1,4 +1,5 @@
-// An autoscaler of a simulated cluster: it follows what pods use, and whoever takes it over does not shrink at once.
+// Autoscaling in a simulated cluster: it follows pod usage, and a peer that takes over the duty does not scale down at
+// once.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
@@ -10,7 +11,7 @@ import type { Stage } from './stage.ts';
 const labels = { app: 'web' };
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 
-/** Its containers use so much memory. */
+/** A pod template whose containers use this much memory. */
 const templateOf = (memoryMib: number) => ({
   metadata: { labels },
   spec: {
@@ -58,7 +59,7 @@ describe('an autoscaler of a simulated cluster', function () {
     await until('another goes on', () => holderOf(stage) !== undefined, 20_000);
     cluster.start(holder);
     await until('all are up again', isWhole, 30_000);
-    // The successor does not know what was asked for before, so it waits for a whole window of its own.
+    // The successor does not know the earlier recommendations, so it waits for a full stabilization window.
     await pass(200_000);
     equal(sizeOf(stage), 3);
     const tookMs = await until('one pod', () => sizeOf(stage) === 1, 180_000);

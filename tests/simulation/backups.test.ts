@@ -1,4 +1,4 @@
-// Scheduled backups of whole peers in virtual time, whose maker dies at the worst moments.
+// Scheduled backups in a simulated cluster, where the peer that takes them dies at the worst moments.
 
 import assert from 'node:assert/strict';
 import { inNameOf } from '../../actors/objects/store/object-store.ts';
@@ -11,7 +11,7 @@ import type { Member } from './cluster.ts';
 const PEERS = 3;
 const EVERY_SECONDS = 40;
 const PERIODS = 6;
-/** How long a backup is on its way, and how long its maker waits for the answer then. */
+/** How long a backup's upload takes, and how long the peer then waits for the response. */
 const SENDING_MS = 2_000;
 const ANSWER_MS = 100;
 const AWAY_MS = 10_000;
@@ -29,7 +29,7 @@ const administrator = inNameOf({
   },
 });
 
-/** By its name, which ends in `-20261220T031500Z.backup`. */
+/** The period of a backup, from its name, which ends like `-20261220T031500Z.backup`. */
 function periodOf(name: string): number {
   const [, day = '', time = ''] = /-(\d{8})T(\d{6})Z\.backup$/.exec(name) ?? [];
   const at = `${day.replace(/(....)(..)/, '$1-$2-')}T${time.replace(/(..)(..)/, '$1:$2:')}Z`;

@@ -1,4 +1,4 @@
-// The queue for batch work in a simulated cluster: a gang while leaders die, and a Job that gives way and comes back.
+// The batch queue in a simulated cluster: a gang is scheduled while leaders die, and a Job is preempted and resumes.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// Judges a run: what may never be seen while it goes on, and what must be true at its end.
+// The checkers of a run: invariants that must hold throughout, and conditions that must hold at the end.
 
 import type { Cluster, Member } from './cluster.ts';
 import { call } from './api-client.ts';
@@ -6,12 +6,12 @@ import type { Workload } from './workload.ts';
 import type { History } from './history.ts';
 import { markerAnnotation } from './history.ts';
 
-/** More are not told: the first ones matter. */
+/** Only the first violations are reported, because they matter most. */
 const wrongsLimit = 20;
 
 /**
- * Failures that the world itself made: a peer whose disk fails must end, and one that was let go and died before it heard
- * of that starts again. A full disk is no failure: the peer waits for room.
+ * Failures that the simulation caused: a peer whose disk fails must exit, and a peer that was removed but died before
+ * learning of it starts again. A full disk is not a failure: the peer waits for free space.
  */
 const isWorldsFault = (text: string): boolean =>
   text.includes('simulated failure') || text.includes('the zone goes on without this replica');
@@ -35,10 +35,13 @@ export function createJudge(cluster: () => Cluster): Judge {
   };
 }
 
-/** Lines that tell of a bug: an actor that failed, an error nobody caused, a write that the leader did not let its writer do. */
+/**
+ * Watches for log lines that indicate a bug: a failed actor, an unprovoked error, or a write that the leader's write
+ * guard rejected.
+ */
 export function watchLines(cluster: Cluster, wrong: Judge['wrong']): void {
   cluster.onLine((member, level, message, fields) => {
-    // No peer lies here: whatever the leader's judge refuses is a write of the product.
+    // No simulated peer is malicious, so any write that the write guard rejects comes from Skein itself.
     const isRefusal = message === 'a write was refused by the leader';
     const isFailure = level === 'error' || message.startsWith('actor failed') || isRefusal;
     const text = `${message} ${JSON.stringify(fields)}`;
@@ -46,7 +49,7 @@ export function watchLines(cluster: Cluster, wrong: Judge['wrong']): void {
   });
 }
 
-/** A majority of the voters as every peer of the group sees them is missing. */
+/** Whether the group lacks a majority of the voters, in the view of each of its peers. */
 function isMinority(cluster: Cluster, group: readonly string[]): boolean {
   return cluster
     .members()
@@ -68,7 +71,7 @@ const serviceBody = {
   spec: { ports: [{ port: 80 }] },
 };
 
-/** Asks a peer of the minority of a partition, if there is one and it lasts: reads are answered, writes are not done. */
+/** During a lasting partition, checks a peer on the minority side: it answers reads and applies no writes. */
 export function judgePartition(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
@@ -99,7 +102,7 @@ export function judgePartition(
   });
 }
 
-/** What clients were told is what happened, once. */
+/** Checks that each write's outcome matches its response, and that none was applied twice. */
 export function judgeWrites(history: History, workload: Workload, wrong: Judge['wrong']): void {
   for (const { mark, fate, answer } of workload.written()) {
     const times = history.introduced(mark);

@@ -1,4 +1,5 @@
-// A cluster of whole peers, production code, in virtual time: machines that stay, and peers that come and go on them.
+// A simulated cluster of whole peers (production code) in virtual time. Machines persist while peer processes start and
+// stop on them.
 //
 //            start                 crash, stop, failed for good
 //   (off) ----------> starting/up ------------------------------> (off)
@@ -39,11 +40,11 @@ import type { SimulatedNetwork } from './simulated-network.ts';
 import { createSimulatedSigner } from './simulated-signer.ts';
 import type { SimulatedStorage } from './simulated-storage.ts';
 
-/** Lines of the ring that a failing seed shows the last of. */
+/** The size of the log ring buffer, whose tail is printed when a seed fails. */
 const ringLines = 4_000;
-/** A process that failed for good is started again after this long, as a service manager does. */
+/** A process that failed fatally is restarted after this long, as a service manager would do. */
 const restartAfterMs = 1_000;
-/** A peer whose leaving failed, or was cut short, asks again after this. */
+/** A peer whose attempt to leave failed or was interrupted retries after this long. */
 const leaveAgainMs = 5_000;
 const kernelProbeTimeoutMs = 700;
 const leavePatienceMs = 120_000;
@@ -52,13 +53,13 @@ const segmentBytes = 256 * 1024;
 /** Small, so that short runs save, send and load snapshots. */
 const snapshotFloorBytes = 64 * 1024;
 
-/** One process: from its start to its end. */
+/** One run of a peer process, from its start to its exit. */
 export interface Life {
   readonly host: SimulatedPeer;
   readonly number: number;
-  /** Undefined until the peer has taken its place in the zone. */
+  /** Undefined until the peer is up as a member of the zone. */
   peer: Peer | undefined;
-  /** The engine's side of this life; undefined until the peer asked for it. */
+  /** This run's connection to the engine; undefined until the peer asks for it. */
   /** When it last resumed from being frozen, true time. */
   wokenAtMs: number | undefined;
   isStopping: boolean;
@@ -72,7 +73,7 @@ export interface Member {
   readonly isWitness: boolean;
   readonly machine: SimulatedMachine;
   lives: number;
-  /** Gone peers never come back; one that began to leave goes on until it has left. */
+  /** A peer that has left never returns. A peer that began to leave keeps trying until it has left. */
   standing: 'staying' | 'leaving' | 'gone';
   /** Undefined while no process runs on the machine. */
   life: Life | undefined;
@@ -88,29 +89,31 @@ export interface PeerFailure {
 export interface Cluster {
   readonly simulation: Simulation;
   readonly network: SimulatedNetwork;
-  /** All that have not left for good. */
+  /** All members that have not left permanently. */
   readonly members: () => readonly Member[];
-  /** A new machine, off yet. */
+  /** Adds a machine, which is still off. */
   readonly add: (isWitness?: boolean) => Member;
-  /** Drains, ends its membership, ends; again after what failed, until it is done. */
+  /** Drains the peer, ends its membership and stops it. Retries after failures until that is done. */
   readonly leave: (member: Member) => void;
   readonly log: RingLogger;
   /** Called for every line that a peer logs. */
   readonly onLine: (told: LineListener) => void;
-  /** Actors that failed for good, and starts that were refused. */
+  /** Actors that failed permanently, and starts that were refused. */
   readonly failures: readonly PeerFailure[];
   /** Called for every start and exit of a container, on whatever machine. */
   readonly onContainer: (told: ContainerListener) => void;
-  /** Called before a peer asks its engine for something, and before it hears the answer. May say how much later, ms. */
+  /**
+   * Called before a peer sends a request to its engine, and before it receives the response. May return a delay in ms.
+   */
   readonly onEngine: (told: EngineListener) => void;
-  /** Called for every peer that took its place, each life anew. */
+  /** Called whenever a peer has come up, including after each restart. */
   readonly onUp: (told: (member: Member, peer: Peer) => void) => void;
   readonly start: (member: Member) => void;
   /** The process is killed; with `power`, its machine loses what was not synced and its containers end too. */
   readonly crash: (member: Member, how?: 'process' | 'power') => void;
   readonly freeze: (member: Member) => void;
   readonly resume: (member: Member) => void;
-  /** The process ends in order, and with `shutdown` its machine after it; resolves once it has. */
+  /** Stops the process gracefully, and with `shutdown` its machine too. Resolves once it has stopped. */
   readonly stop: (member: Member, how?: 'process' | 'shutdown') => Promise<void>;
   /** The pods that clients have asked to delete, as NAMESPACE/NAME. */
   readonly deletedByUser: Set<string>;
@@ -147,19 +150,19 @@ export interface World {
 
 export interface ClusterOptions {
   readonly seed: string | number;
-  /** Where other zones are, too. Default: a world of its own. */
+  /** A world shared with other zones. By default the cluster has its own. */
   readonly world?: World;
-  /** Its name among them. */
+  /** This zone's name in that world. */
   readonly zone?: string;
   readonly size: number;
-  /** So many of them, the last ones; default none. */
+  /** How many of the peers (the last ones) are witnesses; default none. */
   readonly witnesses?: number;
   readonly containerFaults?: ContainerFaults;
-  /** Has scheduled backups made by each life of a peer. */
+  /** Provides the port for scheduled backups to each run of a peer. */
   readonly backups?: (member: Member, life: Life) => PeerPorts['api']['backups'];
   /** Gives each machine a storage driver; default: there is none. */
   readonly storage?: SimulatedStorage;
-  /** Hears what a peer tells receivers of alerts. */
+  /** Receives what a peer sends to alert receivers. */
   readonly tellReceiver?: (member: Member) => PeerPorts['api']['tellReceiver'];
 }
 
@@ -170,7 +173,7 @@ const createWorld = (seed: string | number): World => {
   return { simulation, network: createSimulatedNetwork(simulation) };
 };
 
-/** Peers that are off; the first is the founder. */
+/** Creates the peers without starting them. The first one bootstraps the zone. */
 export function createCluster(options: ClusterOptions): Cluster {
   const { zone } = options;
   const { simulation, network, guests } = options.world ?? createWorld(options.seed);
@@ -234,7 +237,7 @@ export function createCluster(options: ClusterOptions): Cluster {
     const { name: peer } = member;
     failures.push({ peer, atMs: simulation.nowMs(), path, error });
     log.error('the world: a peer failed for good', { peer, path, error: String(error.stack) });
-    // A process that failed for good exits; whatever it was doing ends with it.
+    // A process that failed fatally exits, which ends all its work.
     simulation.schedule(0, () => {
       if (member.life === life) crash(member);
     });
@@ -472,7 +475,7 @@ function portsOf(
   };
 }
 
-/** A logger that somebody listens to. */
+/** A logger that also passes its lines to a listener. */
 function overheard(
   log: Logger,
   hear: (level: LogLevel, message: string, fields: LogFields) => void,

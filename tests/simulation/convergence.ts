@@ -1,4 +1,4 @@
-// What must be true once a zone is healed and quiet: every reason why it is not yet, in words.
+// The convergence check for a healed, quiet zone: lists every reason why the zone has not converged yet.
 
 import { nodeOfLocalVolume } from '../../actors/objects/storage/volume-claims.ts';
 import type { ObjectView } from '../../actors/objects/objects.ts';
@@ -11,7 +11,7 @@ import { prefixEnd } from '../../consensus/index.ts';
 import type { Store } from '../../consensus/index.ts';
 import type { Cluster, UpMember } from './cluster.ts';
 
-/** Nothing when all is as desired; `duties` are those that somebody must hold. */
+/** Empty once the zone has converged. `duties` are the duties that must have a holder. */
 export function unmet(cluster: Cluster, duties: ReadonlySet<string>): readonly string[] {
   const up = cluster.up();
   if (up.length < cluster.members().length) return [`${up.length} peers are up`];
@@ -31,7 +31,10 @@ export function unmet(cluster: Cluster, duties: ReadonlySet<string>): readonly s
   ];
 }
 
-/** Of so many full peers, each a failure domain of its own, among so many: a witness counts where there are two. */
+/**
+ * The expected number of voters, given `full` full peers (each its own failure domain) among `all`. A witness counts if
+ * there are two full peers.
+ */
 const votersOf = (full: number, all: number): number =>
   full === 2 && all > 2 ? 3 : Math.min(5, full % 2 === 0 ? full - 1 : full);
 
@@ -122,7 +125,7 @@ function deploymentProblems(view: ObjectView): readonly string[] {
   return problems;
 }
 
-/** Every number has its pod, ready and of the newest template, and the status says so. */
+/** Every ordinal has a ready pod of the newest template, and the status says so. */
 function setProblems(view: ObjectView): readonly string[] {
   return view.list('StatefulSet').flatMap((set) => {
     const { name, uid = '', generation } = set.metadata ?? {};
@@ -165,7 +168,7 @@ function endpointProblems(view: ObjectView): readonly string[] {
   });
 }
 
-/** What runs is what the store binds, where it binds it, once. */
+/** Every pod that the store binds runs exactly once, on its node, and nothing else runs. */
 function containerProblems(cluster: Cluster, view: ObjectView): readonly string[] {
   const problems: string[] = [];
   const live = new Map<string, number>();
@@ -205,7 +208,7 @@ function volumeProblems(cluster: Cluster, view: ObjectView): readonly string[] {
   return problems;
 }
 
-/** No promise without its pod. */
+/** No allocation remains without its pod. */
 function promiseProblems(view: ObjectView, store: Store): readonly string[] {
   const prefix = allocationKey('');
   return store.view.range(prefix, prefixEnd(prefix)).kvs.flatMap((record) =>

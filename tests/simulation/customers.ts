@@ -1,4 +1,5 @@
-// Customers of a Service in a simulation: from each machine that is up they ask every pod that it may lead them to, all the time.
+// Simulated clients of a Service: from each running machine, they keep connecting to every pod that the Service may
+// route to.
 
 import { createKeptOutlook, standingOf } from '../../actors/node/routing/endpoint-health.ts';
 import { routesOf } from '../../actors/node/routing/route-table.ts';
@@ -8,9 +9,9 @@ import type { Cluster, UpMember } from './cluster.ts';
 
 const REST_MS = 20;
 
-/** A connection that was refused, or led to nobody. */
+/** A connection that was refused or had no endpoint. */
 export interface Refusal {
-  /** Where the customer is. */
+  /** Where the client runs. */
   readonly at: string;
   readonly atMs: number;
   readonly why: string;

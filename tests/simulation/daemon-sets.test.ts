@@ -1,4 +1,4 @@
-// A DaemonSet of a simulated cluster: one pod on each machine, whoever dies while it is updated.
+// A DaemonSet in a simulated cluster keeps one pod per machine, whichever peer dies during an update.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
@@ -29,7 +29,7 @@ const isUpdated = (stage: Stage, version: string): boolean =>
   pods(stage).length === 3 &&
   pods(stage).every((pod) => isPodReady(pod) && pod.metadata?.annotations?.['version'] === version);
 
-/** Who decides about DaemonSets at this moment. */
+/** The peer that currently runs the DaemonSet controller. */
 function holderOf({ cluster }: Stage): Member | undefined {
   const lock = cluster.up()[0]?.life.peer.store.view.get(`${DUTY_PREFIX}daemon-set`);
   const holder = parseHolder(lock?.value ?? '')?.peer;
@@ -84,7 +84,7 @@ describe('a DaemonSet of a simulated cluster', function () {
           const isNews = (): boolean => seen() !== before || isUpdated(stage, version);
           await until('it gets on', isNews, 60_000);
           const victim = holderOf(stage);
-          // A death may cost a pod, whose replacement is news again: without an end, this would go on for ever.
+          // A death may cost a pod, whose replacement triggers another death. Without a limit this would never end.
           if (victim === undefined || deaths >= DEATHS) continue;
           deaths++;
           cluster.crash(victim);

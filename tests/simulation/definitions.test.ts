@@ -1,4 +1,4 @@
-// Definitions that come, change and go at one peer, while others hear of them late.
+// CustomResourceDefinitions are created, changed and deleted at one peer, while other peers learn of it late.
 
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
 import { definitionOf, GEESE, openVersion } from '../actors/kinds/custom/sample-definitions.ts';

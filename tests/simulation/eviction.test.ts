@@ -1,4 +1,5 @@
-// A node that runs out of memory: who took too much goes, who kept to his request stays, and new pods go elsewhere.
+// Eviction on a node that runs out of memory: pods above their request are evicted, pods within it stay, and new pods
+// go elsewhere.
 
 import { deepEqual, equal, match, ok } from 'node:assert/strict';
 import type { Stored } from '../../actors/kinds/kinds.ts';

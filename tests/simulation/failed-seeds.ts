@@ -11,8 +11,8 @@ export interface FailedSeed {
 }
 
 /**
- * A seed names a run of today's code: when the code changes, the run changes with it. What stays is the
- * kind of trouble that the seed draws.
+ * A seed identifies a run only for the current code: when the code changes, so does the run. The kind of faults that
+ * the seed draws stays the same.
  */
 export const failedSeeds: readonly FailedSeed[] = [
   {

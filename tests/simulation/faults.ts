@@ -1,4 +1,4 @@
-// Storms: what may go wrong, drawn from a seed, and how all of it is made well again.
+// Fault injection: a storm is a seeded series of random faults, all of which are healed at its end.
 
 import { pick, shuffled } from '../../runtime/index.ts';
 import type { SeededRandom } from '../../runtime/index.ts';
@@ -6,7 +6,10 @@ import type { Cluster, Member } from './cluster.ts';
 import type { ContainerFaults } from './simulated-container-driver.ts';
 import { GOOD_PATH } from './simulated-network.ts';
 
-/** What storms are made of. A disk that lies is not among them: no log survives that; it is there to test the judge. */
+/**
+ * The faults of a storm. A disk that lies about syncs is excluded, because no log survives it; it exists to test the
+ * checkers.
+ */
 export const faultKinds = [
   'crash',
   'power',
@@ -46,7 +49,7 @@ export interface StormOptions {
   readonly kinds: readonly FaultKind[];
   /** Between two faults: uniform between these, ms. */
   readonly pauseMs: readonly [number, number];
-  /** Told of each partition, with how long it will last. */
+  /** Called for each partition, with its duration. */
   readonly onPartition?: (
     groups: readonly (readonly string[])[],
     lastsMs: number,
@@ -54,7 +57,7 @@ export interface StormOptions {
   ) => void;
 }
 
-/** The mutable wishes of `createSimulatedContainerHost`: a storm sets them, healing takes them back. */
+/** The mutable fault settings of `createSimulatedContainerHost`. A storm sets them, and healing resets them. */
 export type ContainerWeather = { -readonly [K in keyof ContainerFaults]: ContainerFaults[K] };
 
 /** Faults begin now and go on until `heal`. */
@@ -65,7 +68,7 @@ export function startStorm(options: StormOptions): Storm {
   /** Counts beginnings and ends: the newest partition replaces the one before it. */
   const partitions = { count: 0 };
   let isOver = false;
-  /** One that was still stopping when all was healed has nobody else to start it. */
+  /** A peer that was still stopping when the storm was healed must be started here. */
   const stopped = (member: Member): void => {
     if (isOver) cluster.start(member);
   };

@@ -1,4 +1,4 @@
-// Several zones of whole peers in one virtual world, tied by a charter as joining leaves it.
+// Several zones of whole peers in one simulation, federated by a charter as if they had joined each other.
 
 import { ok } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../actors/objects/federation/charter.ts';
@@ -14,7 +14,7 @@ export interface TiedZones {
   readonly world: Omit<World, 'network'>;
   readonly zones: ReadonlyMap<string, Cluster>;
   readonly of: (zone: string) => Cluster;
-  /** Fails when it does not hold in time; how long it took, virtual ms. */
+  /** Waits for the condition and returns the virtual ms that it took. Fails on timeout. */
   readonly until: (what: string, holds: () => boolean, limitMs: number) => Promise<number>;
   readonly pass: (ms: number) => Promise<void>;
   /** No link between these two any more, in either direction. */
@@ -25,7 +25,7 @@ export interface TiedZones {
 /** A link between two clouds. */
 const WAN = { latencyMinMs: 20, latencyMaxMs: 40 };
 
-/** Zones by name, with how many peers each; resolves when all hear each other. */
+/** Starts zones, given their names and peer counts. Resolves when all can reach each other. */
 export async function raiseZones(
   seed: number,
   sizes: Readonly<Record<string, number>>,
@@ -36,7 +36,7 @@ export async function raiseZones(
   const world = { simulation, guests };
   const zones = new Map(
     Object.entries(sizes).map(([zone, size]) => {
-      // The mesh of a zone lets nobody else in, and hints reach whoever is in a network.
+      // Each zone needs its own network: its mesh admits no outsiders, and hints reach every peer in a network.
       const own = { ...world, network: createSimulatedNetwork(simulation) };
       return [zone, createCluster({ seed, size, zone, world: own })];
     }),
@@ -61,7 +61,7 @@ export async function raiseZones(
   let written = 0;
   for (const [name, cluster] of zones) {
     const put = (key: string, value: string) => ({ type: 'put' as const, key, value });
-    // The leader may write what it likes; this stands for what joining does.
+    // The leader may write anything. This write stands in for the join procedure.
     const leader = () =>
       cluster.up().find(({ life }) => life.peer.store.status().role === 'leader')?.life.peer;
     const success = [

@@ -5,7 +5,7 @@ import type { UpMember } from './cluster.ts';
 import { raiseZones } from './federated-zones.ts';
 import type { TiedZones } from './federated-zones.ts';
 
-/** Whether each peer of a zone hears exactly these others. */
+/** Whether each peer of a zone can reach exactly these other zones. */
 const hears = (zones: TiedZones, zone: string, others: readonly string[]): boolean =>
   zones
     .of(zone)
@@ -23,7 +23,7 @@ describe('zones that are tied', () => {
       const paris = life.peer.ties.zones().find(({ name }) => name === 'paris');
       return paris?.news?.peers === 3 && paris.news.hasQuorum;
     };
-    // A zone may be heard through a third one before its first news arrive.
+    // A zone may be reachable through a third zone before its first update arrives.
     await zones.until('all know paris', () => zones.of('office').up().every(knowsParis), 10_000);
   });
 

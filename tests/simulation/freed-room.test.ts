@@ -1,4 +1,4 @@
-// Pods that get no time to end are deleted without their node. Their room must come back all the same.
+// Pods with no grace period are deleted without involving their node. Their allocation must still be released.
 
 import { equal } from 'node:assert/strict';
 import { allocationKey } from '../../actors/objects/scheduling/allocation.ts';

@@ -1,4 +1,5 @@
-// Checks that no container is stopped without a cause: by a user, an expired lease, a shutdown, or a node that stayed silent.
+// Checks that no container is stopped without a cause: a user, an expired lease, a shutdown, or a node that stayed
+// unreachable.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition } from '../../actors/kinds/meta/conditions.ts';
@@ -20,7 +21,7 @@ interface Stop {
 /** Returns the function that gives the verdict at the end of the run. */
 export function checkHarm(cluster: Cluster, wrong: (what: string) => void): () => void {
   const { simulation } = cluster;
-  /** By uid, for each deleted pod: why nobody wanted that, or undefined. */
+  /** By uid, for each deleted pod: why the deletion was unjustified, or undefined. */
   const deletions = new Map<string, string | undefined>();
   const lostAtMs = new Map<string, number>();
   const nodeRevisions = new Map<string, number>();

@@ -1,4 +1,4 @@
-// The one history of the zone, pieced together from what every replica tells its watchers, and what is true at each revision of it.
+// Reconstructs the zone's single history from every replica's watch events, and checks invariants at each revision.
 
 import { allocationKey, readAllocation } from '../../actors/objects/scheduling/allocation.ts';
 import { nodeAllocatable } from '../../actors/kinds/core/node-status.ts';
@@ -32,7 +32,7 @@ export const markerAnnotation = 'simulation.skein.dev/op';
 /** Kinds that clients write; controllers copy annotations to what they make of them. */
 const markedKey = /^\/registry\/(services|deployments)\//;
 
-/** `wrong` is told of everything that must never be. */
+/** `wrong` is called for each violation. */
 export function createHistory(wrong: (what: string) => void): History {
   const revisions = new Map<Revision, Recorded>();
   const state = new Map<string, KeyValue>();
@@ -112,7 +112,9 @@ const asPod = (kv: KeyValue): Stored<'Pod'> => JSON.parse(kv.value) as Stored<'P
 const isOver = ({ status }: Stored<'Pod'>): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-/** No node promises more than it has, and every bound pod has its promise: for the nodes of these events. */
+/**
+ * Checks the nodes of these events: no node allocates more than its capacity, and every bound pod has an allocation.
+ */
 function allocationProblems(
   state: ReadonlyMap<string, KeyValue>,
   events: readonly WatchEvent[],

@@ -1,4 +1,4 @@
-// Jobs of a simulated cluster: each pod is counted once, wherever the peer dies that counts.
+// Jobs in a simulated cluster: each pod is counted once, at whatever point the peer that runs the Job controller dies.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DUTY_PREFIX, parseHolder } from '../../actors/zone/duties/duty.ts';
@@ -37,14 +37,14 @@ const isOver = (stage: Stage, name: string): boolean =>
     ?.get('Job', 'default', name)
     ?.status?.conditions?.some(({ type }) => type === 'Complete' || type === 'Failed') === true;
 
-/** Who decides about Jobs at this moment. */
+/** The peer that currently runs the Job controller. */
 function holderOf({ cluster }: Stage): Member | undefined {
   const lock = cluster.up()[0]?.life.peer.store.view.get(`${DUTY_PREFIX}job`);
   const holder = parseHolder(lock?.value ?? '')?.peer;
   return cluster.up().find(({ name }) => name === holder);
 }
 
-/** Follows all peers, and tells how many pods a Job ever had. */
+/** Watches all peers. The returned function gives the number of pods that a Job ever had. */
 function followPods(cluster: Cluster): (job: string) => number {
   const seen = new Map<string, string>();
   cluster.onUp((_member, { objects }) => {

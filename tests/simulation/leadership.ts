@@ -1,4 +1,5 @@
-// Watches who leads and who holds which duty while a simulation runs: one leader a term, one holder soon.
+// Checks leadership and duties during a simulation: one leader per term, and only a brief overlap between holders of a
+// duty.
 
 import { COPIES_DUTY } from '../../actors/objects/storage/replica-decisions.ts';
 import type { Peer } from '../../actors/peer/peer.ts';
@@ -13,8 +14,8 @@ export interface Leadership {
 }
 
 /**
- * The leader ends the duties of a peer that it holds dead; one that only was cut off works on behind its fence
- * until its lease runs out: for this long at most, drift and latency included, ms.
+ * The longest overlap of two holders in ms, including drift and latency. The leader ends the duties of a peer that it
+ * considers dead, but a peer that is only partitioned keeps working, fenced, until its lease expires.
  */
 const usualOverlapMs = 6_000;
 /** Leases grow once a peer has reported lag. */
@@ -64,7 +65,7 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
     if (others.some((each) => each.fence >= fence)) wrong(`duty ${duty} is fenced backwards`);
     cluster.simulation.schedule(overlapMs, () => {
       for (const each of others) {
-        // One that was frozen meanwhile finds out when it wakes: it cannot have worked.
+        // A holder that was frozen meanwhile finds out when it resumes, and cannot have done any work.
         const isThere = tenures.get(duty)?.includes(each) === true;
         const wasAwake = cluster.simulation.nowMs() - (each.life.wokenAtMs ?? 0) > overlapMs;
         if (isThere && isWorking(each) && wasAwake) {

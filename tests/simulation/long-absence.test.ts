@@ -1,4 +1,4 @@
-// A zone that was off while much changed: it catches up, and kills nothing that it finds running.
+// A zone that was down during many changes catches up, and kills nothing that it finds running.
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { call } from './api-client.ts';
@@ -52,7 +52,7 @@ describe('a zone that was away for long', () => {
     const counts = (): string => both.map((cluster) => podsIn(cluster).length).join();
     const [before, shares] = [podsIn(office), counts()];
 
-    // The program is off, and its pods go on.
+    // The peers are down, and their pods keep running.
     for (const member of office.members()) office.crash(member);
     for (let i = 0; i < CHANGES; i++) {
       const metadata = { name: `note-${i}` };

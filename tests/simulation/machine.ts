@@ -1,4 +1,4 @@
-// What one machine of a simulation has and a peer only borrows: its disk, its containers, its ports, its address book.
+// A simulated machine: the disk, containers, ports and address book that outlive its peer process.
 
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
 import type { Prober } from '../../actors/node/containers/pod/prober.ts';
@@ -29,13 +29,13 @@ export interface SimulatedMachine {
   readonly volumes: SimulatedVolumeHost;
   readonly readState: ReadMachineState;
   readonly addressBook: AddressBook;
-  /** The ports of one life of a peer: none is taken at its start. */
+  /** The listener for one run of a peer. All ports are free at its start. */
   readonly listener: () => FrontListener;
 }
 
 export interface SimulatedMachineOptions {
   readonly name: string;
-  /** Of a peer that never crashes: machines outlive processes. */
+  /** A clock that no crash stops, because machines outlive processes. */
   readonly clock: Clock;
   readonly random: SeededRandom;
   readonly containerFaults: ContainerFaults;
@@ -67,7 +67,7 @@ export function createSimulatedMachine(options: SimulatedMachineOptions): Simula
 
 export const MACHINE_MEMORY_BYTES = 2 * 1024 ** 3;
 
-/** A machine that has room for everything but what its containers take of its memory. */
+/** The state of a machine with ample resources, where only its containers' memory usage counts. */
 function stateOf(clock: Clock, containers: SimulatedContainerHost): MachineState {
   const disk = { capacityBytes: 1e12, availableBytes: 5e11, inodes: 1e7, inodesFree: 9e6 };
   return {

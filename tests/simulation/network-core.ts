@@ -1,4 +1,4 @@
-// What the simulated network and its transports know of each other.
+// The interfaces between the simulated network and its transports.
 
 import type { Duplex } from 'node:stream';
 import type { SimulatedPeer, Simulation } from '../../runtime/index.ts';

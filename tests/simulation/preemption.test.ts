@@ -1,5 +1,5 @@
-// A full simulated cluster with pods of several priorities: whoever schedules may die, freeze or lose the lead at any of
-// its writes, and still nobody ends without need.
+// Preemption in a full simulated cluster with several priorities. The scheduler's peer may die, freeze or lose
+// leadership at any of its writes, and still no pod is preempted needlessly.
 //
 //   each peer's watch --> the first sight of each revision --> judged at once, from that peer's view
 
@@ -51,11 +51,11 @@ const isPreempted = (pod: Pod | undefined): boolean =>
 interface Preemption {
   readonly revision: string;
   readonly victims: Pod[];
-  /** Whom they end for. */
+  /** The pod for which the victims are preempted. */
   claimant: Pod | undefined;
   /** Nodes that had room for one more. */
   readonly free: readonly string[];
-  /** Whether somebody as unimportant ran that no budget protected. */
+  /** Whether an equally low-priority pod was running that no disruption budget protected. */
   readonly hadUnguarded: boolean;
 }
 
@@ -101,7 +101,7 @@ function follow(cluster: Cluster): Chronicle {
   return { preemptions, bound, gone };
 }
 
-/** What a node has left, and who could have gone instead. */
+/** The free capacity of the nodes, and the pods that could have been preempted instead. */
 function survey(view: ObjectView, revision: string): Preemption {
   const nodes = readyNodes(view);
   const on = (node: string): readonly Pod[] => view.podsOnNode(node).filter(isPodHolding);
@@ -111,7 +111,7 @@ function survey(view: ObjectView, revision: string): Preemption {
   const waiting = view.list('Pod').filter(({ spec }) => (spec?.nodeName ?? '') === '');
   const named = (node: string): number =>
     waiting.filter(({ status }) => status?.nominatedNodeName === node).length;
-  // Room that was made for another pod is not free.
+  // Capacity that was freed for another pod does not count as free.
   const free = nodes.filter((node) => on(node).length + named(node) < PODS_ON_NODE);
   return { revision, victims: [], claimant: undefined, free, hadUnguarded };
 }
@@ -125,7 +125,7 @@ function stepOf(view: ObjectView, app: string): number {
   return pod === undefined ? -1 : Number((pod.status?.nominatedNodeName ?? '') !== '');
 }
 
-/** Whoever schedules at this moment. */
+/** The peer that currently runs the scheduler. */
 function holderOf({ cluster }: Stage): Member | undefined {
   const lock = cluster.up()[0]?.life.peer.store.view.get(`${DUTY_PREFIX}scheduler`);
   const holder = parseHolder(lock?.value ?? '')?.peer;
@@ -135,7 +135,7 @@ function holderOf({ cluster }: Stage): Member | undefined {
 const leaderOf = ({ cluster }: Stage): Member | undefined =>
   cluster.up().find(({ life }) => life.peer.store.status().role === 'leader');
 
-/** What happens to a peer after a write of the scheduler. Each returns what brings it back. */
+/** Faults that hit a peer after a scheduler write. Each returns the function that undoes it. */
 const STRIKES: Readonly<Record<string, (stage: Stage) => (() => void) | undefined>> = {
   'whoever schedules dies': (stage) => crash(stage, holderOf(stage)),
   'the leader dies': (stage) => crash(stage, leaderOf(stage)),

@@ -1,5 +1,5 @@
-// A machine comes back empty: once rebalancing is on, pods leave the others for it one by one, within their budget, until
-// nobody would gain any more.
+// Rebalancing after a machine returns empty: pods move to it one at a time, within their disruption budget, until no
+// move is an improvement.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';

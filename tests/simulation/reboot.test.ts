@@ -1,4 +1,4 @@
-// Machines are rebooted in turn, and lose their power: what customers of a Service notice, who ask from all other machines.
+// Machines reboot in turn and lose power. Checks what clients of a Service on all other machines notice.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { call } from './api-client.ts';
@@ -29,7 +29,7 @@ const BUDGET = {
   spec: { minAvailable: 2, selector: { matchLabels: labels } },
 };
 const SERVICE = { metadata: { name: 'web' }, spec: { selector: labels, ports: [{ port: 80 }] } };
-/** A machine that starts again. */
+/** How long a rebooting machine is off. */
 const OFF_MS = 20_000;
 /** Programs of a machine go on for so long after its peer has ended. */
 const SHUTDOWN_MS = 2_000;

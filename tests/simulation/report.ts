@@ -1,4 +1,4 @@
-// What a run was, in words: for people and for failing tests.
+// Formats the report of a run, for people and for failing tests.
 
 import type { LogLine } from '../../runtime/index.ts';
 import type { Report } from './scenario.ts';

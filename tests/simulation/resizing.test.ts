@@ -1,4 +1,4 @@
-// Running pods that get other resources: what the node promises, what the status says, and whoever dies meanwhile.
+// In-place resizing of running pods: the node's allocation and the pod's status, also when peers die meanwhile.
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import type { Stored } from '../../actors/kinds/kinds.ts';
@@ -29,7 +29,7 @@ const hasCpu = (stage: Stage, name: string, cpu: string): boolean =>
 const resizeOf = (stage: Stage, name: string) =>
   podOf(stage, name)?.status?.conditions?.find(({ type }) => type.startsWith('PodResize'));
 
-/** What the record of its node holds for the pod, in thousandths of processors. */
+/** The pod's CPU allocation in its node's record, in millicores. */
 function promised(stage: Stage, name: string): number | undefined {
   const { metadata, spec } = podOf(stage, name)!;
   const { view } = stage.cluster.up()[0]!.life.peer.store;
@@ -77,7 +77,7 @@ describe('running pods of a simulated cluster', function () {
   });
 
   it('wait for room until others leave, and are told when there never will be', async () => {
-    // One processor a machine: two such pods share none.
+    // Each machine has one CPU, so no two of these pods fit on the same one.
     const stage = await stageWith(['a', 'b', 'c', 'd'].map((name) => manifest(name, '400m')));
     const all = viewOf(stage).list('Pod', 'default');
     const [one, other] = all.filter((pod) =>

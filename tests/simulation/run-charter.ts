@@ -1,4 +1,4 @@
-// What `npm run simulate -- --charter` does: many storms of the charter's protocol, with all its rules or without one.
+// Implements `npm run simulate -- --charter`: many runs of the charter protocol, with all its rules or without one.
 
 import { plantedBugs } from './charter/planted-bugs.ts';
 import { runCharter } from './charter/scenario.ts';

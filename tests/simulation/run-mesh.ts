@@ -1,11 +1,11 @@
-// What `npm run simulate -- --mesh` does: meshes alone, through scenarios, measured; a table as it goes.
+// Implements `npm run simulate -- --mesh`: runs the mesh scenarios and prints their measurements as it goes.
 
 import { runMesh } from './mesh/run.ts';
 import { formatHeader, formatRow } from './mesh/table.ts';
 import { meshScenarios } from './mesh/scenarios/index.ts';
 import { formatLines } from './report.ts';
 
-/** Of a run that went wrong. */
+/** How many log lines a failed run prints. */
 const LINES_SHOWN = 40;
 
 export interface MeshRunFlags {

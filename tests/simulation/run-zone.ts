@@ -7,7 +7,7 @@ import { runZone } from './zone/scenario.ts';
 
 export interface ZoneRunOptions {
   readonly seed: string;
-  /** From a seed that is a number on. */
+  /** How many consecutive seeds to run, if the seed is a number. */
   readonly count: number;
   readonly faults: readonly string[] | undefined;
   readonly isVerbose: boolean;

@@ -4,7 +4,7 @@ import { formatLines } from './report.ts';
 import { runZones } from './zones/zone-scenario.ts';
 import type { ZonesRun } from './zones/zone-scenario.ts';
 
-/** Of a run that went wrong. */
+/** How many log lines a failed run prints. */
 const LINES_SHOWN = 60;
 
 export interface ZonesFlags {

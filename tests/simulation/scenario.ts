@@ -1,4 +1,4 @@
-// One seed, one run: a cluster comes up, weathers a storm under load, heals, and is judged.
+// One seeded run: a cluster starts, goes through a storm of faults under load, heals, and is checked.
 //
 //   boot --> storm and load --> heal --> converge --> quiet --> verdict
 
@@ -36,7 +36,7 @@ import type { Workload } from './workload.ts';
 
 /** Times are virtual, ms. */
 const bootMs = 30_000;
-/** A healed zone is as it should be within this: backoffs of containers that crashed are the longest part. */
+/** A healed zone converges within this time. The restart backoff of crashed containers is the longest part. */
 const convergeMs = 240_000;
 /** Containers of the storm crash within this of their start. */
 const crashWithinMs = 20_000;
@@ -52,7 +52,7 @@ export interface ScenarioOptions {
   readonly witnesses?: number;
   /** How long the storm lasts; default 1. */
   readonly minutes?: number;
-  /** What can happen; default: some of all, by the seed. */
+  /** The faults that can happen. By default the seed picks a subset. */
   readonly faults?: readonly FaultKind[];
 }
 
@@ -61,7 +61,7 @@ export interface Report {
   readonly peers: number;
   readonly witnesses: number;
   readonly minutes: number;
-  /** Empty for a run without a fault of Skein's. */
+  /** The violations found; empty if Skein behaved correctly. */
   readonly wrongs: readonly string[];
   readonly digest: string;
   readonly faults: Readonly<Record<string, number>>;
@@ -212,7 +212,7 @@ async function must(cluster: Cluster, judge: Judge, asked: ApiCall): Promise<voi
   }
 }
 
-/** Waits until all is as desired, and then that nothing changes any more. Returns how long the first took. */
+/** Waits for convergence, then checks that nothing changes any more. Returns the time to converge. */
 async function settle(
   run: Run,
   workload: Workload,

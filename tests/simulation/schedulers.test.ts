@@ -1,5 +1,5 @@
-// Several schedulers at once: two copies of the example and the cluster's own decide about the same nodes, each at a peer
-// of its own. Binding is judged at the leader, so a late one gets a conflict and decides again.
+// Several schedulers at once: two instances of the example scheduler and the built-in one, each at its own peer, place
+// pods on the same nodes. The leader validates bindings, so a late scheduler gets a conflict and decides again.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -36,14 +36,14 @@ const pod = (name: string, schedulerName?: string) => ({
 
 type Script = (world: Readonly<Record<string, unknown>>) => Promise<never>;
 
-/** The example as a function of what it finds in its process. */
+/** Loads the example script as a function of the globals that its process would have. */
 function readExample(): Script {
   const text = readFileSync('examples/scheduler.mjs', 'utf8');
   const names = 'process, fetch, setTimeout, console';
   return runInThisContext(`(async ({ ${names} }) => {\n${text}\n})`) as Script;
 }
 
-/** What a binding takes on its way: whoever decides meanwhile does not know of it yet. */
+/** How long a binding is in flight. Schedulers that decide meanwhile do not know of it. */
 const BINDING_WAY_MS = 300;
 
 /** Runs the example against one peer, in virtual time. `say` gets its lines. */
@@ -115,7 +115,7 @@ describe('several schedulers of a simulated cluster', function () {
         lines.some((line) => /is bound already|has no room|modified/.test(line)),
         `nobody was late: ${lines.join('\n')}`,
       );
-      // Whoever waits gets the room of whoever goes, whichever scheduler is his.
+      // A pending pod gets the capacity of a deleted one, whichever scheduler it uses.
       for (const { metadata } of bound()) {
         const gone = `${path}/${metadata!.name}?gracePeriodSeconds=1`;
         void call(cluster, cluster.up()[0]!, { method: 'DELETE', path: gone });

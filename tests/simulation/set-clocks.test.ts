@@ -1,4 +1,4 @@
-// Wall clocks that somebody sets under running peers, forwards and backwards, by hours and by days: nothing may follow.
+// Sets the wall clocks of running peers forwards and backwards, by hours and days. That must have no effect.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { UpMember } from './cluster.ts';
@@ -18,7 +18,7 @@ const victims: Readonly<Record<string, (peers: readonly UpMember[]) => readonly 
   'all peers': (peers) => peers,
 };
 
-/** Three peers with their pods, and single writers that somebody watches. */
+/** Three peers with their pods, and single writers that are being checked. */
 async function withWriters(seed: number): Promise<SettledCluster & { wrongs: string[] }> {
   const settled = await settledCluster(seed);
   const wrongs: string[] = [];
@@ -41,7 +41,7 @@ describe('a wall clock that is set under a running peer', () => {
         deepEqual({ pods: uids(), terms: cluster.up().map(termOf) }, before, what);
         ok(areAllReady(), what);
 
-        // What is deleted goes in its time, and is replaced, a single writer too.
+        // Deleted pods still terminate on time and are replaced, including a single writer.
         const doomed = ['web', writerSet].map(
           (app) =>
             view()

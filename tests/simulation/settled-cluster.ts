@@ -1,4 +1,4 @@
-// Three simulated peers with a Deployment of six pods that are ready, for tests of what may happen to them then.
+// Three simulated peers with a Deployment of six ready pods: a starting point for tests.
 
 import { ok } from 'node:assert/strict';
 import type { ObjectView } from '../../actors/objects/objects.ts';

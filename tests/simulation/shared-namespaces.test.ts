@@ -1,4 +1,4 @@
-// Whole peers in two zones: a namespace is spread, its home is lost and comes back, and it is brought home.
+// Two simulated zones: a namespace is spread, its home zone is lost and returns, and the namespace is moved home.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { isPodReady } from '../../actors/kinds/pod/pod-status.ts';

@@ -1,4 +1,4 @@
-// Whole zones that share an application: one is lost and comes back, and a link breaks again and again.
+// Simulated zones that share an application: one zone is lost and returns, and a link flaps.
 
 import { equal, ok } from 'node:assert/strict';
 import { isPodReady, isPodTerminating } from '../../actors/kinds/pod/pod-status.ts';
@@ -45,7 +45,7 @@ async function agree(zones: TiedZones, next: Next): Promise<void> {
   await zones.until('the zones agree', () => isDecided, 20_000);
 }
 
-/** Zones that all have the namespace `shop`, which the first one writes, with so many copies of `web`. */
+/** Sets up the namespace `shop` in all zones, with the first as its home zone and this many replicas of `web`. */
 async function openShop(zones: TiedZones, replicas: number) {
   const [cluster] = [...zones.zones.values()];
   const post = async (path: string, body: object): Promise<void> => {
@@ -71,7 +71,7 @@ async function openShop(zones: TiedZones, replicas: number) {
   await post(SHOP, deployment(replicas));
 }
 
-/** How many copies are ready in a zone, as its peers know it. */
+/** How many replicas are ready in a zone, as its peers see it. */
 const readyIn = (zones: TiedZones, zone: string): number =>
   zones
     .of(zone)
@@ -126,7 +126,7 @@ describe('zones that share an application', function () {
     };
     await agree(zones, (charter) => withDrained(charter, 'paris', true));
     await zones.until('all run in the office', is('0,6'), 30_000);
-    // Counts are told once a second.
+    // Counts are published once a second.
     await zones.pass(2_000);
     await agree(zones, (charter) => withDrained(charter, 'paris', false));
     await zones.until('each runs half again', is('3,3'), 30_000);

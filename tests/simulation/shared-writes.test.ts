@@ -1,4 +1,5 @@
-// Any zone takes writes of a shared namespace: its home does them, and the answer is what the asked zone then shows.
+// Any zone accepts writes to a shared namespace: the home zone applies them, and the response matches what the
+// receiving zone then shows.
 
 import { deepEqual, equal, match, notEqual } from 'node:assert/strict';
 import { answeredWrite } from '../../actors/api/federation/write-protocol.ts';
@@ -26,7 +27,7 @@ describe('a write in a shared namespace', function () {
     return answer!;
   };
 
-  /** `shop` is written in paris. */
+  /** Paris is the home zone of `shop`. */
   before(async () => {
     zones = await raiseZones(11, { office: 2, paris: 3 });
     equal((await ask('paris', 'POST', '/api/v1/namespaces', named('shop'))).status, 201);

@@ -18,7 +18,7 @@ import type {
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Clock, Random, Result, Timer } from '../../runtime/index.ts';
 
-/** Chances and times of containers whose command does not say what they do. */
+/** Fault probabilities and timings for containers whose command does not specify their behaviour. */
 export interface ContainerFaults {
   /** Uniform between these. */
   readonly startMs: readonly [number, number];
@@ -27,7 +27,7 @@ export interface ContainerFaults {
   readonly crashWithinMs: number;
   /** Chance that a container ignores SIGTERM. */
   readonly hangChance: number;
-  /** A bug on purpose, to test the judge: the engine takes deadlines and forgets them. */
+  /** A planted bug, to test the checker: the engine accepts deadlines and ignores them. */
   readonly forgetsDeadlines?: boolean;
 }
 
@@ -40,7 +40,7 @@ export const noFaults: ContainerFaults = {
 
 /** The machine's side: lives on when a peer dies. */
 export interface SimulatedContainerHost {
-  /** The driver of one life of a peer; `crash` cuts it off without a word. */
+  /** The driver for one run of a peer. `crash` disconnects it silently. */
   readonly driver: () => ContainerDriver & { readonly crash: () => void };
   /** A pod's sandbox ends unasked; its containers run on, as they do when only its first process is killed. */
   readonly loseSandbox: (uid: string) => void;
@@ -49,7 +49,7 @@ export interface SimulatedContainerHost {
   readonly reboot: () => void;
   /** Containers that run now. */
   readonly running: () => readonly ContainerStatus[];
-  /** Starts that were made in all, by instance: none may ever be 2. */
+  /** How often each container instance was started. No count may ever reach 2. */
   readonly starts: () => ReadonlyMap<string, number>;
   readonly heldAddresses: () => number;
   /** What running containers use together. */
@@ -62,7 +62,7 @@ export interface SimulatedHostOptions {
   readonly faults?: ContainerFaults;
   /** First three numbers of the addresses of its pods: `127.70.3`. */
   readonly addressPrefix?: string;
-  /** Hears of every start and exit, whether a peer lives or not. */
+  /** Called for every start and exit, whether or not a peer is running. */
   readonly told?: (status: ContainerStatus, pod: PodConfig) => void;
 }
 
@@ -174,7 +174,7 @@ export function createSimulatedContainerHost(
   };
   const expire = (pod: Pod, withinMs: number): void => {
     pod.isOverdue = true;
-    // One that was asked to start a moment ago must not come after it.
+    // A container whose start was just requested must not start after this.
     for (const container of containersOf(pod.sandbox.config.uid)) {
       if (container.starting === undefined) continue;
       const kill = (): void => end(container, SIGKILL_CODE, 'DeadlineExceeded');

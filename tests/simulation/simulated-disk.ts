@@ -1,4 +1,5 @@
-// A disk in memory and virtual time that loses, tears, lies, rots and fills up, as its seed has it.
+// An in-memory disk in virtual time, with seeded faults: lost and torn writes, ignored syncs, bit rot, and running
+// full.
 //
 // Every file has two contents: what a running process reads, and what is on the platters. Writes wait
 // between the two until a sync; a crash lets each of their 512-byte sectors through or not, by chance.
@@ -25,13 +26,13 @@ export interface SimulatedDiskOptions {
 export type DiskImage = readonly (readonly [string, Buffer])[];
 
 export interface SimulatedDisk {
-  /** The disk as a process started now sees it. Processes of earlier lives never hear from it again. */
+  /** The disk as a newly started process sees it. Earlier processes get no more responses from it. */
   readonly boot: () => Disk;
   /** The power fails: what was not synced may be lost or torn, locks are gone, nothing under way ever settles. */
   readonly crash: () => void;
   /** The process ends and the machine goes on: all that was written stays; nothing under way ever settles. */
   readonly exit: () => void;
-  /** Ends in the middle of the n-th operation from now, the power's way unless told otherwise, then calls `ended`. */
+  /** Crashes during the n-th operation from now, as a power loss by default, then calls `ended`. */
   readonly crashAfter: (operations: number, ended: () => void, how?: 'power' | 'exit') => void;
   readonly setCapacityBytes: (bytes: number) => void;
   readonly setMaxLatencyMs: (ms: number) => void;
@@ -78,7 +79,7 @@ interface Machine {
   maxLatencyMs: number;
   hangsUntilMs: number;
   capacityBytes: number;
-  /** Counts crashes: whoever belongs to an earlier life is dead. */
+  /** Counts crashes. Handles from an earlier count are dead. */
   life: number;
   operations: number;
   crashAt: number;
@@ -334,7 +335,9 @@ function tear(inode: Inode, random: Random): void {
   inode.current = copyOf(inode.durable);
 }
 
-/** With memory of its own, which the pool of Buffer.from is not: `overlaid` grows into what lies behind it. */
+/**
+ * A copy with its own memory instead of Buffer.from's shared pool, because `overlaid` grows into the memory after it.
+ */
 function copyOf(content: Buffer): Buffer {
   const copy = Buffer.alloc(content.length);
   copy.set(content);

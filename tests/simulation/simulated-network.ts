@@ -14,7 +14,7 @@ export interface PathConditions {
   readonly loss: number;
   /** Share of frames that arrive twice, 0 to 1. */
   readonly duplication: number;
-  /** Nothing gets through, and nobody is told. */
+  /** Nothing gets through, and neither side is notified. */
   readonly isCut: boolean;
   /** Datagrams pass; a network that blocks UDP lets only links through. */
   readonly hasDatagrams: boolean;
@@ -34,13 +34,13 @@ export const GOOD_PATH: PathConditions = {
 const LINK_TIMEOUT_MS = 15_000;
 
 export interface SimulatedNetwork {
-  /** The transport of `peer`, which runs on `host`; a later call for the same id is its next life. */
+  /** The transport of `peer`, which runs on `host`. A later call for the same id starts its next incarnation. */
   readonly transport: (peer: PeerId, host: SimulatedPeer) => Transport;
   /** Changes the direction from one peer to another, or the default of all when none is named. */
   readonly setPath: (conditions: Partial<PathConditions>, from?: PeerId, to?: PeerId) => void;
   /** Both directions between two peers. */
   readonly setLink: (conditions: Partial<PathConditions>, one: PeerId, other: PeerId) => void;
-  /** Peers of different groups no longer hear each other; a peer in no group hears nobody. */
+  /** Peers in different groups cannot reach each other. A peer in no group is isolated. */
   readonly partition: (groups: readonly (readonly PeerId[])[]) => void;
   /** Ends partitions and all that `setPath` changed for named peers. */
   readonly heal: () => void;
@@ -48,7 +48,7 @@ export interface SimulatedNetwork {
   readonly breakLink: (one: PeerId, other: PeerId) => void;
   /** The process of `peer` died: its machine resets its links. Crash its host as well. */
   readonly crash: (peer: PeerId) => void;
-  /** The machine of `peer` is gone without a word: links die by timeout. Crash its host as well. */
+  /** The machine of `peer` disappears silently, so its links time out. Crash its host as well. */
   readonly vanish: (peer: PeerId) => void;
   /** Whether the machine of `to` has power and answers `from`, whatever its peer does. */
   readonly reachesKernel: (from: PeerId, to: PeerId) => boolean;
@@ -57,7 +57,7 @@ export interface SimulatedNetwork {
   readonly counters: () => NetworkCounters;
 }
 
-/** `admits` judges a handshake: whether these two let each other in right now. */
+/** `admits` decides a handshake: whether the two peers currently accept each other. */
 export function createSimulatedNetwork(
   simulation: Simulation,
   admits: (one: PeerId, other: PeerId) => boolean = () => true,
@@ -138,7 +138,7 @@ export function createSimulatedNetwork(
     latency,
     fate: (from, to) => {
       const { isCut, loss, duplication } = pathOf(from, to);
-      // The dice are thrown for a cut path too, so that a cut changes nothing else of the run.
+      // The random number is drawn for a cut path too, so that a cut changes nothing else in the run.
       const isLost = random.float() < loss;
       const isTwice = random.float() < duplication;
       const delays = [latency(from, to), ...(isTwice ? [latency(from, to)] : [])];
@@ -154,7 +154,7 @@ export function createSimulatedNetwork(
 
   return {
     transport: (peer, host) => {
-      // Whoever still holds a link to the life before hears a reset from this one.
+      // Peers that still have a link to the previous incarnation get a reset.
       for (const other of linksOf(peer)) linkDown(peer, other);
       const transport = createSimulatedTransport(core, peer, host);
       transports.set(peer, transport);

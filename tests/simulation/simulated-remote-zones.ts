@@ -109,7 +109,7 @@ export function createSimulatedGuests(transport: Transport, clock: Clock): Guest
           const known = links.get(peer);
           if (change !== 'up') {
             links.delete(peer);
-            // Only who wants a tie dials again.
+            // Only the side that wants the federation link redials.
             transport.disconnect(peer);
             if (known !== undefined) given.down(known);
             for (const [other, { relay }] of relayed) if (relay === peer) endRelayed(other);

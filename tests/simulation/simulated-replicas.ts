@@ -1,6 +1,6 @@
-// Replicated devices as DRBD 8.4 makes them, for simulations: what disks have, who is newer, and which writes wait.
+// Simulates DRBD 8.4 devices: what each disk holds, which replica is newer, and which writes are blocked.
 //
-// A write is a number. What some program was told to be safe is remembered, so that a test can look for it.
+// A write is a number. Acknowledged writes are recorded, so that a test can look for them.
 
 import type { DeviceStep } from '../../actors/node/storage/drbd/replica-devices.ts';
 import type { Device } from '../../actors/node/storage/drbd/device.ts';
@@ -8,14 +8,14 @@ import type { Random } from '../../runtime/index.ts';
 
 interface Disk {
   writes: number[];
-  /** Names of the state of its data: now, when the other copy was lost, and before. */
+  /** Data generation ids: the current one, the one when the other replica was lost, and earlier ones. */
   state: number;
   lostAt: number;
   readonly before: Set<number>;
   /** Was written to when its machine lost its power. */
   isCrashed: boolean;
   isNew: boolean;
-  /** Has data of different times. */
+  /** Holds data from different points in time. */
   isMixed: boolean;
 }
 
@@ -24,7 +24,7 @@ interface Link {
   connection: 'StandAlone' | 'WFConnection' | 'Connected' | 'SyncSource' | 'SyncTarget';
   to: string | undefined;
   isFrozen: boolean;
-  /** Consistent until the other copy or the log has confirmed it. */
+  /** The replica is only Consistent until the other replica or the Raft log has confirmed it. */
   isConfirmed: boolean;
   givesIn: boolean;
   /** A write that was not acknowledged yet. */
@@ -34,7 +34,7 @@ interface Link {
 export interface CopyMachine {
   readonly name: string;
   isOn: boolean;
-  /** The copy that is there, and its id. */
+  /** The volume replica on this machine, and its id. */
   disk: Disk | undefined;
   id: string;
   link: Link | undefined;
@@ -49,7 +49,7 @@ export interface SimulatedCopies {
   readonly cutPower: (machine: CopyMachine) => void;
   readonly setLine: (isWhole: boolean) => void;
   readonly isLineWhole: () => boolean;
-  /** What happens by itself: each of them only if it can. */
+  /** Spontaneous events. Each happens only if it is possible. */
   readonly notice: (machine: CopyMachine) => void;
   readonly meet: () => void;
   readonly catchUp: () => void;
@@ -80,7 +80,7 @@ const freshLink = (): Link => ({
   hanging: undefined,
 });
 
-/** The same data from now on: nobody is newer. */
+/** Marks both replicas as having the same data, so that neither is newer. */
 function agreeOn(source: CopyMachine, target: CopyMachine): void {
   for (const { disk } of [source, target]) {
     disk!.before.add(disk!.state);
@@ -112,7 +112,7 @@ function compare(one: CopyMachine, two: CopyMachine): 1 | 0 | -1 | undefined {
   return aGives === bGives ? undefined : aGives ? -1 : 1;
 }
 
-/** With `isAsked` false, writes go on without the log, as DRBD does if nobody tells it otherwise. */
+/** With `isAsked` false, writes continue without consulting the Raft log, as DRBD does by default. */
 export function createSimulatedCopies(random: Random, isAsked = true): SimulatedCopies {
   const machines = new Map<string, CopyMachine>();
   const safe: number[] = [];
@@ -125,7 +125,7 @@ export function createSimulatedCopies(random: Random, isAsked = true): Simulated
     return other?.link?.to === name ? other : undefined;
   };
   const renew = (disk: Disk): void => {
-    // As DRBD does, only once until the two copies are the same again.
+    // As in DRBD, this happens only once until the two replicas are in sync again.
     if (disk.lostAt !== 0) return;
     disk.lostAt = disk.state;
     disk.state = ++serial;
@@ -290,7 +290,7 @@ export function createSimulatedCopies(random: Random, isAsked = true): Simulated
       if (!isLinked(link)) return void safe.push(id);
       const other = otherOf(machine);
       const arrives = isLineWhole && other?.isOn === true && isLinked(other.link!);
-      // The answer may get lost, although the other copy has the write.
+      // The acknowledgement may be lost although the other replica has the write.
       if (other !== undefined && (arrives || random.integer(3) === 0)) other.disk!.writes.push(id);
       if (arrives) safe.push(id);
       else link.hanging = id;

@@ -1,4 +1,4 @@
-// Signatures in a simulation: cheap, the same for the same seed, and as good as nobody guesses them.
+// Fake signatures for simulations: cheap, deterministic, and good enough while nobody forges them.
 
 import { createHash } from 'node:crypto';
 import type { PeerId, PeerSigner } from '../../mesh/index.ts';

@@ -1,4 +1,4 @@
-// A storage driver on every machine of a simulation: it remembers where volumes are mounted, whoever asks for that.
+// A storage driver on every simulated machine, which tracks where volumes are mounted.
 
 import type { CsiDriver, CsiDrivers } from '../../actors/node/storage/csi/csi-driver.ts';
 import type { BroughtRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
@@ -10,7 +10,7 @@ export const SIMULATED_DRIVER = 'simulated.skein.dev';
 const TELL_MS = 1_000;
 
 export interface SimulatedStorage {
-  /** For one life of a peer on this machine. */
+  /** The ports for one run of a peer on this machine. */
   readonly ports: (
     machine: string,
     host: SimulatedPeer,
@@ -21,7 +21,7 @@ export interface SimulatedStorage {
   readonly mountedOn: (volume: string) => readonly string[];
 }
 
-/** `wrong` hears of each volume that two machines have mounted at once. */
+/** `wrong` is called for each volume that two machines have mounted at once. */
 export function createSimulatedStorage(wrong: (what: string) => void): SimulatedStorage {
   /** MACHINE, by volume. */
   const mounts = new Map<string, Set<string>>();

@@ -7,14 +7,14 @@ import type { NetworkCore, SimulatedTransport } from './network-core.ts';
 
 type Deliver = (act: () => void) => void;
 
-/** `toNear` and `toFar` carry an act to the other side, in their own time. */
+/** `toNear` and `toFar` deliver an action to the other side, each with its own delay. */
 function createSimulatedStreamPair(toNear: Deliver, toFar: Deliver): [Duplex, Duplex] {
   const near: Duplex = createEnd(() => far, inOrder(toFar));
   const far: Duplex = createEnd(() => near, inOrder(toNear));
   return [near, far];
 }
 
-/** A fast act waits for the slow one before it: bytes never overtake each other. */
+/** A fast delivery waits for a slower one before it, so bytes are never reordered. */
 function inOrder(deliver: Deliver): Deliver {
   const waiting: { act: () => void; isDue: boolean }[] = [];
   return (act) => {
@@ -27,7 +27,7 @@ function inOrder(deliver: Deliver): Deliver {
   };
 }
 
-/** The reader's appetite, kept beside each end: the writer of the other end waits for it. */
+/** Back-pressure state for each end: the writer at the other end waits until this end reads. */
 const appetites = new WeakMap<Duplex, { resume: (() => void) | undefined }>();
 
 function createEnd(peer: () => Duplex, deliver: Deliver): Duplex {
@@ -54,7 +54,7 @@ function createEnd(peer: () => Duplex, deliver: Deliver): Duplex {
       });
     },
     destroy(error, done) {
-      // Whoever waits for more learns that there is none.
+      // Tells a waiting reader that no more data will come.
       if (error !== null || !end.writableFinished)
         deliver(() => peer().destroy(new Error('stream reset by the other side')));
       done(error);

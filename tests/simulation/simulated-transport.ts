@@ -24,9 +24,9 @@ const WAITING_MS = 5_000;
 
 interface Wish {
   addresses: readonly string[];
-  /** Kept without end; else it is made when there is something to say. */
+  /** Whether the link is kept permanently. Otherwise it is dialled on demand. */
   isKept: boolean;
-  /** What waits for the link, each until its moment. */
+  /** Frames that wait for the link, each with a deadline. */
   waiting: { readonly lane: Lane; readonly frame: Uint8Array; readonly untilMs: number }[];
   usedMs: number;
   backoffMs: number;
@@ -94,7 +94,7 @@ export function createSimulatedTransport(
     if (!isKept && known?.isKept === true) endUnused(peer, wish);
   };
 
-  /** Either side may end a link that it did not ask to keep; the other side makes it anew if it needs it. */
+  /** Either side may close a link that it did not ask to keep. The other side redials if it needs the link. */
   const endUnused = (peer: PeerId, wish: Wish): void => {
     host.schedule(UNUSED_MS, () => {
       if (wishes.get(peer) !== wish || wish.isKept || !core.isLinked(self, peer)) return;

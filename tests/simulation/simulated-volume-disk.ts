@@ -1,11 +1,11 @@
-// A disk for volumes that only remembers what there is. It outlives the peers that use it.
+// A simulated volume disk that only records which volumes exist. It outlives the peers that use it.
 
 import type { VolumeDisk } from '../../actors/node/containers/volumes/volume-disk.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { Result } from '../../runtime/index.ts';
 
 export interface SimulatedVolumeHost {
-  /** The disk of one life of a peer. */
+  /** The disk for one run of a peer. */
   readonly disk: () => VolumeDisk;
   /** Uids of pods that something is left of. */
   readonly pods: () => readonly string[];

@@ -1,4 +1,4 @@
-// Whole clusters weather seeded storms, and a run is its seed.
+// Whole clusters survive seeded storms of faults, and a seed determines its run.
 
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../seeds.ts';
@@ -14,7 +14,7 @@ const minutes = 0.5;
 /** The last lines of the ring that a failing seed shows. */
 const shownLines = 40;
 
-// Real time is the machine's: virtual time bounds the run.
+// Real time depends on the machine, so the run is bounded by virtual time.
 
 async function weather(options: ScenarioOptions): Promise<Report> {
   const report = await runScenario(options);

@@ -1,4 +1,5 @@
-// Single writers: never two of one, whatever happens; replaced in seconds when their peer dies, left alone when it only stumbles.
+// Single writers never run twice. They are replaced within seconds when their peer dies, and left alone after a brief
+// stall.
 
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
@@ -19,7 +20,7 @@ interface Copy {
 }
 
 interface WriterStage extends Stage {
-  /** The live copy of each name. */
+  /** The running instance of each pod name. */
   readonly live: ReadonlyMap<string, Copy>;
   readonly wrongs: readonly string[];
   readonly machineOf: (name: string) => Member;
@@ -38,7 +39,7 @@ async function raise(seed: number, forgetsDeadlines = false): Promise<WriterStag
     });
   });
   const { cluster, create, until } = stage;
-  // Until then the zone would not outlive its founder.
+  // Until then the zone would not survive the loss of its first peer.
   const allVote = (): boolean =>
     cluster.up().every(({ life }) => life.peer.store.status().voters.length === 3);
   await until('all vote', allVote, 10_000);
@@ -49,7 +50,10 @@ async function raise(seed: number, forgetsDeadlines = false): Promise<WriterStag
   return { ...stage, live, wrongs, machineOf };
 }
 
-/** What may happen to a peer at any moment; what it was about to do it does with an old view of the zone, or with a new one. */
+/**
+ * Faults that may hit a peer at any moment. It then continues its pending step with a stale or a fresh view of the
+ * zone.
+ */
 const strikes = [
   'freezes, and goes on before it hears the news',
   'freezes, and goes on when it has heard the news',
@@ -57,7 +61,7 @@ const strikes = [
 ] as const;
 const LATE_MS = 2_000;
 
-/** Strikes the first peer that comes to this step, once; tells whom. */
+/** Injects the fault once, into the first peer that reaches this step, and reports which peer that was. */
 function strikeAt(
   cluster: Cluster,
   asked: keyof ContainerDriver,
@@ -98,7 +102,7 @@ describe('single writers of a simulated cluster', function () {
       await pass(12_000);
     }
     deepEqual(wrongs, []);
-    // Before the deadline nothing may come: the keepers of the dead peer let their pods live until then.
+    // No replacement may start before the deadline, because the dead peer's keepers run their pods until then.
     ok(Math.min(...tookMs) > 16_000, `took ${tookMs.join(', ')} ms`);
   });
 

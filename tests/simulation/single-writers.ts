@@ -1,4 +1,5 @@
-// A StatefulSet in the storm: clients that end its pods and change its template, and the judge of its one promise.
+// A StatefulSet under faults: clients that delete its pods and change its template, and a checker that no pod runs
+// twice.
 
 import { pick } from '../../runtime/index.ts';
 import type { SeededRandom } from '../../runtime/index.ts';
@@ -55,7 +56,7 @@ export function judgeWriters(cluster: Cluster, wrong: (what: string) => void): v
   });
 }
 
-/** Ends pods and rolls the set out, gently, through any peer; stops when asked. */
+/** Deletes pods and rolls out the StatefulSet, gently, through any peer. Returns a function that stops it. */
 export function disturbWriters(cluster: Cluster, random: SeededRandom): () => void {
   let isStopped = false;
   let version = 0;

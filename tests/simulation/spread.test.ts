@@ -54,7 +54,7 @@ describe('a namespace over two zones', () => {
     await post('/api/v1/namespaces', namespace);
     const placement = { metadata: { name: 'placement' }, spec: { prefer: 'even' } };
     await post('/apis/skein.dev/v1/namespaces/shop/placements', placement);
-    // What ran before would stay where it is.
+    // Pods that were already running would stay where they are.
     const isShared = (cluster: Cluster): boolean =>
       sharingOf(cluster.up()[0]!.life.peer.store.view, 'shop') !== undefined;
     await zones.until('both share it', () => [...zones.zones.values()].every(isShared), 30_000);

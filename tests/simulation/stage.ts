@@ -8,7 +8,7 @@ import type { Cluster, ClusterOptions } from './cluster.ts';
 
 export interface Stage {
   readonly cluster: Cluster;
-  /** Fails when it does not hold in time; how long it took, virtual ms. */
+  /** Waits for the condition and returns the virtual ms that it took. Fails on timeout. */
   readonly until: (what: string, holds: () => boolean, limitMs: number) => Promise<number>;
   readonly pass: (ms: number) => Promise<void>;
   /** Asks any peer to create it, and waits until that is done. */

@@ -1,4 +1,4 @@
-// A home that is cut off goes on taking writes. When it is heard again, another zone is the home, and gets them.
+// A partitioned home zone keeps accepting writes. When it reconnects, another zone is the home zone and receives them.
 
 import { equal, ok } from 'node:assert/strict';
 import { charterOf } from '../../actors/objects/federation/charter.ts';

@@ -1,4 +1,4 @@
-// What was found wrong in a run, and by which of its checks.
+// Collects the violations of a run, each with the check that found it.
 
 export interface Wrong<Check extends string> {
   readonly check: Check;
@@ -11,7 +11,7 @@ export interface Judge<Check extends string> {
   readonly wrongs: () => readonly Wrong<Check>[];
 }
 
-/** What follows from the first mistake says little: so many are enough. */
+/** Later violations mostly follow from the first, so this many are enough. */
 const wrongsMax = 10;
 
 export function createJudge<Check extends string>(nowMs: () => number): Judge<Check> {

@@ -1,4 +1,4 @@
-// A volume for a single machine is never mounted on two, whatever happens to peers, lines, power and Nodes.
+// A single-node volume is never mounted on two machines, whatever happens to peers, links, power and Nodes.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { createSeededRandom, pick } from '../../runtime/index.ts';

@@ -1,11 +1,12 @@
-// A peer's way to its engine: what is said on it can be overheard, and a peer that stands still hears nothing before it goes on.
+// Wraps a peer's container driver so that tests can observe its calls. A frozen peer gets no responses until it
+// resumes.
 
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
 import type { SimulatedPeer } from '../../runtime/index.ts';
 
 export interface EngineWatch {
   readonly host: SimulatedPeer;
-  /** How many milliseconds later than usual it goes on from here. */
+  /** Returns an extra delay for this step, in ms. */
   readonly onEngine: (call: keyof ContainerDriver, moment: 'asks' | 'hears') => number;
 }
 
@@ -35,7 +36,7 @@ function overhear(
     new Promise((resolve) => void host.schedule(ms, resolve));
   const moment = async (which: 'asks' | 'hears'): Promise<void> => {
     const lateMs = onEngine(name, which);
-    // A promise would go on in a process that does not.
+    // Otherwise the promise would resolve in a frozen process.
     while (host.status() !== 'running') await pass(0);
     if (lateMs > 0) await pass(lateMs);
   };

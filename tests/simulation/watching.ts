@@ -7,7 +7,7 @@ import { admin, call } from './api-client.ts';
 import type { Cluster, Life, UpMember } from './cluster.ts';
 
 export interface ApiWatcher {
-  /** What it saw, by name and revision; undefined while it is between two peers. */
+  /** The objects seen, by name and revision; undefined while the watcher is switching peers. */
   readonly seen: () => ReadonlyMap<string, number> | undefined;
   readonly path: string;
 }
@@ -21,7 +21,7 @@ interface Shown {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
 }
 
-/** `wrong` is told when events go back, repeat, or change what is not there. */
+/** `wrong` is called when events go backwards, repeat, or modify an object that does not exist. */
 export function startWatcher(
   cluster: Cluster,
   random: SeededRandom,
@@ -78,7 +78,7 @@ export function startWatcher(
     leaveWith(life, moved);
     return true;
   };
-  /** Nobody tells a watcher that its peer was killed: its connection breaks. */
+  /** A watcher is not notified that its peer was killed: its connection just breaks. */
   const leaveWith = (life: Life, moved: () => void): void => {
     if (life.host.status() === 'crashed') moved();
     else simulation.schedule(lookMs, () => leaveWith(life, moved));

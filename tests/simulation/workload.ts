@@ -1,4 +1,4 @@
-// Clients that create, change, scale and delete through any peer, and remember what they were promised.
+// Clients that create, change, scale and delete objects through any peer, and record the responses.
 
 import { pick } from '../../runtime/index.ts';
 import type { SeededRandom } from '../../runtime/index.ts';
@@ -22,12 +22,12 @@ export interface Expectation {
   readonly name: string;
   /** Marks of the states it may be in; undefined: it may be absent. */
   possible: ReadonlySet<string | undefined>;
-  /** Writes nobody answered that may still be done: on top of this revision, 0 where there is nothing. */
+  /** Unanswered writes that may still be applied, each on top of revision `base` (0 if the object does not exist). */
   lingering: readonly { readonly mark: string | undefined; readonly base: number }[];
 }
 
 export interface Workload {
-  /** Clients begin no further writes; resolves true in `isIdle` once the last is answered. */
+  /** Clients start no further writes. `isIdle` becomes true once the last is answered. */
   readonly stop: () => void;
   readonly isIdle: () => boolean;
   readonly expectations: readonly Expectation[];
@@ -94,7 +94,7 @@ const pathOf = ({ kind }: Expectation): string =>
     ? '/api/v1/namespaces/default/services'
     : '/apis/apps/v1/namespaces/default/deployments';
 
-/** One read and, if it told, one write decided from it. */
+/** One read and, if it gave a result, one write based on it. */
 async function takeTurn(
   options: WorkloadOptions,
   expectation: Expectation,
@@ -139,7 +139,9 @@ async function takeTurn(
   return isDelete ? undefined : { mark, fate, answer: `${said} by ${target.name}` };
 }
 
-/** It is in the state of `mark` at revision `base`: what lingers on top of another revision can no longer be done. */
+/**
+ * The object has state `mark` at revision `base`, so pending writes based on other revisions can no longer be applied.
+ */
 function settle(expectation: Expectation, mark: string | undefined, base: number): void {
   expectation.lingering = expectation.lingering.filter((each) =>
     each.base === 0 ? each.mark !== mark : each.base >= base,

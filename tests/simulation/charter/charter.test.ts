@@ -1,4 +1,5 @@
-// Zones agree on one charter and on one home through seeded storms, and no rule of theirs can be left out.
+// Under seeded faults, zones agree on one charter and one home zone per namespace, and every protocol rule is
+// necessary.
 
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../../seeds.ts';
@@ -6,7 +7,7 @@ import { plantedBugs } from './planted-bugs.ts';
 import { runCharter } from './scenario.ts';
 
 const STORMS = 30;
-/** Any will do, but for small ones: those are kept for planted bugs. */
+/** Any large seed will do. Small seeds are reserved for planted bugs. */
 const usualSeed = 7_460_000;
 
 describe('a simulated charter', () => {

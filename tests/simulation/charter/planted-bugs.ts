@@ -1,4 +1,4 @@
-// The five rules that make charters safe, each left out once by changing what passes between the parts.
+// Planted bugs: each disables one of the charter's five safety rules by changing what passes between the components.
 
 import type { Transaction } from '../../../consensus/index.ts';
 import { charterKey, charterOf } from '../../../actors/objects/federation/charter.ts';
@@ -15,9 +15,9 @@ export interface Flaw {
   readonly transaction?: (transaction: Transaction) => Transaction;
   readonly next?: (next: NextCharter) => NextCharter;
   readonly lease?: (answer: LeaseAnswer) => LeaseAnswer;
-  /** A home that gives a namespace away writes it until it is gone. */
+  /** A home zone that hands over a namespace keeps writing to it until the handover is complete. */
   readonly goesOn?: true;
-  /** What was seen under other voters still counts. */
+  /** Evidence gathered under a previous set of voters still counts. */
   readonly keepsEvidence?: true;
 }
 
@@ -27,7 +27,7 @@ export interface PlantedBug {
   readonly says: string;
   readonly flaw: Flaw;
   readonly plan?: Partial<StormPlan>;
-  /** It is found here. After a change of the protocol, `--without RULE --seeds 1000` finds another one. */
+  /** A seed that finds the bug. After a protocol change, `--without RULE --seeds 1000` finds another. */
   readonly seed: number;
 }
 
@@ -40,7 +40,7 @@ const forgetsNothing = (transaction: Transaction): Transaction => ({
   ),
 });
 
-/** Voters change all the time, and half of the news of that is lost. */
+/** The voters change constantly, and half of the notifications are lost. */
 const busy: Partial<StormPlan> = { voters: 0.6, pace: 0.4, deaf: 0.3, disasters: 0 };
 
 export const plantedBugs: readonly PlantedBug[] = [
@@ -84,7 +84,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     flaw: {
       keepsEvidence: true,
       transaction: forgetsNothing,
-      // It learns the charter before it is asked, so that nothing is new to it.
+      // The zone learns the charter before the vote request, so the request contains nothing new to it.
       vote: (log, request) => {
         const known = charterOf(log.view);
         if (

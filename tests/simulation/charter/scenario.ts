@@ -1,6 +1,6 @@
-// One run of the charter's protocol from its seed: five zones in a storm, judged at each step.
+// One seeded run of the charter protocol: five zones under faults, checked at each step.
 //
-//   judges   one charter a version; never two zones at once that are surely the home of one namespace
+//   checks   one charter per version; never two zones at once that are certain to be the home zone of one namespace
 
 import type { Charter } from '../../../actors/objects/federation/charter.ts';
 import type { Wish } from '../../../actors/zone/federation/charter/next-charter.ts';
@@ -20,17 +20,17 @@ import type { SimulatedZone } from './zone.ts';
 
 const NAMES = ['aws', 'office', 'oslo', 'paris', 'rome'];
 
-/** How often what happens. Each is a part of 1, but for the pace. */
+/** How often each event happens. All values except `pace` are fractions of 1. */
 export interface StormPlan {
   readonly minutes: number;
-  /** Wishes that change the voters, or give a home away. */
+  /** Requests that change the voters or hand over a namespace. */
   readonly voters: number;
   readonly gives: number;
-  /** The time between wishes, as a part of the usual one. */
+  /** The time between requests, as a fraction of the default. */
   readonly pace: number;
-  /** Decisions that are not told to a zone. */
+  /** Decisions of which a zone is not notified. */
   readonly deaf: number;
-  /** Runs in which most voting zones are off for minutes, and a survivor goes on alone. */
+  /** Runs in which most voting zones are down for minutes, and a survivor is recovered alone. */
   readonly disasters: number;
 }
 
@@ -47,7 +47,7 @@ export interface CharterReport {
   readonly seed: number;
   readonly wrongs: readonly string[];
   readonly changes: number;
-  /** Homes that moved. */
+  /** Changes of home zone. */
   readonly moves: number;
   /** New epochs after a disaster. */
   readonly recoveries: number;
@@ -64,7 +64,7 @@ const founding: Charter = {
 
 const NOTHING = failed(new SkeinError('invalid', 'there is nothing to wish'));
 
-/** What decided charters of one line have in common. */
+/** Identifies a lineage of charters: those with the same history of recoveries. */
 const lineOf = ({ recoveries = [] }: Charter): string => JSON.stringify(recoveries);
 
 export function runCharter(
@@ -85,7 +85,8 @@ export function runCharter(
     const homes = new Map<string, string>();
     for (const zone of zones.values()) {
       for (const namespace of zone.sureHomes()) {
-        // Who was given up for lost and lives may be a home by the old line: only a person can know better.
+        // A zone that was declared lost but still runs may be a home zone in the old lineage. Only an operator can
+        // resolve that.
         const place = `${namespace} ${lineOf(zone.known())}`;
         const other = homes.get(place);
         if (other !== undefined) wrong(`${namespace} is at home in ${other} and ${zone.name}`);
@@ -106,7 +107,10 @@ export function runCharter(
     decided.set(place, text);
   };
 
-  /** What a zone wants now. Chance is asked first, since a wish may be made again of a newer charter. */
+  /**
+   * The change that a zone requests now. Random values are drawn first, because the request may be retried on a newer
+   * charter.
+   */
   const wishOf = (zone: SimulatedZone, chance: SeededRandom): Wish => {
     const namespace = chance.float() < 0.5 ? 'blog' : 'shop';
     const [isGiver, isVoteChange] = [chance.float() < gives, chance.float() < voters];
@@ -119,7 +123,7 @@ export function runCharter(
         namespaces: { ...charter.namespaces, [namespace]: { home: next, term: 0 } },
       });
       if (home !== zone.name && zone.isSilent(home)) return ok(movedTo(zone.name));
-      // The same again: a home that was not given away after all has to be confirmed.
+      // Proposes the same charter again: a handover that did not happen after all needs the home zone to be confirmed.
       if (zone.hasGiven()) return ok(charter);
       if (home === zone.name && isGiver) return ok(movedTo(target));
       if (!isVoteChange) return NOTHING;
@@ -154,13 +158,13 @@ export function runCharter(
       () => (3_000 + own.integer(20_000)) * pace,
       () => {
         const wish = wishOf(zone, chance);
-        // Now and then it looks only for what others left half done.
+        // Occasionally the zone proposes only to complete changes that other zones left unfinished.
         if (wish(zone.known()).ok || own.float() < 0.2) zone.change(wish);
       },
     );
   }
 
-  /** Most voters are off, a person gives them up, and later they are back. */
+  /** Most voters go down, an operator declares them lost, and later they return. */
   const disaster = (): void => {
     const survivor = zones.get(NAMES[random.integer(NAMES.length)]!)!;
     const lost = survivor.known().voters.filter((name) => name !== survivor.name);

@@ -1,4 +1,4 @@
-// What zones of a simulated charter live in: virtual time, and links that lose, delay, double and break.
+// The environment of the charter simulation: virtual time, and links that fail or lose, delay and duplicate messages.
 
 import { createEventQueue } from '../../../runtime/simulated-events.ts';
 import type { SeededRandom } from '../../../runtime/index.ts';
@@ -6,7 +6,7 @@ import type { SeededRandom } from '../../../runtime/index.ts';
 export interface Storm {
   readonly nowMs: () => number;
   readonly after: (delayMs: number, happens: () => void) => void;
-  /** A message, which may arrive twice, late or never. To itself, a zone always speaks. */
+  /** Sends a message, which may arrive twice, late or never. A zone can always reach itself. */
   readonly send: (from: string, to: string, arrives: () => void) => void;
   /** Runs until that moment, or until `isOver`. */
   readonly run: (untilMs: number, isOver: () => boolean) => void;
@@ -35,7 +35,7 @@ export function createStorm(names: readonly string[], random: SeededRandom): Sto
       });
     }
   };
-  /** One zone alone, single links, or none are broken for a while. */
+  /** For a while, isolates one zone, breaks single links, or breaks nothing. */
   const weather = (): void => {
     cut.clear();
     const kind = chance();

@@ -1,4 +1,4 @@
-// The log of one zone, as little of it as the charter needs: keys with revisions, transactions, and leases.
+// A minimal store for one zone, with only what the charter needs: keys with revisions, transactions, and leases.
 
 import type {
   Compare,
@@ -12,7 +12,7 @@ export interface ZoneLog {
   readonly view: Pick<StoreView, 'get' | 'range' | 'revision'>;
   /** Returns false when a comparison fails. */
   readonly apply: (transaction: Transaction) => boolean;
-  /** The key ends with its lease at that moment of the zone's clock. */
+  /** The key expires with its lease at this time on the zone's clock. */
   readonly keepUntil: (key: string, untilMs: number) => void;
   /** Ends the leases that are over. */
   readonly expire: (nowMs: number) => void;

@@ -30,7 +30,7 @@ import type { Flaw } from './planted-bugs.ts';
 import type { Storm } from './storm.ts';
 import { createZoneLog } from './zone-log.ts';
 
-/** A try to change the charter is given up after this. */
+/** The timeout of an attempt to change the charter. */
 const PATIENCE_MS = 15_000;
 
 export interface ZoneParts {
@@ -40,10 +40,10 @@ export interface ZoneParts {
   readonly random: SeededRandom;
   readonly flaw: Flaw;
   readonly zones: ReadonlyMap<string, SimulatedZone>;
-  /** Told when what this zone knows or may do has changed. */
+  /** Called when this zone's knowledge or permissions have changed. */
   readonly changed: () => void;
   readonly decided: (charter: Charter) => void;
-  /** The part of decisions that others are not told of. */
+  /** The fraction of decisions of which other zones are not notified. */
   readonly deaf: number;
 }
 
@@ -58,7 +58,7 @@ export function createSimulatedZone(parts: ZoneParts) {
   });
   const names = Object.keys(founding.zones);
   const rate = 1 + (random.float() * 2 - 1) * 0.02;
-  /** Leases at others, until when by this clock. */
+  /** Leases held at other zones, with their expiry on this zone's clock. */
   const held = new Map<string, number>();
   let watch: Watch | undefined;
   let round: Round | undefined;
@@ -194,7 +194,7 @@ export function createSimulatedZone(parts: ZoneParts) {
     isDead: () => isDead,
     isSilent: (zone: string): boolean => log.view.get(`/skein/zones/silent/${zone}`) !== undefined,
     hasGiven: (): boolean => (givenBy(log.view)?.version ?? 0) >= known().version,
-    /** The namespaces that nobody else writes, if the rules are right. */
+    /** The namespaces that no other zone writes, if the protocol is correct. */
     sureHomes: (): readonly string[] => {
       if (isDead) return [];
       const charter = known();
@@ -219,7 +219,7 @@ export function createSimulatedZone(parts: ZoneParts) {
         if (round?.ballot === ballot) round = undefined;
       });
     },
-    /** A person gives the other voters up. */
+    /** An operator declares the other voters lost. */
     recover: (): void => {
       const { charter, transaction } = recovering(log.view, known(), name, storm.nowMs());
       if (!log.apply(transaction)) throw new Error('a recovery lost a race against nobody');

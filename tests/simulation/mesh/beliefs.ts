@@ -1,14 +1,15 @@
-// Who believes what of whom, kept up to date by what each mesh tells: so that no question asks a million members.
+// Tracks each peer's view of every other peer, incrementally from mesh events, so that no query scans a million
+// members.
 
 import type { CountingMesh, Member, MemberStatus, PeerId } from '../../../mesh/index.ts';
 import type { Judge } from './judge.ts';
 
-/** What is true of a peer, apart from what anybody believes. */
+/** A peer's actual state, regardless of what other peers believe. */
 export type Truth =
   | 'up'
-  /** Crashed, frozen, vanished or left: others are right to bury it. */
+  /** Crashed, frozen, vanished or left: other peers are right to declare it dead. */
   | 'down'
-  /** In trouble or just out of it: whatever is believed of it is no mistake. */
+  /** Affected by a fault, or just recovered: no belief about it counts as a mistake. */
   | 'unjudged';
 
 const CODES: Readonly<Record<MemberStatus, number>> = { alive: 1, suspect: 2, dead: 3, left: 4 };
@@ -24,11 +25,11 @@ export interface Beliefs {
   readonly begins: (index: number, mesh: CountingMesh) => void;
   readonly ends: (index: number) => void;
   readonly leaves: (index: number) => void;
-  /** While pardoned, nobody is wronged by what is believed: a whole partition is just over. */
+  /** While set, false suspicions and deaths are not counted, because a partition has just ended. */
   readonly pardon: (isPardoned: boolean) => void;
   readonly setTruth: (index: number, truth: Truth) => void;
   readonly truth: (index: number) => Truth;
-  /** Peers that run and whose beliefs count: those in no trouble. */
+  /** The number of peers whose beliefs count: those that run and have no fault. */
   readonly observers: () => number;
   readonly believes: (observer: number, subject: number) => MemberStatus | undefined;
   /** Share of right beliefs among those that observers have of peers that are up or down. */
@@ -40,7 +41,7 @@ export interface Beliefs {
   /** From now on: when observers first hold this stamp of `subject`, or a later one. */
   readonly watchStamp: (subject: number, kind: StampKind, stamp: number) => Spread;
   readonly stamp: (observer: number, subject: number, kind: StampKind) => number;
-  /** Share of observers and subjects where the one holds at least this stamp of the other. */
+  /** The share of observer-subject pairs in which the observer holds at least the given stamp of the subject. */
   readonly stampShare: (kind: StampKind, least: ReadonlyMap<number, number>) => number;
   readonly counts: () => BeliefCounts;
 }
@@ -48,9 +49,9 @@ export interface Beliefs {
 export type StampKind = 'urgent' | 'calm';
 
 export interface BeliefCounts {
-  /** Times that a peer in no trouble was suspected by anybody in none, each once an incarnation. */
+  /** How often a healthy peer was suspected by a healthy peer, counted once per incarnation. */
   readonly falseSuspicions: number;
-  /** The same of deaths. */
+  /** The same count for being declared dead. */
   readonly falseDeaths: number;
 }
 

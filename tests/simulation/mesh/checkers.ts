@@ -1,4 +1,4 @@
-// What every scenario is judged by, once it is over.
+// The checks that run at the end of every mesh scenario.
 
 import { FULL_MESH_LIMIT, RINGS } from '../../../mesh/links/overlay.ts';
 import type { MeshRow } from './run.ts';
@@ -6,10 +6,10 @@ import type { MeshScenario } from './scenarios/index.ts';
 import type { Stage } from './stage.ts';
 import type { World } from './world.ts';
 
-/** After the trouble, all believe in all again within this time. */
+/** After the faults, every peer sees every other as alive within this time. */
 const WHOLE_MS = 30_000;
 
-/** Facts of a cluster in which nothing changes, per peer and second. */
+/** The bytes of facts sent per peer and second in a cluster where nothing changes. */
 const QUIET_BYTES = 1_024;
 
 /** A peer has as many neighbours as observers and subjects, once links on demand have ended. */

@@ -1,4 +1,4 @@
-// Signatures of a mesh world: as long as Ed25519's, without its cost, and as good as nobody guesses them.
+// Fake signatures for the mesh simulation: as long as Ed25519's but cheap, and good enough while nobody forges them.
 
 import type { PeerId, PeerSigner } from '../../../mesh/index.ts';
 
@@ -22,7 +22,7 @@ function signatureOf(peer: PeerId, bytes: Uint8Array): Uint8Array {
   const view = new DataView(signature.buffer);
   view.setInt32(0, high);
   view.setInt32(4, low);
-  // What a real signature would hold further on does not compress either.
+  // The remaining bytes are incompressible, like those of a real signature.
   for (let at = 8; at < SIGNATURE_BYTES; at += 4) {
     view.setInt32(at, Math.imul(high ^ (low + at), 0x9e3779b1));
   }

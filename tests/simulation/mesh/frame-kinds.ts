@@ -1,4 +1,4 @@
-// What a frame of the mesh is about, read off its first bytes: for counting, without decoding it.
+// Classifies a mesh frame by its first bytes, to count it without decoding it.
 
 export const frameKinds = ['probes', 'membership', 'facts', 'hints', 'other'] as const;
 export type FrameKind = (typeof frameKinds)[number];
@@ -8,7 +8,7 @@ const KEY_AT = 4;
 const TYPE_AT = KEY_AT + 5;
 const TYPE_KEY = [0xa4, 0x74, 0x79, 0x70, 0x65];
 
-/** Messages that only ask who is there; what news they carry is counted with them. */
+/** Probe messages. Updates piggybacked on them count as probe traffic. */
 const probes = new Set(['ping', 'ack', 'nack', 'ping-request']);
 
 const kindOfType = new Map<string, FrameKind>();

@@ -6,7 +6,10 @@
 import type { SeededRandom } from '../../../runtime/index.ts';
 import type { NetworkCore, Station } from './stations.ts';
 
-/** Gossipsub's degree: what a peer wishes for, what it mends below, what it refuses above. */
+/**
+ * Gossipsub's mesh degree: the target, the low mark below which a peer grafts, and the high mark above which it
+ * refuses.
+ */
 const DEGREE = 6;
 const DEGREE_LOW = 4;
 const DEGREE_HIGH = 12;

@@ -1,4 +1,4 @@
-// What can be found wrong in a run of a mesh world.
+// The kinds of violation that a mesh simulation can report.
 
 import type * as judging from '../verdict.ts';
 

@@ -1,4 +1,4 @@
-// Meshes alone, in all weathers: goals are met, a run is its seed, and the checkers notice what is broken on purpose.
+// The mesh alone under all faults: goals are met, a seed determines its run, and the checkers find planted bugs.
 
 import { equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../../seeds.ts';
@@ -8,9 +8,9 @@ import { runMesh } from './run.ts';
 import type { MeshReport, MeshRunOptions } from './run.ts';
 import { meshScenarios } from './scenarios/index.ts';
 
-/** Any will do, but for small ones: those are kept for seeds that failed and for planted bugs. */
+/** Any large seed will do. Small seeds are reserved for past failures and planted bugs. */
 const usualSeed = 1_208_070;
-// Real time is the machine's: virtual time bounds the run.
+// Real time depends on the machine, so the run is bounded by virtual time.
 const patienceMs = 3_600_000;
 
 const namesOf = (isLong: boolean): readonly string[] =>

@@ -1,6 +1,6 @@
-// The network of a mesh world: made for a thousand peers, so that no frame costs a search.
+// The network of the mesh simulation. It is built for a thousand peers, so sending a frame needs no search.
 //
-// Links know what TCP knows: what is lost comes late, in order, and a path that stays cut ends the link. Datagrams are
+// Links behave like TCP: lost data arrives late and in order, and a path that stays cut ends the link. Datagrams are
 // lost, overtake each other and come twice. It is a second network beside simulated-network.ts, whose draws are frozen
 // with the seeds of whole peers.
 
@@ -17,7 +17,7 @@ import type { KindCounter, NetworkCore, Station, Wire } from './stations.ts';
 /** A link over a path that stays cut is given up after this long. */
 const LINK_TIMEOUT_MS = 15_000;
 
-/** What is stuck on a path is tried again this often at most once it may be open. */
+/** The longest retry interval for frames stuck on a path that may have reopened. */
 const RETRY_MS = 400;
 
 export interface NetworkCounters {
@@ -27,23 +27,23 @@ export interface NetworkCounters {
 
 export interface MeshNetwork {
   readonly paths: Paths;
-  /** The transport of a peer; a later call for the same peer is its next life. */
+  /** The transport of a peer. A later call for the same peer starts its next incarnation. */
   readonly transport: (
     index: number,
     peer: PeerId,
     addresses: readonly string[],
     host: SimulatedPeer,
   ) => Transport;
-  /** To be called after a path was cut or opened: links and what is stuck on them follow in their time. */
+  /** Call this after cutting or opening a path. Links and their stuck frames react after their usual delays. */
   readonly pathsChanged: () => void;
   readonly breakLink: (one: PeerId, other: PeerId) => void;
   /** The process of `peer` died: its machine resets its links. Crash its host as well. */
   readonly crash: (peer: PeerId) => void;
-  /** The machine of `peer` is gone without a word: links die by timeout. Crash its host as well. */
+  /** The machine of `peer` disappears silently, so its links time out. Crash its host as well. */
   readonly vanish: (peer: PeerId) => void;
-  /** Sends what no mesh made, over a link that is there. */
+  /** Sends a forged frame over an existing link. */
   readonly forge: (from: PeerId, to: PeerId, frame: Uint8Array) => void;
-  /** Publishes what no mesh made. */
+  /** Publishes a forged hint. */
   readonly publish: (from: PeerId, topic: string, hint: Uint8Array) => void;
   /** Peers it has a link to. */
   readonly linked: (peer: PeerId) => readonly PeerId[];
@@ -117,7 +117,7 @@ export function createMeshNetwork(simulation: Simulation): MeshNetwork {
     paths,
     transport: (index, peer, addresses, host) => {
       const before = stations.get(peer);
-      // Whoever still holds a link to the life before hears a reset from this one.
+      // Peers that still have a link to the previous incarnation get a reset.
       if (before !== undefined) dropLinks(before);
       const station = createStation(core, index, peer, addresses, host);
       stations.set(peer, station);

@@ -1,10 +1,11 @@
-// What a packet meets between two peers: found without a search, since each frame of a thousand peers asks.
+// The conditions of the path between two peers. Lookups need no search, because every frame of a thousand peers does
+// one.
 
 import type { SeededRandom } from '../../../runtime/index.ts';
 import { GOOD_PATH } from '../simulated-network.ts';
 import type { PathConditions } from '../simulated-network.ts';
 
-/** More peers than this have no numbers of their own. */
+/** The largest number of peers that can be numbered uniquely. */
 const PEER_LIMIT = 65_536;
 
 /** A packet that is lost on a link is sent again after this and a round trip, then after twice as long, and so on. */
@@ -15,7 +16,7 @@ type Conditions = Partial<PathConditions>;
 
 /** Peers are numbers here. */
 export interface Paths {
-  /** Every path from now on, but for what is said of single ones. */
+  /** Sets the default for all paths. Settings for single paths take precedence. */
   readonly setAll: (conditions: Conditions) => void;
   /** All paths that begin at this peer. */
   readonly setFrom: (peer: number, conditions: Conditions) => void;
@@ -25,17 +26,17 @@ export interface Paths {
   readonly setPair: (one: number, other: number, conditions: Conditions) => void;
   /** One direction between two peers. */
   readonly setPath: (from: number, to: number, conditions: Conditions) => void;
-  /** Peers of different groups do not hear each other; undefined ends the partition. */
+  /** Peers in different groups cannot reach each other; undefined ends the partition. */
   readonly partition: (groupOf: ((peer: number) => number) | undefined) => void;
-  /** Forgets what was said of single peers and paths, and ends the partition. */
+  /** Clears the settings for single peers and paths, and ends the partition. */
   readonly heal: () => void;
-  /** Each pair has a latency of its own between these, for good: continents. Undefined: all are near. */
+  /** Gives each pair a fixed latency in this range, as between continents. With undefined, all peers are close. */
   readonly setDistances: (range: readonly [number, number] | undefined) => void;
   readonly of: (from: number, to: number) => PathConditions;
   readonly isOpen: (from: number, to: number) => boolean;
   /** Of one packet that arrives. */
   readonly latencyMs: (from: number, to: number) => number;
-  /** Of one frame on a link: what is lost is sent again, and what comes later waits for it. */
+  /** The latency of a frame on a link, where lost packets are retransmitted and delay later ones. */
   readonly linkLatencyMs: (from: number, to: number) => number;
 }
 
@@ -43,7 +44,7 @@ export function createPaths(random: SeededRandom): Paths {
   const pairs = new Map<number, Conditions>();
   const sources = new Map<number, Conditions>();
   const targets = new Map<number, Conditions>();
-  /** What was put together for single paths; forgotten when anything changes. */
+  /** A cache of the combined conditions per path, cleared on any change. */
   const composed = new Map<number, PathConditions>();
   let usual = GOOD_PATH;
   let groupOf: ((peer: number) => number) | undefined;
@@ -67,7 +68,7 @@ export function createPaths(random: SeededRandom): Paths {
     composed.clear();
   };
 
-  /** The same in both directions, and as if drawn anew for each pair. */
+  /** Symmetric, and pseudo-random for each pair. */
   const distanceMs = (
     one: number,
     other: number,

@@ -1,4 +1,4 @@
-// What could be wrong with a mesh, planted one at a time by wrapping its ports: the checkers must find each.
+// Mesh bugs, planted one at a time by wrapping the mesh's ports. The checkers must find each.
 
 import { decodeGossip, encodeGossip } from '../../../mesh/gossip-message.ts';
 import type { CountingMesh, Member, Transport } from '../../../mesh/index.ts';
@@ -13,7 +13,7 @@ export interface PlantedMeshBug {
   readonly flaw: Flaw;
   readonly peers: number;
   readonly scenarios: readonly string[];
-  /** What notices it. */
+  /** The checks that detect the bug. */
   readonly finds: readonly Check[];
 }
 
@@ -30,7 +30,7 @@ const overEvents = (change: (event: MemberEvent) => MemberEvent): Flaw => ({
 
 const seen = (member: Member, changes: Partial<Member>): Member => ({ ...member, ...changes });
 
-/** Whether this frame says of its sender that it lives, in words newer than its first. */
+/** Whether the frame announces that its sender is alive, with a later incarnation than its first. */
 function isRefutation(self: string, first: number, frame: Uint8Array): boolean {
   const message = decodeGossip(frame);
   if (!message.ok || !('news' in message.value) || message.value.type === 'facts-hash')
@@ -63,7 +63,7 @@ const mute: Flaw = {
   },
 };
 
-/** Answers its own probes, whoever is asked. */
+/** Acknowledges its own probes, whatever their target. */
 const credulous: Flaw = {
   parts: (parts) => {
     const { transport } = parts;
@@ -94,7 +94,7 @@ const credulous: Flaw = {
   },
 };
 
-/** Gives up for good on whoever was lost once. */
+/** Permanently gives up on any peer that was lost once. */
 const unforgiving = overTransport((transport) => {
   const lost = new Set<string>();
   return {
@@ -138,7 +138,7 @@ const camps: Flaw = {
   },
 };
 
-/** Hears hints while there are any left for all origins together, whoever used them up. */
+/** Uses one hint allowance for all origins together, whichever origin used it up. */
 const undivided: Flaw = {
   parts: (parts, _, world) => {
     const { transport } = parts;

@@ -1,4 +1,4 @@
-// One world from its seed through scenarios to a report.
+// One mesh simulation: from a seed, through its scenarios, to a report.
 
 import { LAN, WAN } from '../../../mesh/timing.ts';
 import type { MeshTiming } from '../../../mesh/timing.ts';
@@ -21,11 +21,11 @@ export interface MeshRunOptions {
   readonly scenarios: readonly string[];
   readonly isWan?: boolean;
   readonly flaw?: Flaw | undefined;
-  /** Hears of each scenario as it ends. */
+  /** Called at the end of each scenario. */
   readonly onMeasured?: (row: MeshRow) => void;
 }
 
-/** What a scenario was. */
+/** The measurements of one scenario. */
 export interface MeshRow extends Times {
   readonly scenario: string;
   readonly peers: number;

@@ -1,4 +1,4 @@
-// Where a scenario plays: a formed world, time that passes, and what is measured on the way.
+// The environment of a scenario: a formed mesh, control of time, and measurements.
 
 import type { SeededRandom } from '../../../runtime/index.ts';
 import { kindsOf } from './traffic.ts';
@@ -6,7 +6,7 @@ import type { Traffic } from './traffic.ts';
 import type { Spread } from './beliefs.ts';
 import type { Node, World } from './world.ts';
 
-/** How long until something was known to 99 of 100 and to all; undefined when that never came. */
+/** The time until 99 % of the peers, and all of them, knew something; undefined if they never did. */
 export interface Times {
   readonly to99Ms: number | undefined;
   readonly to100Ms: number | undefined;
@@ -18,7 +18,7 @@ export interface Stage {
   /** Peers that take part from the start; a spare one has the next number. */
   readonly size: number;
   readonly pass: (ms: number) => Promise<void>;
-  /** Asks now and then how large a share is right, until all is or the time is up. */
+  /** Polls `share` until it reaches 1 or the time is up. */
   readonly reach: (share: () => number, limitMs: number) => Promise<Times>;
   /** Waits until everybody knows, or the time is up. */
   readonly known: (spread: Spread, limitMs: number) => Promise<Times>;
@@ -27,7 +27,7 @@ export interface Stage {
   readonly everyone: () => readonly number[];
 }
 
-/** A share of a million beliefs is asked this often. */
+/** The polling interval for a share, which may cover a million beliefs. */
 const ASK_MS = 50;
 
 export function createStage(world: World, size: number, chance: SeededRandom): Stage {

@@ -35,7 +35,7 @@ const UNREAD_LIMIT = 512;
 
 interface Wish {
   addresses: readonly string[];
-  /** Kept without end; else it is made when there is something to say. */
+  /** Whether the link is kept permanently. Otherwise it is dialled on demand. */
   isKept: boolean;
   waiting: { readonly lane: number; readonly frame: Uint8Array; readonly untilMs: number }[];
   usedMs: number;

@@ -1,20 +1,20 @@
-// What the parts of the mesh network know of each other: stations, and the links between them.
+// Types shared by the parts of the mesh network: stations, and the links between them.
 
 import type { PeerId, Transport, TransportHandlers } from '../../../mesh/index.ts';
 import type { SimulatedPeer, Simulation } from '../../../runtime/index.ts';
 import type { FrameKind } from './frame-kinds.ts';
 import type { Paths } from './paths.ts';
 
-/** One peer in one of its lives, as the network sees it. */
+/** One incarnation of a peer, as the network sees it. */
 export interface Station {
-  /** The same in every life. */
+  /** The same in every incarnation. */
   readonly index: number;
   readonly peer: PeerId;
   readonly host: SimulatedPeer;
   readonly transport: Transport;
   /** Undefined before it listens and once it is gone. */
   handlers: TransportHandlers | undefined;
-  /** By the other end; how this end speaks. */
+  /** The outgoing direction of each link, keyed by the other end. */
   readonly wires: Map<PeerId, Wire>;
   /** Linked peers it passes hints on to. */
   readonly hintPeers: Set<PeerId>;
@@ -22,7 +22,7 @@ export interface Station {
   readonly seenHints: Set<number>;
   /** The network made a link or broke one; the peer hears of it after `delayMs`. */
   readonly linkChanged: (peer: PeerId, up: boolean, delayMs: number) => void;
-  /** Without order, and at most so many while its process does not read. */
+  /** Delivers a datagram, unordered. Only a limited number is queued while the process does not read. */
   readonly takeDatagram: (from: PeerId, bytes: Uint8Array, delayMs: number) => void;
   /** Its process is gone: nothing waits for anything any more. */
   readonly die: () => void;

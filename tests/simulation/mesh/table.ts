@@ -1,4 +1,4 @@
-// What was measured, a line for each scenario: columns that stay where they are.
+// Formats the measurements as a table with fixed columns and one line per scenario.
 
 import type { MeshRow } from './run.ts';
 

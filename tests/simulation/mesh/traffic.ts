@@ -1,4 +1,4 @@
-// What peers sent, each of them and each second.
+// Traffic rates, per peer and second.
 
 import { frameKinds } from './frame-kinds.ts';
 import type { FrameKind } from './frame-kinds.ts';

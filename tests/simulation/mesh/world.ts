@@ -1,4 +1,5 @@
-// A mesh world: whole meshes, production code from createMesh down, that come and go over one network in virtual time.
+// The world of the mesh simulation: meshes (production code from createMesh down) that start and stop on one network in
+// virtual time.
 
 import { createMemoryAddressBook, createMesh } from '../../../mesh/index.ts';
 import type { AddressBook, CountingMesh, MeshTiming, PeerId } from '../../../mesh/index.ts';
@@ -35,7 +36,7 @@ export interface WorldOptions {
   readonly flaw?: Flaw | undefined;
 }
 
-/** One peer in its present life. */
+/** The current incarnation of a peer. */
 export interface Node {
   readonly index: number;
   readonly peer: PeerId;
@@ -51,9 +52,9 @@ export interface World {
   readonly size: number;
   /** The id of each number. */
   readonly peers: readonly PeerId[];
-  /** The present or last life of a peer. */
+  /** The current or last incarnation of a peer. */
   readonly node: (index: number) => Node;
-  /** Starts a peer's first or next life; it knows `seeds` and what its address book kept. */
+  /** Starts or restarts a peer. It knows `seeds` and the entries of its address book. */
   readonly start: (index: number, seeds: readonly number[], wallOffsetMs?: number) => Promise<void>;
   /** As kill -9. */
   readonly crash: (index: number) => void;
@@ -65,9 +66,9 @@ export interface World {
   readonly say: (index: number, kind: StampKind) => number;
   /** Replaces its address book by one that knows these peers. */
   readonly writeBook: (index: number, known: readonly number[]) => void;
-  /** Sends a frame that no mesh made, as this peer, over its links. */
+  /** Sends a forged frame as this peer, over its links. */
   readonly forge: (from: number, to: PeerId, frame: Uint8Array) => void;
-  /** Publishes a hint that no mesh made, as this peer. */
+  /** Publishes a forged hint as this peer. */
   readonly publish: (from: number, hint: Uint8Array) => void;
   readonly lines: () => readonly LogLine[];
 }
@@ -98,7 +99,7 @@ export function createWorld(options: WorldOptions): World {
     seenMs: 0,
   });
 
-  /** The next word of a peer: stamps grow through all its lives. */
+  /** A peer's next facts. Stamps increase across all its incarnations. */
   const stamped = (index: number, kind: StampKind): NodeFacts => {
     const stamp = ++stamps[kind][index]!;
     return kind === 'urgent'

@@ -1,4 +1,4 @@
-// Clients of a zone: what they ask, what they are told, and what can be judged at once of each answer.
+// Clients of a simulated zone: their requests, the responses, and the immediate checks of each response.
 
 import type {
   Compare,
@@ -28,12 +28,12 @@ const pair: readonly [string, string] = ['/pair/a', '/pair/b'];
 export const counterKey = '/counter';
 /** Shorter than an election, so that some requests of a storm end without an answer. */
 const deadlineMs = 700;
-/** After this a client goes on, though nothing told it how its request ended: its peer crashed. */
+/** A client gives up after this long without any outcome, which happens when its peer crashed. */
 const patienceMs = 1_000;
 
 export type ClientOperation = Operation<Keyed<RegisterInput>, RegisterOutput>;
 
-/** `not-done` is what the store vouches for: such a request has no part in the history. */
+/** `not-done` means that the store guarantees the request had no effect, so it is left out of the history. */
 type Outcome = RegisterOutput | 'unknown' | 'not-done';
 
 export interface Clients {
@@ -67,7 +67,7 @@ export interface ClientOptions {
 interface Crowd extends ClientOptions {
   readonly counts: ClientCounts;
   readonly recorder: ReturnType<typeof createRecorder<Keyed<RegisterInput>, RegisterOutput>>;
-  /** The newest revision that anybody was told of: no later request may see less. */
+  /** The newest revision in any response. No later request may see an older one. */
   seen: number;
   isOver: boolean;
 }
@@ -78,7 +78,7 @@ interface Client {
   readonly random: SeededRandom;
   readonly seen: Map<string, RegisterValue>;
   asked: number;
-  /** What its peer's own view was last at, and in which life. */
+  /** The last revision of its peer's local view, and the run of the peer that showed it. */
   view: { readonly member: Member | undefined; readonly revision: number };
 }
 
@@ -116,7 +116,7 @@ export function startClients(options: ClientOptions): Clients {
   };
 }
 
-/** What was there before the clients came, as somebody's writes long ago. */
+/** The state from before the clients started, expressed as writes in the distant past. */
 function beginningOf(state: StateFacts): ClientOperation[] {
   return state
     .beginning()
@@ -214,7 +214,7 @@ function refusal(crowd: Crowd, error: SkeinError, value: RegisterValue): Outcome
   }
 }
 
-/** The revision of an answer is where it took effect: after all that anybody had been told, and as it says. */
+/** Checks that a write took effect at the revision in its response, and after every revision reported before. */
 function judgeWrite(
   crowd: Crowd,
   floor: number,
@@ -240,7 +240,7 @@ function judgeWrite(
   }
 }
 
-/** Somebody was told of this revision, having asked when `floor` had been told. */
+/** Records that a client saw `revision`, in a request that began when `floor` had already been reported. */
 function saw(crowd: Crowd, floor: number, revision: number, what: string): void {
   if (revision < floor) {
     crowd.judge.say('real time', `${what} was answered at ${revision}, after ${floor} was seen`);
@@ -256,7 +256,7 @@ async function readNewest(crowd: Crowd, store: Store, key: string): Promise<Outc
   return { type: 'value', value: judgeView(crowd, store, key) };
 }
 
-/** What a peer shows of a key, and whether it is what its revision says. */
+/** Reads a key from a peer's view, and checks that the value matches the view's revision. */
 function judgeView(crowd: Crowd, store: Store, key: string): RegisterValue {
   const { state, judge } = crowd;
   const revision = store.view.revision();
@@ -272,7 +272,7 @@ function judgeView(crowd: Crowd, store: Store, key: string): RegisterValue {
   return shown[0]?.value;
 }
 
-/** Without a quorum: old, perhaps, but as things were at one moment, and never older than before. */
+/** A read without a quorum: possibly stale, but a consistent snapshot, and never older than the previous one. */
 function lookLocally(crowd: Crowd, client: Client, member: Member, store: Store): void {
   const { state, judge, counts } = crowd;
   const revision = store.view.revision();
@@ -293,7 +293,7 @@ function lookLocally(crowd: Crowd, client: Client, member: Member, store: Store)
   }
 }
 
-/** One more, if nobody was faster. */
+/** Increments the counter, unless another client changed it first. */
 async function increment(crowd: Crowd, store: Store): Promise<void> {
   const { counts } = crowd;
   const before = store.view.get(counterKey)?.value;

@@ -1,4 +1,4 @@
-// What a replica's log said is on its disk: from its answers, not from the disk, which may lie.
+// Tracks what a replica's log reported as durable. It uses the log's responses, because the disk may lie.
 
 import type { LogBatch, RecoveredLog } from '../../../consensus/log/log-storage.ts';
 import type { HardState, ReplicaId, SnapshotMeta } from '../../../consensus/raft/types.ts';
@@ -62,7 +62,7 @@ export function restartEnds(durable: DurableLog, meta: SnapshotMeta, hardState: 
   keepHardState(durable, hardState);
 }
 
-/** A new life begins with what the last one left. */
+/** A restarted replica begins with what its previous run left. */
 export function recoveredAs(durable: DurableLog, recovered: RecoveredLog): void {
   const { hardState, entries, snapshot } = recovered;
   cutFrom(durable, 0);

@@ -7,8 +7,8 @@ export interface FailedZoneSeed {
 }
 
 /**
- * A seed names a run of today's code: when the code changes, the run changes with it. What stays is the
- * kind of trouble that the seed draws.
+ * A seed identifies a run only for the current code: when the code changes, so does the run. The kind of faults that
+ * the seed draws stays the same.
  */
 export const failedZoneSeeds: readonly FailedZoneSeed[] = [
   {

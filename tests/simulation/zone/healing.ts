@@ -1,4 +1,4 @@
-// After the storm everything must come together: one leader, all caught up, equal, and at work for everybody.
+// Checks convergence after the storm: one leader, and all replicas caught up, equal and serving requests.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { StateMachine } from '../../../consensus/store/state-machine.ts';
@@ -45,7 +45,7 @@ export async function converge(healing: Healing): Promise<number | undefined> {
   if (!(await reached(isQuiet, stepWithinMs))) return fails('leases do not end');
   const isTold = (): boolean => healing.watchers.isComplete(zone);
   if (!(await reached(isTold, stepWithinMs))) return fails('watchers are not told of everything');
-  // The leader may be forgetting old revisions still: only who is at the same entry can be compared.
+  // The leader may still be compacting old revisions, so only replicas at the same entry can be compared.
   const isLevel = (): boolean => new Set(appliedBy(healing)).size === 1;
   if (!(await reached(isLevel, stepWithinMs))) return fails('they do not come to the same entry');
   judgeEquality(healing);
@@ -75,7 +75,7 @@ export function isTogether(zone: Zone): boolean {
 
 const oddFloor = (count: number): number => (count % 2 === 0 ? count - 1 : count);
 
-/** Asked again and again, as by an operator: whoever is asked may have nobody to hand over to at that moment. */
+/** Retries, as an operator would, because the leader may have no transfer target at that moment. */
 function handedOver(zone: Zone): () => boolean {
   const { simulation } = zone;
   const before = zone.leader()!.zone!.store.status();
@@ -106,7 +106,7 @@ async function probeAll(
         { compare: [], success: [{ type: 'put', key, value }] },
         { deadlineMs: probeDeadlineMs },
       );
-    // The news that there is room again takes a while.
+    // It takes a while for the zone to learn that there is free space again.
     let written = await put();
     while (!written.ok && written.error.code === 'overloaded') {
       await new Promise((resume) => zone.simulation.schedule(askAgainMs, () => resume(undefined)));
@@ -150,7 +150,7 @@ function judgeEquality({ zone, judge, state, machines }: Healing): void {
   }
 }
 
-/** Who is where: what a failure to come together needs. */
+/** Describes each replica's state, for the message when the zone fails to converge. */
 export function portrait(zone: Zone): string {
   return [...zone.machines.keys()]
     .map((name) => {

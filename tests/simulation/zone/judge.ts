@@ -1,4 +1,4 @@
-// What can be found wrong in a run of a zone.
+// The kinds of violation that a zone simulation can report.
 
 import type * as judging from '../verdict.ts';
 

@@ -24,7 +24,7 @@ interface Held {
 export interface LeaseHolders {
   readonly start: (zone: Zone, storeOf: (member: Member) => Store) => void;
   readonly stop: () => void;
-  /** The log's word on a lease. */
+  /** Receives what the Raft log applied, to follow the leases. */
   readonly applied: (applied: Applied) => void;
   readonly confirmed: () => number;
 }
@@ -35,7 +35,7 @@ export function createLeaseHolders(judge: Judge, nowMs: () => number): LeaseHold
   let isOver = false;
   let confirmed = 0;
 
-  /** Granted or renewed by a question asked at that time. */
+  /** Records a grant or renewal whose request was sent at `askedAtMs`. */
   const confirm = (id: number, ttlMs: number, askedAtMs: number): void => {
     const untilMs = askedAtMs + ttlMs / fastestClock;
     const lease = held.get(id) ?? { untilMs, isRevoked: false };

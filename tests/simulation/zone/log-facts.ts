@@ -1,4 +1,5 @@
-// What all replicas of a zone have shown of their logs, over all their lives, and whether it fits together (paper, figure 3).
+// Records what all replicas have shown of their logs, across restarts, and checks Raft's safety properties (paper,
+// figure 3).
 
 import { crc32c } from '../../../consensus/log/crc32c.ts';
 import type { RecoveredLog } from '../../../consensus/log/log-storage.ts';
@@ -33,7 +34,7 @@ export interface LogFacts {
   highestCommit: number;
 }
 
-/** What one life of a replica has shown. */
+/** What one run of a replica has shown. */
 export interface LifeOfRaft {
   term: number;
   commit: number;
@@ -64,7 +65,7 @@ export function durableOf(facts: LogFacts, id: ReplicaId): DurableLog {
 const textOf = ({ type, data }: Entry): string =>
   `${type} ${data.length} ${crc32c(data, 0, data.length).toString(16)}`;
 
-/** Judges everything that comes out of Raft before the shell acts on it. */
+/** Checks all output of Raft before the shell acts on it. */
 export function judgeReady(facts: LogFacts, life: LifeOfRaft, raft: Raft, ready: Ready): void {
   const status = raft.status();
   judgeProgress(facts, life, raft, status);
@@ -142,7 +143,10 @@ function judgeQuorum(facts: LogFacts, status: RaftStatus, index: number, term: n
 const halvesOf = (conf: ConfState): (readonly ReplicaId[])[] =>
   isJoint(conf) ? [conf.voters, conf.votersOutgoing] : [conf.voters];
 
-/** What may be said only once the disk has what it promises, and to one candidate a term. */
+/**
+ * Checks that a message is sent only once the state it vouches for is durable, and that a vote goes to one candidate
+ * per term.
+ */
 function judgeMessage(facts: LogFacts, raft: Raft, status: RaftStatus, message: Message): void {
   const { id } = status;
   const durable = durableOf(facts, id);
@@ -165,7 +169,7 @@ function judgeMessage(facts: LogFacts, raft: Raft, status: RaftStatus, message: 
       return judgeLeader(facts, id, message.term);
     case 'append-accepted': {
       const { index, term } = message;
-      // Cut off since, and no longer to be checked, when the log has become shorter.
+      // If the log has been truncated since, the entry can no longer be checked.
       const own = raft.termAt(index);
       if (own !== undefined && term === status.term && !covers(durable, index, own)) {
         facts.judge.say('durability', `${id} acknowledges ${index}@${own}, not on its disk yet`);

@@ -1,4 +1,5 @@
-// The network of a zone: it delays, reorders, loses, repeats and parts, in both directions or in one.
+// The network of a simulated zone: it delays, reorders, loses and duplicates messages, and partitions in one or both
+// directions.
 
 import type { SeededRandom, Simulation } from '../../../runtime/index.ts';
 import { ENVELOPE_LIMIT_BYTES } from '../../../mesh/messages/envelope.ts';
@@ -18,7 +19,7 @@ export interface ZoneNetwork {
   ) => boolean;
   /** Whether what `from` sends reaches `to`. */
   readonly isCut: (from: string, to: string) => boolean;
-  /** Parts these from all others. */
+  /** Partitions this group from all other peers. */
   readonly part: (group: ReadonlySet<string>) => void;
   /** What these send reaches none of the others; what others send still reaches them. */
   readonly silence: (group: ReadonlySet<string>) => void;

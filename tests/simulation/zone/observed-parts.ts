@@ -1,4 +1,4 @@
-// The parts of a replica with somebody looking on: everything it says, stores and applies is judged on its way.
+// Wraps a replica's components so that everything it sends, stores and applies is checked.
 
 import type { SnapshotChunks } from '../../../consensus/log/log-storage.ts';
 import type { ReplicaParts } from '../../../consensus/replica/replica-dependencies.ts';
@@ -13,16 +13,16 @@ import type { StateFacts } from './state-facts.ts';
 export interface Observers {
   readonly log: LogFacts;
   readonly state: StateFacts;
-  /** Replicas of an epoch that is over: what they still say and do until they are fenced is judged no more. */
+  /** Replicas of a past epoch. What they do until they are fenced is no longer checked. */
   readonly bygone: ReadonlySet<ReplicaId>;
-  /** The state machine of each peer's present life. */
+  /** The state machine of each peer's current run. */
   readonly machines: Map<string, StateMachine>;
   /** Snapshots travel in pieces of so many bytes, so that small ones have several. */
   readonly chunkBytes: number;
   readonly raftLimits: Plan['raftLimits'];
 }
 
-/** `base` may be broken on purpose: whoever looks on stands outside of it. */
+/** `base` may contain a planted bug, so the observers wrap it from outside. */
 export function observedParts(
   peer: string,
   base: ReplicaParts,

@@ -1,4 +1,4 @@
-// What a seed makes of a run: how large the zone is, how little it keeps, and what may go wrong.
+// The parameters that a seed gives a run: the zone's size, its retention limits, and the possible faults.
 
 import type { RaftConfig } from '../../../consensus/raft/config.ts';
 import type { Retention } from '../../../consensus/store/compaction.ts';
@@ -40,10 +40,10 @@ export interface Plan {
   readonly pauseMs: readonly [number, number];
   /** Faults strike the leader with this chance, anybody otherwise. */
   readonly leaderShare: number;
-  /** Peers whose disks may lie, none of which is the founder: with their power they lose all. */
+  /** Peers whose disks may lie about syncs, never the first peer. They lose all data on a power loss. */
   readonly liars: readonly string[];
   readonly driftMax: number;
-  /** After the storm all but one are lost for good, and the zone goes on from that one. */
+  /** After the storm all peers but one are lost permanently, and the zone is recovered from that one. */
   readonly isRecovered: boolean;
   readonly clientsPerPeer: number;
   readonly thinkMs: number;
@@ -51,14 +51,14 @@ export interface Plan {
   readonly snapshotFloorBytes: number;
   readonly segmentBytes: number;
   readonly chunkBytes: number;
-  /** What is on its way to one follower at most: the less, the more often a term begins with much to catch up. */
+  /** The in-flight limits per follower. The lower they are, the more often a term begins with much to catch up. */
   readonly raftLimits: Pick<RaftConfig, 'maxAppendBytes' | 'maxInflightMessages'>;
 }
 
 /** Names of peers, and most there can ever be. */
 export const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g'] as const;
 const sizes = [1, 2, 3, 3, 3, 4, 5, 5, 5, 7] as const;
-/** Each kind of fault is part of so many storms. */
+/** Each kind of fault occurs in this share of the storms. */
 const faultShare = 0.45;
 const recoveredShare = 0.15;
 

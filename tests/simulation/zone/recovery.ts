@@ -1,4 +1,4 @@
-// A quorum is lost for good, and a person goes on from one survivor: what that one did not have may be lost, nothing else.
+// Recovery from a permanently lost quorum, from one survivor. Only writes that the survivor did not have may be lost.
 //
 //   one is cut off --the others write on--> all end --recovered--> that one leads --the others come back: fenced--> one zone
 
@@ -70,12 +70,16 @@ export async function recoverZone(
   }
 }
 
-/** Whatever the new epoch begins with was written in the old one, or is its own record: no phantom, nothing changed. */
+/**
+ * Checks that the new epoch starts only with values written in the old epoch and its own record: no phantoms, no
+ * changes.
+ */
 export function judgeRecovered(judge: Judge, before: StateFacts, after: StateFacts): void {
   for (const { key, value, modRevision } of after.beginning()) {
     if (key.startsWith('/skein/')) continue;
     const known = before.at(key, modRevision);
-    // What the survivor had and did not know to be committed may be at a revision that others gave to something else.
+    // An entry that the survivor had but did not know to be committed may be at a revision that others used for another
+    // write.
     if (known?.value === value || key === lostKey) continue;
     judge.say('recovery', `${key} is "${value}" after the recovery, which nobody wrote`);
   }

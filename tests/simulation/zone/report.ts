@@ -1,4 +1,4 @@
-// What a run of a zone was, in words: for people and for failing tests.
+// Formats the report of a zone simulation, for people and for failing tests.
 
 import { formatLines } from '../report.ts';
 import type { ZoneReport } from './scenario.ts';

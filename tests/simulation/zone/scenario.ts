@@ -1,4 +1,4 @@
-// One run of a zone from its seed to its report: found, storm and load, heal, come together, verdict.
+// One zone simulation from seed to report: bootstrap, faults and load, healing, convergence, verdict.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Disk } from '../../../consensus/log/disk.ts';
@@ -51,7 +51,7 @@ export interface ZoneScenarioOptions {
 
 export interface ZoneReport {
   readonly seed: string;
-  /** What alone was allowed to go wrong; undefined when the seed chose. */
+  /** The only faults that were allowed; undefined if the seed chose them. */
   readonly onlyFaults: readonly ZoneFault[] | undefined;
   readonly plan: Plan;
   readonly wrongs: readonly Wrong[];
@@ -69,7 +69,7 @@ export interface ZoneReport {
   readonly lines: readonly LogLine[];
 }
 
-/** One epoch of a zone, and all who look on: after a recovery others begin to. */
+/** One epoch of a zone and its observers. A recovery starts a new epoch with new observers. */
 interface Epoch {
   readonly log: LogFacts;
   readonly state: StateFacts;
@@ -106,7 +106,7 @@ export async function runZone(options: ZoneScenarioOptions): Promise<ZoneReport>
   const storeOf = ({ zone: opened }: { readonly zone: { readonly store: Store } | undefined }) =>
     flaw.store?.(opened!.store, zone) ?? opened!.store;
 
-  /** Load, and a storm meanwhile; then all comes together and is judged. */
+  /** Runs load during a storm, then waits for convergence and runs the checks. */
   const weather = async (name: string, stormMs: number) => {
     const { state, leases, watchers } = epoch;
     watchers.start(zone, storeOf);

@@ -1,4 +1,4 @@
-// What all replicas of a zone have applied: one history, the same at each, every write in it once.
+// Checks what the replicas of a zone applied: the same history at each, with every write in it once.
 
 import type { KeyValue, Revision } from '../../../consensus/index.ts';
 import { crc32c } from '../../../consensus/log/crc32c.ts';
@@ -6,7 +6,7 @@ import type { Applied, StateMachine } from '../../../consensus/store/state-machi
 import type { TrueChange } from '../../consensus/watch-checker.ts';
 import type { Judge } from './judge.ts';
 
-/** The whole state is compared at each such index; what each entry did, at all. */
+/** The whole state is compared at this interval of indexes. The effect of each entry is always compared. */
 const digestEvery = 16;
 /** The zone's own records come and go; all other values are written once. */
 const ownPrefix = '/skein/';
@@ -19,7 +19,7 @@ export interface StateFacts {
   readonly at: (key: string, revision: Revision) => KeyValue | undefined;
   /** At which revision a value that is written once was written. */
   readonly writtenAt: (value: string) => Revision | undefined;
-  /** This value was certainly never written, somebody was told. */
+  /** Records that a client was told that this value was definitely not written. */
   readonly neverWritten: (value: string) => void;
   readonly applied: (peer: string, index: number, applied: Applied, machine: StateMachine) => void;
   /** A replica's state is a snapshot's at `index`, or becomes one. */

@@ -1,4 +1,4 @@
-// A storm over a zone: what goes wrong, when, and for how long, as the seed has it; then all of it is made well.
+// Fault injection for a zone: the seed decides which faults happen, when and for how long. Then all are healed.
 
 import { pick } from '../../../runtime/index.ts';
 import type { SeededRandom } from '../../../runtime/index.ts';
@@ -7,7 +7,7 @@ import { names } from './plan.ts';
 import type { Plan, ZoneFault } from './plan.ts';
 import type { Member, Zone } from './zone.ts';
 
-/** What was begun ends within this. */
+/** The longest duration of a fault. */
 const longestMs = 2_500;
 const calmDiskMs = 2;
 const slowestDiskMs = 400;
@@ -160,7 +160,7 @@ function startLater(weather: Weather, name: string): void {
   });
 }
 
-/** Alone, or with somebody. */
+/** Cuts off the peer, alone or with others. */
 function cut(weather: Weather, fault: 'partition' | 'one-way', name: string, forMs: number): void {
   const { zone, random } = weather;
   const group = new Set([name]);
@@ -187,7 +187,7 @@ function resume({ peer, machine }: Member): void {
   peer.resume();
 }
 
-/** Only once all seats are taken: with fewer voters its liars might be a majority. */
+/** Only once the zone has all its voters: with fewer, the lying disks might be a majority. */
 function lie(weather: Weather, forMs: number): void {
   const { zone, plan, random } = weather;
   const liar = zone.machines.get(pick(random, plan.liars) ?? '');

@@ -1,4 +1,4 @@
-// Watchers that go from replica to replica, resume where they were, and list anew when they came too late.
+// Watchers that move between replicas, resume from their last revision, and relist if it is too old.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { StateMachine } from '../../../consensus/store/state-machine.ts';
@@ -25,9 +25,9 @@ const longestStayMs = 900;
 
 export interface Watchers {
   readonly start: (zone: Zone, storeOf: (member: Member) => Store) => void;
-  /** Nobody moves any more: each goes on where it is, or at a replica that lives. */
+  /** Stops the moves: each watcher stays where it is, or goes to a running replica. */
   readonly settle: () => void;
-  /** All of them watch a replica that lives, and have been told of everything. */
+  /** Whether all watchers are at a running replica and have received every event. */
   readonly isComplete: (zone: Zone) => boolean;
   readonly judgeAll: () => void;
   readonly events: () => number;
@@ -60,7 +60,7 @@ export function createWatchers(
       cancel: () => {},
       mustList: true,
       recorder: createWatchRecorder({
-        // Whoever applies a revision first tells its watchers before anybody else knows of it.
+        // The first replica to apply a revision notifies its watchers before the checker knows of that revision.
         committed: () => Math.max(state.newest(), machineOf(roamer)?.view.revision() ?? 0),
         compacted: () => machineOf(roamer)?.compacted(),
         ended: (reason) => {

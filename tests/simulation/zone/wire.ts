@@ -1,4 +1,4 @@
-// What the wire does to a message: no object is shared between peers, and refs travel as addresses.
+// Simulates serialisation of a message: no object is shared between peers, and refs travel as addresses.
 
 import type { ActorRef, ActorSystem } from '../../../runtime/index.ts';
 
@@ -27,7 +27,7 @@ export function withRefs(value: unknown, system: ActorSystem, from: string): unk
   );
 }
 
-/** Whether a message is Raft's own, which may also come twice; what actors tell each other otherwise comes at most once. */
+/** Whether this is a Raft message, which may be duplicated. Other actor messages are delivered at most once. */
 export const isOfRaft = (message: unknown): boolean =>
   typeof message === 'object' && message !== null && 'type' in message && message.type === 'raft';
 

@@ -1,4 +1,4 @@
-// Zones of whole replicas weather seeded storms, a run is its seed, and the checkers notice what is broken on purpose.
+// Zones of whole replicas survive seeded storms, a seed determines its run, and the checkers find planted bugs.
 
 import { equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../../seeds.ts';
@@ -9,11 +9,11 @@ import { runZone } from './scenario.ts';
 import type { ZoneReport } from './scenario.ts';
 
 const storms = 200;
-/** Any will do, but for small ones: those are kept for seeds that failed and for planted bugs. */
+/** Any large seed will do. Small seeds are reserved for past failures and planted bugs. */
 const usualSeed = 5_161_400;
 /** A planted bug must be found within so many seeds. */
 const searchedSeeds = 1_000;
-// Real time is the machine's: virtual time bounds the run.
+// Real time depends on the machine, so the run is bounded by virtual time.
 
 async function weather(seed: number): Promise<ZoneReport> {
   const report = await runZone({ seed });

@@ -1,4 +1,4 @@
-// A zone of whole replicas, production code, each with its disk, its clock and its lives, over one network.
+// A simulated zone of whole replicas (production code) on one network, each with its own disk and clock.
 //
 //   start -> opening -> open --exit, power, failure--> down --start--> ...
 //                          '--leave--> left for good; a peer of that name joins anew with an empty disk
@@ -19,7 +19,7 @@ import type { ZoneNetwork } from './network.ts';
 import type { Plan } from './plan.ts';
 import { withRefs } from './wire.ts';
 
-/** What others call dead is dead this much faster than in the world: storms are short. */
+/** Failure detection is this many times faster than in production, because storms are short. */
 const deathHaste = 8;
 const calmLatencyMs = 2;
 /** A process that failed is started again. */
@@ -33,7 +33,7 @@ export interface Machine {
   disk: SimulatedDisk;
   /** Its disk has lied: whatever it acknowledged may be gone when its power fails. */
   isTainted: boolean;
-  /** It asked to be let go, and asks again in each life until it is. */
+  /** The peer asked to be removed, and asks again after each restart until it is. */
   isLeaving: boolean;
   isFounder: boolean;
   downSinceMs: number | undefined;
@@ -73,7 +73,7 @@ export interface Zone {
   readonly ended: (name: string, how: 'exit' | 'power') => void;
   /** Called with each member that has opened its log. */
   readonly onOpen: (opened: (member: Member) => void) => void;
-  /** Asks to leave; once let go it is gone, and its name is free. */
+  /** Asks to leave. Once removed, the peer is gone and its name is free. */
   readonly leave: (name: string) => void;
   readonly leader: () => Member | undefined;
   readonly lines: () => readonly LogLine[];
@@ -147,7 +147,7 @@ export function createZoneOf(options: ZoneOptions): Zone {
   const failed = (member: Member, where: string, error: Error): void => {
     if (members.get(member.name) !== member) return;
     log.warn('its replica stopped', { peer: member.name, where, error: error.message });
-    // Without room a blank log cannot begin; one that is there goes on.
+    // An empty log cannot be created on a full disk, but an existing log keeps working.
     const isFull = where === openingWords && isDiskFull(error);
     if (!isFull && !isAskedFor(error)) {
       judge.say('failures', `${member.name} ${where}: ${error.stack}`);
@@ -241,7 +241,7 @@ export function createZoneOf(options: ZoneOptions): Zone {
     member.machine.isLeaving = true;
     void member.zone.leave().then((left) => {
       if (members.get(name) !== member) return;
-      // Stopped before it had heard: it may be out already, and asks again in its next life.
+      // The peer stopped before the response came. It may already be removed, and asks again after its restart.
       if (!left.ok && left.error.code !== 'forbidden') return;
       member.machine.isLeaving = false;
       if (!left.ok) return;
@@ -277,7 +277,7 @@ function leaderOf(members: Iterable<Member>): Member | undefined {
   return best;
 }
 
-/** A storm made a write or a sync fail, or the zone goes on without this replica: to stop is right. */
+/** Whether the exit is expected: the storm failed a write or a sync, or the zone continues without this replica. */
 const isAskedFor = (error: unknown): boolean =>
   error instanceof Error &&
   (error.message.includes('simulated failure') ||

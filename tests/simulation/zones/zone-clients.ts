@@ -1,4 +1,4 @@
-// People who work in a shared namespace, at any peer of any zone: they make notes that nobody deletes, and scale.
+// Users of a shared namespace, at any peer of any zone: they create notes that are never deleted, and scale workloads.
 
 import type { Random } from '../../../runtime/index.ts';
 import { pick } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// What must hold among zones, looked at during a run and at its end.
+// Cross-zone invariants, checked during a run and at its end.
 
 import { charterKey } from '../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../actors/objects/federation/charter.ts';
@@ -13,7 +13,10 @@ const FOLLOWED = ['ConfigMap', 'Deployment', 'Service'] as const satisfies reado
 
 const viewOf = (cluster: Cluster) => cluster.up()[0]!.life.peer.objects.view;
 
-/** One charter a version, and no copy of a living object is ever deleted: nobody deletes any in these runs. */
+/**
+ * Checks that each version has one charter, and that no mirror of a live object is deleted. These runs delete no
+ * objects.
+ */
 export function watchZones(zones: TiedZones, judge: Judge<ZoneCheck>): void {
   const charters = new Map<string, string>();
   for (const [zone, cluster] of zones.zones) {

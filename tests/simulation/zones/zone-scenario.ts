@@ -1,4 +1,4 @@
-// One seed, one run of several zones: they are tied, share a namespace, weather a storm, heal, and are judged.
+// One seeded run of several zones: they federate, share a namespace, go through a storm, heal, and are checked.
 
 import type { LogLine } from '../../../runtime/index.ts';
 import { call } from '../api-client.ts';
@@ -85,7 +85,7 @@ export async function runZones(options: ZonesOptions): Promise<ZonesRun> {
     path: '/apis/skein.dev/v1/namespaces/shop/placements',
     body: { metadata: { name: 'placement' }, spec: { prefer: 'even' } },
   });
-  // As `skein spread` does: people of other zones may work here.
+  // As `skein spread` does: allows users of other zones to work here.
   await must(zones, {
     method: 'POST',
     path: '/apis/rbac.authorization.k8s.io/v1/namespaces/shop/rolebindings',

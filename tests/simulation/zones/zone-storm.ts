@@ -1,4 +1,4 @@
-// What goes wrong between zones: links that break alone, together, one way and for long, and zones that lose their power.
+// Cross-zone faults: links that fail singly, together, in one direction or for a long time, and zones that lose power.
 
 import type { Random } from '../../../runtime/index.ts';
 import { pick } from '../../../runtime/index.ts';
@@ -8,7 +8,7 @@ const zoneFaults = ['link', 'one-way', 'island', 'blackout', 'crash'] as const;
 
 const PAUSE_MS = [5_000, 40_000] as const;
 const SHORT_MS = [2_000, 30_000] as const;
-/** Long enough for others to stand in, and for homes to move. */
+/** Long enough for failover, and for namespaces to get a new home zone. */
 const LONG_MS = [60_000, 180_000] as const;
 
 export interface ZoneStorm {

@@ -1,4 +1,4 @@
-// Whole zones weather seeded storms: `npm run simulate -- --zones 3 --seed N` runs any other.
+// Whole zones survive seeded storms. `npm run simulate -- --zones 3 --seed N` runs any other seed.
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { runZones } from './zone-scenario.ts';

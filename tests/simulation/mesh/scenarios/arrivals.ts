@@ -1,4 +1,4 @@
-// Peers come: all at once, one more, all again.
+// Scenarios in which peers start: all at once, one more, or all restarting.
 
 import type { Stage, Times } from '../stage.ts';
 import type { MeshScenario } from './scenario.ts';
@@ -8,7 +8,7 @@ const FORMING_MS = 60_000;
 /** A whole site starts within this time. */
 const SPREAD_MS = 100;
 
-/** The world before anything happens: the first peer, and all others at once, which know nobody else. */
+/** Forms the mesh: the first peer starts, then all others at once, knowing only the first. */
 export async function form(stage: Stage): Promise<Times> {
   const { world, chance, size } = stage;
   world.beliefs.pardon(true);

@@ -1,4 +1,4 @@
-// What peers say of themselves: how soon all know it, and what it costs.
+// Scenarios for the facts that peers publish about themselves: how fast they spread, and at what cost.
 
 import { encodeGossip } from '../../../../mesh/gossip-message.ts';
 import type { MeshScenario } from './scenario.ts';
@@ -24,14 +24,15 @@ const NOISE_MS = { before: 5_000, after: 5_000 };
 export const noisyOrigin: MeshScenario = {
   name: 'noisy-origin',
   what: 'one publishes 100 hints a second about itself, and another changes a label: known to the others',
-  // As if nobody made noise: by a hint. By exchanges alone it takes a LAN 80 to 420 ms, a WAN 0.9 to 1.1 s.
+  // The same goal as without noise, which needs a hint. Exchanges alone take 80 to 420 ms on a LAN and 0.9 to 1.1 s on
+  // a WAN.
   goalMs: { lan: 50, wan: 800 },
   play: async (stage) => {
     const { world } = stage;
     const noisy = stage.anyone();
     const { index } = stage.anyone(noisy.index);
     const { incarnation } = noisy.mesh.member(noisy.peer)!;
-    // Versions that nobody has, and that cannot be had of anybody either.
+    // Announces versions that no peer has or can fetch.
     const makeNoise = (version: number): void => {
       const newest = { peer: noisy.peer, incarnation, version: 1_000_000 + version };
       world.publish(noisy.index, encodeGossip({ type: 'facts', newest }));

@@ -1,5 +1,5 @@
-// A member that lies, as loudly as it can, about all others: what others sign, nobody can say for them, and
-// nobody is held for dead who can still contradict.
+// A malicious member floods the mesh with lies about all others. It cannot forge signed statements, and no peer that
+// can still refute is declared dead.
 
 import { encodeGossip } from '../../../../mesh/gossip-message.ts';
 import type { MemberUpdate } from '../../../../mesh/membership/member-claim.ts';
@@ -13,7 +13,7 @@ const LIES_MS = 20_000;
 const LIE_EVERY_MS = 500;
 const SIGNATURE_BYTES = 64;
 
-/** One of each kind, about somebody who is well. */
+/** One lie of each kind, about a healthy peer. */
 function liesAbout(stage: Stage, liar: number): readonly Uint8Array[] {
   const { world, chance } = stage;
   const { peer, index } = stage.anyone(liar);
@@ -63,7 +63,7 @@ export const liar: MeshScenario = {
     }
     const times = await stage.reach(world.beliefs.agreement, 10_000);
     await returns(stage, index);
-    // Whoever had to contradict is given longer for so long: the next scenario should not see it.
+    // A peer that had to refute gets longer timeouts for this long, which must not affect the next scenario.
     await stage.pass(REFUTATIONS_MEMORY_MS);
     return times;
   },

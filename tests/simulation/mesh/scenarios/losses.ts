@@ -5,13 +5,13 @@ import type { Stage, Times } from '../stage.ts';
 import type { Node } from '../world.ts';
 import type { MeshScenario } from './scenario.ts';
 
-/** Deaths that nobody hears of after this long are not heard of at all. */
+/** A death that is not detected within this time counts as never detected. */
 const PATIENCE_MS = 30_000;
 
 /** How long a peer stays frozen or cut off. */
 const AWAY_MS = 20_000;
 
-/** A peer comes back and is believed in by all after this long at most. */
+/** All peers see a returning peer as alive within this time. */
 const RETURN_MS = 20_000;
 
 /** All links are back after this long: twice the longest wait between two dials. */
@@ -34,7 +34,7 @@ function linkedShare({ world, everyone }: Stage): number {
   return linked.length / here.length;
 }
 
-/** Until everybody believes in everybody again, the one that was away included. */
+/** Waits until every peer sees every other as alive again, including the one that was away. */
 export async function returns(stage: Stage, index: number): Promise<void> {
   const { beliefs, judge } = stage.world;
   beliefs.pardon(true);

@@ -1,4 +1,4 @@
-// Many go silent at once: partitions that heal, and peers that come and go.
+// Scenarios in which many peers become unreachable at once: partitions that heal, and flapping peers.
 
 import { shuffled } from '../../../../runtime/index.ts';
 import type { Stage } from '../stage.ts';
@@ -30,7 +30,7 @@ const parted = (name: string, what: string, share: number): MeshScenario => ({
   },
 });
 
-/** Whoever lost most of the others must know that it may be itself that is cut off. */
+/** A peer that lost most of the others must recognise that it may be the one that is partitioned. */
 function judgeOutlook({ world }: Stage, few: ReadonlySet<number>): void {
   for (const index of few) {
     const { state, alive, silent } = world.node(index).mesh.outlook();

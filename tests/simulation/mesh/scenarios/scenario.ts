@@ -1,4 +1,4 @@
-// What a scenario of a mesh world is.
+// The interface of a mesh scenario.
 
 import type { Stage, Times } from '../stage.ts';
 
@@ -6,12 +6,12 @@ export interface MeshScenario {
   readonly name: string;
   /** What happens, in a few words. */
   readonly what: string;
-  /** Measured and judged from here on; the world is formed, and is whole again afterwards. */
+  /** The measured and checked part. The mesh is formed before it, and must be whole again after it. */
   readonly play: (stage: Stage) => Promise<Times>;
-  /** Its goal for 99 of 100, on a LAN and over a WAN. */
+  /** The goal for 99 % of the peers, on a LAN and over a WAN. */
   readonly goalMs?: { readonly lan: number; readonly wan: number };
-  /** Peers that are well may be held for dead: the goal says nothing against it. */
+  /** Healthy peers may be declared dead without failing the scenario. */
   readonly mayWrong?: true;
-  /** Hours and storms: left out of what is quick, and of large worlds. */
+  /** A long scenario, left out of quick runs and large meshes. */
   readonly isLong?: true;
 }

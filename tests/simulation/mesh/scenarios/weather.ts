@@ -1,11 +1,11 @@
-// Nobody is lost, and much goes wrong: nobody may be held for dead.
+// Scenarios with a bad network or slow peers but no lost peer: no peer may be declared dead.
 
 import { shuffled } from '../../../../runtime/index.ts';
 import type { Stage, Times } from '../stage.ts';
 import type { MeshScenario } from './scenario.ts';
 
 const MINUTE_MS = 60_000;
-/** What goes wrong at all in such weather went wrong every few minutes. */
+/** Long enough, because failures under these conditions show up every few minutes. */
 const LONG_MS = 20 * MINUTE_MS;
 
 const nothingToSpread: Times = { to99Ms: undefined, to100Ms: undefined };
@@ -88,7 +88,7 @@ const lossy = (percent: number): MeshScenario =>
 
 export const loss1 = lossy(1);
 export const loss5 = lossy(5);
-/** Measured, without a goal: every fourth packet lost is no network any more. */
+/** Measured without a goal: a network with 25 % packet loss is unusable. */
 export const loss25: MeshScenario = { ...lossy(25), mayWrong: true };
 
 export const slowPeers = calm(

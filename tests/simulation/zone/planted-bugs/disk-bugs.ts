@@ -1,4 +1,4 @@
-// A log that keeps less than it says, each by one step that is easy to leave out.
+// Planted bugs in which the log persists less than it reports, each by omitting one easily forgotten step.
 
 import type { Disk, DiskFile } from '../../../../consensus/log/disk.ts';
 import type { LogStorage, RecoveredLog } from '../../../../consensus/log/log-storage.ts';
@@ -97,7 +97,7 @@ export const diskBugs: readonly PlantedBug[] = [
     firstSeed: 75,
     flaw: {
       disk: (disk) => {
-        // In a log that was there the first write that is not all zeros settles the last one of the process before.
+        // In an existing log, the first write that is not all zeros settles the previous process's last write.
         let isOpening = true;
         let isNext = false;
         const list: Disk['list'] = async (directory) => {

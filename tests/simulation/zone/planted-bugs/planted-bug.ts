@@ -1,4 +1,4 @@
-// A mistake made on purpose, and from which seed on the search for a run that shows it begins.
+// A planted bug, and the seed at which the search for a run that exposes it begins.
 
 import type { Flaw } from '../scenario.ts';
 

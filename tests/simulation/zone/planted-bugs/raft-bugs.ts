@@ -1,4 +1,4 @@
-// Broken rules of Raft: each is a sentence of the paper that somebody did not read.
+// Planted Raft bugs: each violates one rule of the paper.
 
 import { raftRules } from '../../../../consensus/raft/rules.ts';
 import type { Rules } from '../../../../consensus/raft/rules.ts';

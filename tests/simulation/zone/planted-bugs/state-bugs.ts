@@ -1,4 +1,4 @@
-// A state machine that forgets, repeats or keeps something from those who watch it.
+// Planted state machine bugs: it forgets or repeats something, or hides it from watchers.
 
 import { Packr } from 'msgpackr';
 import { decodeCommand, encodeCommand } from '../../../../consensus/store/command.ts';

@@ -1,12 +1,12 @@
-// A store that breaks its promise to its clients, whatever its replica does.
+// Planted store bugs: the store breaks its guarantees to clients, whatever its replica does.
 
 import type { TransactionResult } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** As long as a hasty client waits before it asks again as if it had never asked. */
+/** How long an impatient client waits before it resends a request as a new one. */
 const hastyMs = 25;
-/** About a round trip: a leader that has the write, but nobody else. */
+/** About one round trip: the leader has the write, but no other replica does. */
 const hopMs = 3;
 const longestLeaseMs = 1_500;
 
