@@ -13,7 +13,7 @@ export interface CommandResult {
 interface ShellOptions {
   readonly cwd?: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** The words before `sh` that run it elsewhere, such as in another namespace. */
+  /** The command prefix before `sh` that runs it elsewhere, such as in another namespace. */
   readonly inside?: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-// A network without a way out, with test machines, the user's laptop, and local servers for packages, images and ACME.
+// An isolated network with test machines, the user's laptop, and local servers for packages, images and ACME.
 //
 //   192.0.2.11, .12, …   the machines
 //   192.0.2.254          the laptop, which also runs the servers and forwards nothing

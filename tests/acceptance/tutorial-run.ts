@@ -8,7 +8,7 @@ import { ACME_DIRECTORY } from './site.ts';
 import type { Site } from './site.ts';
 import { compareOutput, stepsOf } from './tutorial-page.ts';
 
-/** Commands that only look. A user repeats them until they show what the page shows. */
+/** Read-only commands. A user repeats them until they show what the page shows. */
 const READ_ONLY = /^curl |^skein (get|why|logs) |^skein (zones|upgrade|doctor)$|'select /;
 
 export const readTutorial = (name: string): string =>

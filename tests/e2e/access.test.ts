@@ -1,4 +1,5 @@
-// Who may what, at real peers: an account made at one and bound there is itself at the other, and dies everywhere.
+// Authentication and RBAC at real peers: a ServiceAccount created and bound at one peer works at the other, and its
+// deletion takes effect everywhere.
 
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
@@ -13,7 +14,7 @@ interface Reply {
   readonly text: string;
 }
 
-/** A request with nothing but a token; the peer's certificate is another test's matter. */
+/** A request with only a token. Another test checks the peer's certificate. */
 function ask(api: string, path: string, token = '', method = 'GET'): Promise<Reply> {
   return new Promise((resolve, reject) => {
     const headers = token === '' ? {} : { authorization: `Bearer ${token}` };

@@ -1,4 +1,5 @@
-// The limits of the API that take longer to reach, on a real peer with a heap of 256 MB: users' kinds, many large writes, watches.
+// The API limits that take longer to reach, on a real peer with a heap of 256 MB: custom kinds, many large writes,
+// watches.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// A cluster loses all its disks, and begins again from a backup on new machines.
+// A cluster loses all its disks, and is restored from a backup on new machines.
 
 import assert from 'node:assert/strict';
 import {
@@ -21,7 +21,7 @@ import type { SmallZone } from './small-zone.ts';
 const OLD = ['ada', 'bob', 'cyd'] as const;
 const PASSPHRASE = 'a passphrase for tests';
 
-/** A pod that nobody would make again, and one with a claim that must never run twice. */
+/** A pod that no controller would recreate, and a pod with a claim that must never run twice. */
 const OTHERS = `
 apiVersion: v1
 kind: Pod
@@ -139,7 +139,7 @@ describe('a backup', function () {
 
   it('founds the cluster again after all disks were lost, on other addresses', async () => {
     writeFileSync(kubeconfig, readFileSync(join(zone.directoryOf('ada'), 'kubeconfig')));
-    // With their pods, which would outlive them here as they could not on a lost machine.
+    // Their pods are stopped too: here they would outlive the peers, unlike on a lost machine.
     await Promise.all(OLD.map((name) => zone.stop(name)));
     for (const name of OLD) rmSync(zone.directoryOf(name), { recursive: true });
     await zone.start('new', restore('--yes'));
@@ -149,7 +149,7 @@ describe('a backup', function () {
     const nodes = await old('get', 'nodes', '-o', 'name');
     assert.equal(nodes.out, 'node/new\n', nodes.err);
     assert.equal((await old(...readSecret)).out.trim(), CODE, 'Secrets open on the new machine');
-    // A busy machine may have its complaints for a while.
+    // On a busy machine the doctor may report problems for a while.
     await insist(() => old('doctor'));
   });
 
@@ -237,7 +237,7 @@ spec:
     assert.deepEqual([statSync(back).uid, statSync(back).mode], [uid, mode]);
     const pods = await run(['get', 'pods', '-o', 'name']);
     assert.equal(pods.out, '');
-    // What the backup does not have stays, and belongs to whom it did.
+    // Files that are not in the backup stay, and keep their owner.
     const other = join(await pathOfData(), 'other');
     writeFileSync(other, '');
     const owner = statSync(other).uid;

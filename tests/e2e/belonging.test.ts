@@ -1,4 +1,4 @@
-// Who belongs and who does not any more, as real processes: peers that are removed, tokens that are taken back.
+// Membership with real processes: removing peers and revoking tokens.
 
 import assert from 'node:assert/strict';
 import { EXAMPLE, nodeOf, threeReady, untilPods } from './cluster.ts';

@@ -18,7 +18,7 @@ import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
 
 export const EXAMPLE = resolve('examples/hello.yaml');
-/** Of questions while something is awaited. */
+/** The polling interval. */
 const PACE_MS = 25;
 
 export type PeerName = (typeof PEER_NAMES)[number];
@@ -121,7 +121,7 @@ export async function startCluster(): Promise<Cluster> {
   };
 }
 
-/** Who leads, as the peer with this status knows it; waits until somebody does. */
+/** The leader according to the peer with this status. Waits until there is one. */
 export async function untilLed(
   status: () => Promise<Pick<PeerStatus['status'], 'leader'>>,
 ): Promise<string> {
@@ -143,7 +143,7 @@ export async function followerOf(cluster: Cluster): Promise<PeerName> {
 
 export const PODS_PATH = '/api/v1/namespaces/default/pods';
 
-/** Follows pods through `client` until `isDone` says so of all of them. Resolves with them. */
+/** Watches pods through `client` until `isDone` holds for the list, and resolves with that list. */
 export async function untilPods(
   client: Client,
   isDone: (pods: readonly ApiObject[]) => boolean,
@@ -175,7 +175,7 @@ export const isReady = ({ status, metadata }: ApiObject): boolean =>
 
 export const nodeOf = (pod: ApiObject): string => String(pod.spec?.['nodeName']);
 
-/** Exactly the example's three, ready, on any peer but those. */
+/** Whether exactly the example's three pods are ready, none of them on the given peers. */
 export const threeReady =
   (without: readonly string[] = []) =>
   (pods: readonly ApiObject[]): boolean =>

@@ -1,4 +1,4 @@
-// Peers that are drained and peers that leave, as real processes: leadership, votes and data move first.
+// Draining and leaving with real processes: leadership, votes and data move first.
 
 import assert from 'node:assert/strict';
 import { EXAMPLE, nodeOf, threeReady, untilPods } from './cluster.ts';
@@ -15,7 +15,7 @@ describe('peers that are drained or leave', function () {
   });
   after(() => zone.end());
 
-  /** Until these are the members, and so many of them vote. */
+  /** Waits until these are the members, and `votes` of them are voters. */
   const members = (asked: string, all: readonly string[], votes: number) =>
     eventually(
       () => zone.status(asked),
@@ -26,7 +26,7 @@ describe('peers that are drained or leave', function () {
   const left: string[] = [];
   const living = (): string[] => names.filter((name) => !left.includes(name));
   const leave = async (name: string): Promise<void> => {
-    // What it has done counts when it is asked again.
+    // A repeated `leave` continues from the progress of the earlier one.
     const answer = await insist(() => zone.skein(name, ['leave']));
     assert.equal(answer.out, `${name} left\n`);
     assert.equal((await zone.exited(name)).code, 0);

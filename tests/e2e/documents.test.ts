@@ -1,4 +1,4 @@
-// What README.md tells people to type does what it should, and every manifest of the documents can be applied.
+// Checks that the commands in README.md work, and that every manifest in the documentation can be applied.
 
 import assert from 'node:assert/strict';
 import { clientsOrSkip } from '../clients/clients.ts';
@@ -8,15 +8,15 @@ import { EXAMPLE, PODS_PATH, run, skein, startCluster, threeReady, untilPods } f
 import type { Cluster, PeerName, Ran } from './cluster.ts';
 import { eventually, insist } from './small-zone.ts';
 
-/** Those that take a peer away, or answer by how the machine is, have tests of their own. */
+/** Commands that remove a peer, or whose output depends on the machine, have their own tests. */
 const OF_THEIR_OWN = ['leave', 'peers remove', 'doctor'];
 
-/** Names the document if it does not. */
+/** Expects the command to succeed, and names the document if it does not. */
 const works = (at: string, command: () => Promise<Ran>): Promise<Ran> =>
   insist(command).catch((error: unknown) => assert.fail(`${at}\n${String(error)}`));
 
 describe('the documents', function () {
-  // Each line and each manifest is a program of its own.
+  // Each command and each manifest starts a process.
   this.timeout(15 * 60_000);
   let cluster: Cluster;
 
@@ -30,7 +30,7 @@ describe('the documents', function () {
   });
   after(() => cluster.end());
 
-  /** Words in capitals stand for what a reader has. */
+  /** Fills in the placeholders, which are written in capitals. */
   async function filled({ words }: CommandLine): Promise<readonly string[]> {
     const pods = await untilPods(cluster.at('peer-1'), (all) => all.length > 0);
     const meant = new Map([['POD', pods[0]!.metadata!.name!]]);

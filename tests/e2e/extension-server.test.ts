@@ -1,4 +1,5 @@
-// An API server of a user as a pod: installed by three objects, and asked by kubectl at another peer than its own.
+// An extension API server runs as a pod, is installed with three objects, and is queried by kubectl through another
+// peer.
 
 import assert from 'node:assert/strict';
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';
@@ -7,7 +8,7 @@ import { createAuthority } from '../actors/api/certificates.ts';
 import { createSmallZone, eventually } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 
-/** Serves one kind, and tells who asked by which certificate. */
+/** Serves one kind, and reports the requesting user and the client certificate. */
 const SERVER = `
 const { createServer } = require('node:https');
 const { KEY: key, CERT: cert, CA: ca, SKEIN_POD_IP, SKEIN_PORT_HTTPS } = process.env;

@@ -1,4 +1,4 @@
-// `npm start`: it comes up, a dead peer is told and brought back, and nothing is left behind.
+// The demo cluster of `npm start`: it comes up, a dead peer is reported and restarted, and nothing is left behind.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { startSkein } from './spoken-program.ts';
 const startFlight = (directory: string, words: readonly string[]): Spoken =>
   startSkein(directory, ['first-flight', ...words]);
 
-/** What a process of this machine is known by: arguments, environment, open files. '' when it is gone. */
+/** The arguments, environment and open files of a process, to identify it by. '' if it has exited. */
 function marksOf(pid: string): string {
   const home = `/proc/${pid}`;
   try {
@@ -33,7 +33,7 @@ function marksOf(pid: string): string {
   }
 }
 
-/** Processes that have one of the marks: peers and keepers the directory, pods their address. */
+/** Processes that match one of the marks: the directory for peers and keepers, the address for pods. */
 function processesWith(...marks: readonly string[]): readonly string[] {
   if (process.platform !== 'linux') return [];
   return readdirSync('/proc')
@@ -44,7 +44,7 @@ function processesWith(...marks: readonly string[]): readonly string[] {
     });
 }
 
-/** A keeper says that its pod has ended, and then ends itself. */
+/** A keeper reports that its pod has ended before it exits itself. */
 const untilNoneHas = (...marks: readonly string[]): Promise<unknown> =>
   eventually(
     () => Promise.resolve(processesWith(...marks)),
@@ -143,7 +143,10 @@ describe('npm start', function () {
   });
 });
 
-/** Peers whose starter was killed end by themselves; until then their ports are taken, and then their directories, which is said. */
+/**
+ * Peers whose parent was killed exit by themselves. Until then a new start reports that their ports, and then their
+ * directories, are in use.
+ */
 async function startWhenFree(directory: string): Promise<Spoken> {
   for (;;) {
     const flight = startFlight(directory, []);

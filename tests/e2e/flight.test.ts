@@ -1,4 +1,4 @@
-// What three peers on one machine must show, against real processes: kill them, stop them, start them again.
+// The three-peer demo cluster with real processes, which are killed, stopped and restarted.
 
 import assert from 'node:assert/strict';
 import { answersOf, frontOf } from '../../cli/demo/service-check.ts';
@@ -29,7 +29,7 @@ interface ListedPeer {
   readonly status: { readonly state: string };
 }
 
-/** Words of the API itself, not of a client that has waited long enough. */
+/** An error from the API itself, not a client timeout. */
 const isRefusal = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status !== undefined && error.message.length >= 20;
 
@@ -77,7 +77,7 @@ describe('three peers on one machine', function () {
     assert.equal(shown[0]!.out.trim().split('\n').length, 3);
   });
 
-  /** Kills one peer: at another, writes and replicas are soon well again, and the service is well all the while. */
+  /** Kills one peer. At another peer, writes and replicas soon recover, and the Service keeps answering throughout. */
   const survive = async (victim: PeerName): Promise<void> => {
     await allWell();
     const [asked] = others(victim);
@@ -88,14 +88,14 @@ describe('three peers on one machine', function () {
       () => client.json<ListedPeer>({ path: `/apis/skein.dev/v1/peers/${victim}` }),
       ({ status }) => status.state !== 'alive',
     );
-    // From the moment on that its death is known.
+    // Starts once the peer's death is known.
     const requests = pressSteadily([front.address]);
     await untilWritten(() => client);
     await untilPods(client, threeReady([victim]));
     assert.deepEqual((await requests.stop()).failures, []);
   };
 
-  /** Starts the dead peers; afterwards each pod of the API is one process, and there are three. */
+  /** Restarts the dead peers. Afterwards there are three pods, each with exactly one process. */
   const comeBack = async (): Promise<void> => {
     const names = cluster.flock.dead();
     await cluster.flock.restartDead();

@@ -1,4 +1,4 @@
-// Images go from machine to machine: over the zone's line once, and to machines whose registry is away.
+// Peer-to-peer image distribution: the zone downloads an image once, and machines get it while the registry is down.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -22,7 +22,7 @@ const REGISTRY = 'registry.test';
 /** `reader` with the password `secret`. */
 const USERS = 'reader:$2b$04$IAgEkofDa98P/WeVfx3UKux720qao0eRvRkjJ8dNNWOlfYvLK2BWO\n';
 
-/** On the machine with this name, with an image of that registry. */
+/** A pod on the named node, with an image from that registry. */
 const pod = (name: string, node: string, image: string, more = ''): string => `
 apiVersion: v1
 kind: Pod

@@ -103,7 +103,7 @@ describe('an Ingress', function () {
   });
   after(() => zone?.end());
 
-  /** Status, then text or where else to look. The certificate is checked. */
+  /** Returns the status, followed by the body or the redirect location. The certificate is verified. */
   const ask = (name: string, port: 80 | 443 = 443, asked = HOST): Promise<string> =>
     askAt(zone.machineOf(name).address, port, asked);
   const askAt = async (address: string, port: 80 | 443, asked: string): Promise<string> => {

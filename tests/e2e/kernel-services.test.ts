@@ -1,4 +1,4 @@
-// Services by the kernel's rules, with real traffic: from pods, from machines, and while the peer is gone.
+// Services through nftables rules, with real traffic: from pods, from machines, and while the peer is down.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ import { eventually } from './small-zone.ts';
 
 const run = promisify(execFile);
 
-/** Says over TCP and UDP who it is, and who asks. */
+/** Answers over TCP and UDP with its own name and the client's address. */
 const ECHO = `
 const { hostname } = require('os');
 const say = (from) => hostname() + ' ' + from.replace('::ffff:', '');
@@ -22,7 +22,7 @@ udp.on('message', (_, from) => udp.send(say(from.address), from.port, from.addre
 udp.bind(8080);
 process.on('SIGTERM', () => process.exit());`;
 
-/** Asks once: `PROTOCOL HOST PORT`. Over UDP it repeats the question, from the same socket. */
+/** Sends one request: `PROTOCOL HOST PORT`. Over UDP it resends the request from the same socket. */
 const ASK = `
 const [protocol, host, port] = process.argv.slice(1);
 const end = (text) => { console.log(text); process.exit(); };
@@ -159,7 +159,7 @@ describe('Services in the kernel', function () {
     for (let i = 0; i < 4; i++) answers.add(await fromPod(first!, 'tcp', address(51), '80'));
     assert.equal(answers.size, 1);
     const [answer = ''] = answers;
-    // A pod that reaches itself sees the machine, or its answers would not pass by there.
+    // Hairpin traffic appears to come from the machine; otherwise the replies would bypass the machine.
     if (answer.startsWith(second!.metadata!.name!)) assert.ok(answer.endsWith(` ${podIP}`), answer);
     const { out } = await zone.skein('peer-1', ['get', 'service', 'far', '-o', 'json']);
     const { nodePort } = (JSON.parse(out) as { spec: { ports: { nodePort: number }[] } }).spec
@@ -172,11 +172,11 @@ describe('Services in the kernel', function () {
       () => from('peer-1', 'tcp', two, String(nodePort)),
       new RegExp(`^far-.* ${one}$`),
     );
-    // Only pods of that machine answer those who come from outside.
+    // External clients are served only by pods on the machine that they connect to.
     assert.equal(await from('peer-2', 'tcp', one, String(nodePort)), 'ECONNREFUSED');
     await untilSaid(() => from('peer-1', 'tcp', one, String(nodePort)), /^far-/);
     await untilSaid(() => from('peer-1', 'tcp', two, '9090'), /^far-/);
-    // Those who are inside already are not bound by that.
+    // That restriction does not apply to clients inside the cluster.
     await untilSaid(() => fromPod(first!, 'tcp', '198.51.100.7', '80'), /^far-/);
   });
 
@@ -185,7 +185,7 @@ describe('Services in the kernel', function () {
       ['peer-1', /^near-/],
       ['peer-2', /^far-/],
     ] as const) {
-      // By chance, all would come from there once in a hundred times.
+      // With random choice, all responses would come from there only once in a hundred times.
       const ask = async (): Promise<readonly string[]> => {
         const answers: string[] = [];
         while (answers.length < 12 && answers.every((one) => own.test(one))) {
@@ -218,7 +218,7 @@ describe('Services in the kernel', function () {
     }
     assert.equal((await zone.skein('peer-2', ['get', 'nodes'])).code, 0);
     const { address: machine } = zone.machineOf('peer-2');
-    // It waits for a question, as the API does, and says nothing like a pod.
+    // The port waits for a request, as the API does, and does not greet like one of the pods.
     assert.doesNotMatch(await from('peer-1', 'tcp', machine, '6443'), /^far-/);
   });
 

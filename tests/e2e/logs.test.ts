@@ -23,7 +23,7 @@ spec:
           args: ['trap "echo last words; exit" TERM; echo first words; while :; do sleep 0.1; done']
 `;
 
-/** It stays where a busy peer is taken for dead: nobody would make it again. */
+/** The pod stays if its busy peer is declared dead, because no controller would recreate it. */
 const COUNTING = `
 apiVersion: v1
 kind: Pod
@@ -41,7 +41,7 @@ spec:
 describe('logs of pods that are gone', () => {
   const zone = createSmallZone();
   before(async () => {
-    // On a busy machine, patience keeps peers from taking each other for dead.
+    // On a busy machine, the longer timeouts keep peers from declaring each other dead.
     for (const name of ['one', 'two']) await zone.start(name, ['--network=wan']);
   });
   after(() => zone.end());
@@ -62,7 +62,7 @@ describe('logs of pods that are gone', () => {
     await zone.kill('two');
     await zone.start('two', ['--network=wan']);
     const found = await until(search, (out) => out.includes('last words'));
-    // The shell may add what it thinks of the signal.
+    // The shell may add a message about the signal.
     const words = (out: string): readonly string[] =>
       out.split('\n').filter((line) => line.endsWith(' words'));
     assert.deepEqual(words(found), [`${name}/main first words`, `${name}/main last words`]);
@@ -73,7 +73,7 @@ describe('logs of pods that are gone', () => {
 
   it('are found while their machine is lost, by copies, and once when it is back', async () => {
     await skein(['apply', '-f', '-'], COUNTING);
-    /** What peer one has got of it. */
+    /** The log replica that peer one has received. */
     const copied = (): string => {
       const place = join(zone.directoryOf('one'), 'pod-logs', 'copies');
       const files = readdirSync(place, { recursive: true, encoding: 'utf8' });

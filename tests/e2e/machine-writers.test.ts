@@ -1,4 +1,5 @@
-// A StatefulSet in containers on three machines: whatever is lost of one, its pod never lives twice, and lives elsewhere.
+// A StatefulSet in containers on three machines: whatever fails on one machine, its pod never runs twice and is
+// restarted elsewhere.
 
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';
@@ -7,7 +8,7 @@ import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
 import { createWriterBook } from './writer-book.ts';
 
-/** It leads, and the test reaches all others through its machine: so its pods are none that get lost. */
+/** This peer leads, and the test reaches the others through its machine, so it is never the one that fails. */
 const OBSERVER = 'peer-1';
 const elsewhere = { key: 'kubernetes.io/hostname', operator: 'NotIn', values: [OBSERVER] };
 
@@ -77,7 +78,7 @@ describe('a single writer in a container', function () {
       } finally {
         await mend(zone, victim);
       }
-      // What is left of the old one is cleared away by the peer that is back.
+      // The returning peer cleans up the remains of the old pod.
       assert.deepEqual(await zone.machineOf(victim).leftovers(), []);
     });
   }

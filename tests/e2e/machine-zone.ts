@@ -7,10 +7,10 @@ import { createSmallZone } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 
 export interface MachineZone extends SmallZone {
-  /** Names of the peers, the founder first. */
+  /** The names of the peers, starting with the one that bootstrapped the zone. */
   readonly names: readonly string[];
   readonly machineOf: (name: string) => Machine;
-  /** From here to a port of a machine or a pod: `127.0.0.1:PORT`. */
+  /** Forwards a local port to a port of a machine or a pod, and returns `127.0.0.1:PORT`. */
   readonly reach: (host: string, port: number) => Promise<string>;
 }
 

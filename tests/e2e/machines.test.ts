@@ -1,4 +1,5 @@
-// Pods as real containers on three machines: served, reached, renewed without a gap, and replaced when a machine dies.
+// Pods as real containers on three machines: reachable through a Service, updated without downtime, and replaced when a
+// machine dies.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -66,7 +67,7 @@ describe('a zone on three machines with a container engine each', function () {
     assert.equal(applied.code, 0, applied.err);
   };
   const image = (version: number): string => zone.machineOf('peer-1').image(`web:${version as 1}`);
-  /** All of the Deployment's, with that version, ready, and no others. */
+  /** Waits until all pods of the Deployment have that version and are ready, and there are no others. */
   const untilServing = (version: number, without?: string): Promise<readonly ApiObject[]> =>
     untilPods(zone.at('peer-1'), (all) => {
       const here = all.filter((pod) => nodeOf(pod) !== without);
@@ -88,7 +89,7 @@ describe('a zone on three machines with a container engine each', function () {
       assert.match(podOf(pod).status?.podIP ?? '', new RegExp(`^10\\.244\\.${place}\\.`));
       assert.equal(podOf(pod).status?.hostIP, zone.machineOf(nodeOf(pod)).address);
     }
-    // A peer hears of pods that are ready a moment after they are.
+    // A peer learns that pods are ready with a short delay.
     const answer = (front: string): Promise<string> => ask(front).catch(String);
     for (const front of await fronts(zone.names)) {
       await eventually(
@@ -158,7 +159,7 @@ describe('a zone on three machines with a container engine each', function () {
     await Promise.all([zone.kill(lost), machine.engine.kill()]);
     await untilServing(2, lost);
     const { failures } = await requests.stop();
-    // What was under way at the pods that died.
+    // Only requests that were in flight at the pods that died may fail.
     assert.ok(failures.length <= 2 * REPLICAS, failures.join('\n'));
 
     await machine.engine.start();

@@ -1,4 +1,4 @@
-// A pod that exports metrics is read by the peer that runs it, and any other peer answers questions about it.
+// A pod's metrics are scraped by the peer that runs it, and can be queried at any other peer.
 
 import assert from 'node:assert/strict';
 import { createSmallZone, eventually, insist } from './small-zone.ts';
@@ -12,7 +12,7 @@ const POD = JSON.stringify({
   },
   spec: {
     nodeName: 'two',
-    // It stays where a busy peer is taken for dead: nobody would make it again.
+    // The pod stays if its busy peer is declared dead, because no controller would recreate it.
     tolerations: [{ operator: 'Exists', effect: 'NoExecute' }],
     containers: [
       {

@@ -1,4 +1,4 @@
-// A pod goes on finding names while the peer of its machine is down, from a peer of another machine.
+// A pod keeps resolving DNS names while its machine's peer is down, through the peer of another machine.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -13,7 +13,7 @@ import { eventually } from './small-zone.ts';
 
 const run = promisify(execFile);
 
-/** Looks a name up again and again, with one attempt each, and notes what it heard. */
+/** Resolves a name repeatedly, with one attempt each, and records the results. */
 const SEEK = `
 const { appendFileSync } = require('node:fs');
 const { lookup } = require('node:dns/promises');
@@ -35,7 +35,7 @@ const podOf = (image: string, directory: string): object => ({
   spec: {
     nodeName: 'peer-1',
     terminationGracePeriodSeconds: 1,
-    // Slow is not failed: all programs of a busy machine may stand still for a moment.
+    // A slow response is not a failure: on a busy machine all processes may stall for a moment.
     dnsConfig: {
       options: [
         { name: 'attempts', value: '1' },
@@ -61,12 +61,12 @@ describe('names in a pod whose peer is killed', function () {
   before(async function () {
     await machinesOrSkip(this);
     zone = await startMachineZone(2, { hasPodNetwork: false });
-    // The kernels of tests have no WireGuard, and frames over the mesh end with their peer.
+    // The test kernels have no WireGuard, and traffic tunnelled over the mesh stops with its peer.
     await doing(['network', 'set', '--trusted-lan', 'yes']);
     const pod = podOf(zone.machineOf('peer-1').image('node:1'), files.path);
     await doing(['apply', '-f', '-'], JSON.stringify(pod));
     await untilPods(zone.at('peer-1'), (all) => all.length === 1 && all.every(isReady));
-    // A peer uses the LAN once it has seen that packets pass there. Answers need it as well as questions.
+    // A peer uses the LAN once it has seen packets pass there. Responses need the LAN as well as queries.
     for (const name of zone.names) {
       await eventually(
         () => others(name),
@@ -89,7 +89,7 @@ describe('names in a pod whose peer is killed', function () {
     const file = join(files.path, 'names');
     return existsSync(file) ? readFileSync(file, 'utf8').trimEnd().split('\n') : [];
   };
-  /** Answers that came since there were so many, once there are enough after now. */
+  /** Waits for enough new results, and returns all results after the first `before`. */
   const since = async (before: number): Promise<readonly string[]> => {
     const now = heard().length;
     await eventually(
@@ -98,14 +98,14 @@ describe('names in a pod whose peer is killed', function () {
     );
     return heard().slice(before);
   };
-  /** Machines that the kernel of one leads questions to when nobody listens there. */
+  /** The machines to which this machine's kernel forwards DNS queries when nothing listens locally. */
   const others = async (name: string): Promise<string> => {
     const words = ['nft', 'list', 'map', 'ip', 'skein', 'other-names'];
     const [program = '', ...more] = [...zone.machineOf(name).inside, ...words];
     return (await run(program, more)).stdout;
   };
 
-  /** But for the question that is under way when the peer ends or is back. */
+  /** The query that is in flight when the peer stops or returns may fail. */
   const assertFound = (answers: readonly string[]): void => {
     const failures = answers.filter((one) => one !== ADDRESS);
     assert.ok(failures.length <= 1, failures.join());

@@ -55,10 +55,10 @@ spec:
   containers: [{ name: main, image: ${image('node:1')}, command: [sleep, '1000'] }]
 `;
 
-/** Files of the client: there as soon as the API has answered, and as soon as a peer has died. */
+/** Files in the client pod, which appear once the API has answered, and once a peer has died. */
 const [ASKED, DIED] = ['/tmp/asked', '/tmp/died'];
 
-/** Asks the API as client libraries in pods do, again and again over new connections, and says what it heard. */
+/** Calls the API as in-cluster client libraries do, repeatedly over new connections, and prints the results. */
 const ASK_API = `
 const { existsSync, readFileSync, writeFileSync } = require('node:fs');
 const { get } = require('node:https');
@@ -114,7 +114,7 @@ describe('containers on three machines', function () {
     'http://goose-0.flock.default.svc.cluster.local:8080/',
   ]) {
     it(`reach ${url}`, async () => {
-      // A peer hears of pods that are ready a moment after they are.
+      // A peer learns that pods are ready with a short delay.
       await eventually(
         () => inClient('wget', '-q', '-O', '-', url),
         (text) => text === '1\n',
@@ -144,7 +144,7 @@ describe('containers on three machines', function () {
     await inClient('touch', DIED);
     const [address, ...failures] = JSON.parse(await asking) as readonly string[];
     assert.equal(address, '10.96.0.1:443');
-    // Until others notice that the peer is dead, connections are led there and refused. Nothing else goes wrong.
+    // Until the others notice that the peer is dead, connections are routed to it and refused. Nothing else may fail.
     for (const why of failures) assert.match(why, /ECONNREFUSED|ECONNRESET|socket hang up/);
   });
 });

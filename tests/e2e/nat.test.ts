@@ -42,11 +42,11 @@ describe('peers across clouds', function () {
   it('are relayed where they must be and direct where they can', async () => {
     const seen = await observe();
     console.log(`      ${JSON.stringify(seen)}`);
-    // Both behind a router: through the one that both can dial, for the log's traffic and for Services.
+    // Two peers behind NAT are relayed through the peer that both can dial, for Raft traffic and for Services.
     assert.match(seen.pair, /^a and c are relayed via b, and so slower \(a to c: .*c to a: /);
     assert.ok(seen.pair.includes(DIAL_REASON.noRoute), seen.pair);
     assert.equal(seen.answer, 'from a');
-    // A wall that swallows packets between two that were linked, and its end.
+    // A firewall drops the packets between two linked peers, and is then removed.
     assert.match(
       seen.parted,
       /^b and d are relayed via [ac], .*-> let TCP in at 192\.0\.2\.[23]:7460$/,

@@ -23,7 +23,7 @@ spec:
       readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }${more}
 ---`;
 
-/** Who may reach the pods of `app: web`, and that `shut` may only ask for names. */
+/** Policies that restrict ingress to the pods of `app: web`, and allow `shut` only DNS queries. */
 const POLICIES = `
 apiVersion: v1
 kind: Service
@@ -79,7 +79,7 @@ describe('network policies between containers', function () {
         zone.names
           .flatMap((node, at) => names.map((name) => pod(image, `${name}-${at}`, node)))
           .join('') +
-        // It does not hear SIGTERM, and ends once somebody has called.
+        // The pod ignores SIGTERM, and exits after the first connection.
         pod(image, 'lasting', 'peer-2', LASTING).replace('Seconds: 1', 'Seconds: 100'),
     );
     await untilReady(9);
@@ -149,7 +149,7 @@ describe('network policies between containers', function () {
       (text) => text.includes(`${address} : jump closed`),
     );
     assert.equal(await ask(), 'refused');
-    // Its own machine may always.
+    // Connections from the pod's own machine are always allowed.
     const call = [...inside, 'busybox', 'nc', '-w', '1', address, '9999'];
     await promisify(execFile)(call[0]!, call.slice(1));
   });

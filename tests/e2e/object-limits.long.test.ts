@@ -16,7 +16,7 @@ import { eventually } from './small-zone.ts';
 interface Limit {
   readonly limit: number;
   readonly send: (size: number, name: string) => Promise<Answer>;
-  /** What the refusal says. */
+  /** The expected error message. */
   readonly words: RegExp;
 }
 

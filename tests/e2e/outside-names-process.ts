@@ -1,4 +1,5 @@
-// Stands for the DNS server of a test machine, in that machine's network: knows one name. Its address is its argument.
+// A stand-in for a test machine's DNS server, in that machine's network. It knows one name, and takes its address as an
+// argument.
 
 import { createSocket } from 'node:dgram';
 import { decode, encode } from 'dns-packet';

@@ -1,4 +1,4 @@
-// The package, as npm makes it of a fresh clone and of a git URL, works for somebody who has nothing else.
+// The npm package, built from a fresh clone and from a git URL, works on a machine that has nothing else.
 
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
@@ -13,7 +13,7 @@ const CONTENT =
   /^(?:dist\/program|docs|examples)\/|^(?:CHANGELOG|README)\.md$|^LICENSE$|^package\.json$/;
 
 describe('the package', function () {
-  // It is built twice, and npm gets hundreds of others for that.
+  // The package is built twice, and npm installs hundreds of dependencies for that.
   this.timeout(20 * 60_000);
   let home = '';
   let clone = '';
@@ -21,14 +21,14 @@ describe('the package', function () {
   let environment: Readonly<Record<string, string>> = {};
   after(() => remove());
 
-  /** A new directory in which and from which nothing is known. */
+  /** A new, empty directory that is unrelated to the checkout. */
   function emptyDirectory(name: string): string {
     const path = join(home, name);
     mkdirSync(path);
     return path;
   }
 
-  /** Runs it to its end, for as long as it takes to install and build, and returns what it said. */
+  /** Runs a program to completion, with enough time to install and build, and returns its output. */
   async function done(program: string, words: readonly string[], cwd: string): Promise<string> {
     const { child, exited, text } = start(program, cwd, words);
     child.stdin?.end();
@@ -38,7 +38,7 @@ describe('the package', function () {
 
   before(async () => {
     ({ path: home, remove } = temporaryDirectory());
-    // How this machine reaches the registry, and what it has of it, is nothing that a person sees of npm.
+    // Keeps this machine's npm cache and registry configuration, which do not affect what a user sees.
     const [cache = '', userconfig = ''] = await Promise.all(
       ['cache', 'userconfig'].map(async (name) => (await run('npm', ['config', 'get', name])).out),
     );
@@ -51,7 +51,7 @@ describe('the package', function () {
     await done('git', ['clone', '--quiet', `file://${resolve('.')}`, clone], home);
   });
 
-  /** `npm install --global`, for a machine that is a folder. Returns the path of `skein` there. */
+  /** `npm install --global` into a folder that stands for a machine. Returns the path of `skein` there. */
   async function installed(name: string, what: string): Promise<string> {
     const prefix = emptyDirectory(name);
     const elsewhere = emptyDirectory(`${name}-from`);
@@ -81,7 +81,7 @@ describe('the package', function () {
     const [mesh, , , api] = await somePorts(6);
     const ports = [`--mesh-port=${mesh}`, `--api-port=${api}`];
     const flight = start(skein, emptyDirectory('flight'), ['first-flight', ...ports]);
-    // Its pods are kept by a program of the package.
+    // Its pods run under the keeper program that the package ships.
     await flight.says(/the service answers from 3 different pods/);
     await flight.says(/\n {2}skein get pods -o wide/);
     await stopped(flight);
@@ -115,7 +115,7 @@ describe('the package', function () {
     const first = startPeer('first', ['up']);
     const [, kubeconfig = ''] = await first.says(/^ready .* kubeconfig=(.*)$/m);
     const said = await done(skein, ['token', 'create', '--kubeconfig', kubeconfig], home);
-    // Beside it stands how to use it.
+    // The output also explains how to use the token.
     const [token] = /^\S+\.\S+\.\S+$/m.exec(said) ?? [];
     const second = startPeer('second', ['join', `127.0.0.1:${ports[0]}`, '--token=-']);
     second.child.stdin?.end(token);

@@ -1,4 +1,5 @@
-// A peer is killed and comes back: connections of its pods go on, new ones too, and policies hold all the time.
+// A peer is killed and restarted: its pods' existing and new connections keep working, and network policies stay
+// enforced.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -8,7 +9,7 @@ import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
 import { eventually } from './small-zone.ts';
 
-/** Says who asks, and then repeats what it hears. */
+/** Sends the client's address, and then echoes what it receives. */
 const WEB = `
 require('net').createServer((s) => {
   s.on('error', () => {});
@@ -18,8 +19,8 @@ require('net').createServer((s) => {
 process.on('SIGTERM', () => process.exit());`;
 
 /**
- * Connects all the time to the names in TARGETS, and keeps one connection to each. Prints what was heard when that is
- * new, and after it how often.
+ * Keeps connecting to the names in TARGETS, and holds one connection to each. Prints each new result, followed by a
+ * count.
  */
 const ASK = `
 const net = require('net');
@@ -92,7 +93,7 @@ describe('a peer that is killed and comes back', function () {
     );
     return new Map(all.map((one) => [one.metadata!.name!, one as unknown as Pod]));
   };
-  /** What a pod has heard until now, without its counts; and the last of these. */
+  /** A pod's results so far without the counts, and the last count. */
   const heard = async (name: string): Promise<{ lines: readonly string[]; rounds: number }> => {
     const all = (await skein(['logs', name])).trim().split('\n');
     const rounds = all.filter((line) => line.startsWith('round ')).at(-1) ?? '';
@@ -103,7 +104,7 @@ describe('a peer that is killed and comes back', function () {
   };
 
   it('leaves its pods their connections, and its policies in force', async () => {
-    // Packets go on without their peer only where the kernel sends them by itself.
+    // Packets keep flowing without the peer only where the kernel routes them by itself.
     await skein(['network', 'set', '--trusted-lan', 'yes']);
     const image = zone.machineOf('peer-1').image('node:1');
     const webs = zone.names.map((node, at) => pod(image, `web-${at}`, node, WEB));
@@ -128,7 +129,7 @@ describe('a peer that is killed and comes back', function () {
       other: hosts.map((host) => `${host} EHOSTUNREACH`).sort(),
     };
     const goesOn = async (): Promise<void> => {
-      // Of those that a policy refuses, the kernel answers about one a second.
+      // The kernel answers only about one connection per second of those that a policy rejects.
       for (const [name, more] of [
         ['friend', 50],
         ['other', 10],

@@ -1,4 +1,4 @@
-// A pod on a real containerd, made as anybody makes one: it finds who it is where clients in pods look for it.
+// An ordinary pod on a real containerd finds its ServiceAccount credentials where in-cluster clients look for them.
 
 import assert from 'node:assert/strict';
 import { machinesOrSkip } from '../containerd/machine.ts';

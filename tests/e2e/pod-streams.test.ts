@@ -1,4 +1,4 @@
-// Commands, attached terminals, copies and forwarded ports of a pod at one peer, by kubectl at another.
+// kubectl exec, attach, cp and port-forward through one peer to a pod at another.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -20,7 +20,7 @@ import type { Cluster, Ran } from './cluster.ts';
 import { run, startCluster, temporaryDirectory, untilPods } from './cluster.ts';
 import { needsLinux } from '../skip-because.ts';
 
-/** These pods stay when a busy machine lets the others take their peer for dead: nobody would make them again. */
+/** These pods stay if their busy peer is declared dead, because no controller would recreate them. */
 const MANIFEST = `
 apiVersion: v1
 kind: Pod
@@ -68,7 +68,7 @@ const SIZE_BYTES = 5_000_000;
 
 const digest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
 
-/** Whether a process of this machine carries these words. */
+/** Whether a process on this machine has this text in its command line. */
 const isRunning = (words: string): boolean =>
   readdirSync('/proc').some((pid) => {
     try {

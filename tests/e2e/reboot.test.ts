@@ -1,4 +1,4 @@
-// Each of three machines is drained and rebooted in turn, and customers who come by every way notice nothing.
+// Three machines are drained and rebooted in turn, and clients notice nothing, whichever route they use.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -21,8 +21,8 @@ import type { Note } from './steady-customers.ts';
 const HOST = 'web.example.org';
 const [CLUSTER_ADDRESS, POOL, NODE_PORT] = ['10.96.0.50', '10.90.0.200', 30_080];
 /**
- * Ends once nobody has come for a while: on a busy machine, it may take long until all know that it is about to. It
- * does not wait long for a connection that asks nothing, whose other end may have gone without a word.
+ * The server exits only after a period without requests, because on a busy machine it may take long until all peers
+ * know that it is terminating. It does not wait long for an idle connection, whose other end may have vanished.
  */
 const SERVER = `
 let [lastMs, isEnding] = [0, false];
@@ -44,7 +44,7 @@ process.on('SIGTERM', () => {
 function manifest(image: string, notes: string): string {
   const labels = (app: string): object => ({ metadata: { labels: { app } } });
   const selector = (app: string): object => ({ matchLabels: { app } });
-  // Slow is not broken: on a busy machine, a pod that hurries would be in and out all the time.
+  // A lenient probe: on a busy machine, a strict one would make the pod's readiness flap.
   const readinessProbe = {
     httpGet: { port: 8080, path: '/probe' },
     periodSeconds: 1,
@@ -121,7 +121,7 @@ describe('customers of a Service on three machines', function () {
   const notes = temporaryDirectory();
   let zone: MachineZone;
   let outside: ChildProcess | undefined;
-  /** When each machine was off: who asks it, or asks there, has to wait. */
+  /** When each machine was off. Requests to or from it have to wait meanwhile. */
   const off: { readonly name: string; readonly from: number; to: number }[] = [];
 
   const doing = (peer: string, words: readonly string[], input?: string): Promise<unknown> =>
@@ -133,7 +133,10 @@ describe('customers of a Service on three machines', function () {
     untilPods(zone.at('peer-1'), (all) => all.length === 6 && all.every(isReady));
   const notesOf = (name: string): readonly Note[] =>
     existsSync(join(notes.path, name)) ? notesIn(join(notes.path, name)) : [];
-  /** Good answers on every way since then, so that a machine is not rebooted before all know the last one. */
+  /**
+   * Waits for new successes on every route, so that no machine reboots before all peers know that the previous one is
+   * back.
+   */
   const untilAnswered = (): Promise<unknown> => {
     const since = Date.now();
     const isGood = (name: string, ways: number): boolean => {
@@ -192,7 +195,7 @@ describe('customers of a Service on three machines', function () {
     const failures = ['outside', ...zone.names].flatMap((place) =>
       notesOf(place)
         .filter(({ at, why }) => at >= beganMs && why !== '')
-        // An address of the pool moves to another machine, which knows no connections.
+        // A pool address moves to another machine, which does not know the existing connections.
         .filter(({ way, why }) => !(way === 'pool' && why === 'ECONNRESET'))
         .filter(({ way, at, tookMs }) =>
           off.every(

@@ -1,4 +1,4 @@
-// The quorum of a real zone is lost for good, and one command goes on from the survivor.
+// A real zone loses its quorum permanently, and one command recovers it from the survivor.
 
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { PROGRAM } from '../program.ts';
 const NAMES = ['red', 'green', 'blue'] as const;
 type Name = (typeof NAMES)[number];
 
-/** Breaks the last record but one: the last alone would be a torn write. */
+/** Corrupts the second-to-last record. Corrupting only the last would look like a torn write. */
 function rot(log: string): void {
   const name = readdirSync(log)
     .filter((one) => one.startsWith('segment-'))
@@ -24,7 +24,7 @@ function rot(log: string): void {
   const bytes = readFileSync(join(log, name));
   const used = bytes.findLastIndex((byte) => byte !== 0);
   const half = Math.floor(used / 2);
-  // Up to seven bytes between two records are nobody's.
+  // Up to seven bytes between two records are padding.
   for (let at = half; at < half + 8; at++) bytes[at]! ^= 0xff;
   writeFileSync(join(log, name), bytes);
 }
@@ -93,7 +93,7 @@ describe('a zone that lost its quorum for good', function () {
     }
     await untilStatus('red', ({ voters }) => voters.length === 3);
     await createNamespace('green', 'before');
-    // Two of three have it: the survivor has to be one of them.
+    // Only two of the three peers need have the write, and the survivor must be one of them.
     await done('red', ['get', 'namespace', 'before']);
   });
   after(async () => {

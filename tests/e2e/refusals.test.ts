@@ -1,4 +1,5 @@
-// What cannot be done is said in one sentence, with the value and the remedy, and nothing is half done.
+// Error messages: a refused command explains itself in one sentence, with the value and the remedy, and leaves nothing
+// half done.
 
 import assert from 'node:assert/strict';
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
-// Certificates that end: renewed while the peers run, no barrier for whom the zone knows, and one approval for whom it forgot.
+// Certificate expiry: certificates are renewed while peers run, an expired one does not lock out a known member, and a
+// forgotten peer needs one approval.
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
@@ -10,7 +11,10 @@ import { skein } from './cluster.ts';
 import { createSmallZone, eventually, untilWritten } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 
-/** Renewed after two thirds of it: short enough to be waited for, and the last third is longer than a command takes anywhere. */
+/**
+ * Renewal happens after two thirds of this. It is short enough to wait for, and its last third is longer than any
+ * command takes.
+ */
 const LIFE_SECONDS = 40;
 const LIFE = `--membership-life=${LIFE_SECONDS}s`;
 
@@ -25,7 +29,7 @@ const keptBy = (zone: SmallZone, name: string): Kept =>
 const clientOf = (zone: SmallZone, name: string): string =>
   readFileSync(join(zone.directoryOf(name), 'kubeconfig.client.json'), 'utf8');
 
-/** What a new connection to the API of a peer is shown. */
+/** The certificate that a peer's API presents to a new connection. */
 function servedBy(zone: SmallZone, name: string): Promise<X509Certificate> {
   const { port } = new URL(zone.apiOf(name));
   return new Promise((resolve, reject) => {
@@ -102,7 +106,7 @@ describe('certificates that end', function () {
     const names = ['ada', 'bob', 'cyd'];
     await Promise.all(names.map((name) => zone.stop(name)));
     const expired = names.map((name) => keptBy(zone, name).membership);
-    // Over, with the leeway for clocks.
+    // Expired, including the leeway for clock skew.
     await delay(1_200 * LIFE_SECONDS);
     await Promise.all(names.map((name) => zone.start(name)));
     await untilWritten(() => zone.at('ada'));

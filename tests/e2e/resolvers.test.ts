@@ -1,4 +1,4 @@
-// Names as programs in pods look them up, after the cases of Kubernetes' own tests for DNS.
+// DNS resolution from programs in pods, modelled on Kubernetes' own DNS tests.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -25,7 +25,7 @@ const service = (name: string, spec: object): object => ({
   spec,
 });
 
-/** Without a second attempt, whatever is lost or late is a failure, and not only a delay. */
+/** Without a second attempt, a lost or late response is a failure instead of a delay. */
 const options = [{ name: 'attempts', value: '1' }];
 
 const podOf = (image: string, resolvers: string, name: string, spec: object): object => ({
@@ -111,7 +111,7 @@ describe('programs in pods', function () {
       }),
     ]);
     await untilPods(zone.at('peer-1'), (all) => all.length === 3 && all.every(isReady));
-    // A peer hears of pods that are ready a moment after they are.
+    // A peer learns that pods are ready with a short delay.
     await eventually(
       () => lookUp('native', 'flock'),
       ({ flock }) => flock?.['node'] !== NONE,
@@ -181,7 +181,7 @@ describe('programs in pods', function () {
     assert.ok(searches?.endsWith(` ${SEARCHES.join(' ')}`), file);
     const api = await addressOf('kubernetes');
     const said = await lookUp('seeker', 'kubernetes.default');
-    // musl passes over lines of more than 256 characters.
+    // musl ignores lines of more than 256 characters.
     assert.deepEqual(
       [said['kubernetes.default']!['getent'], said['kubernetes.default']!['node']],
       [api, api],

@@ -1,4 +1,4 @@
-// Programs that look names up as those of users do: with glibc, by getent and Node, and with musl, as on Alpine.
+// Programs that resolve names as users' programs do: with glibc (getent and Node), and with musl, as on Alpine.
 
 import { execFile } from 'node:child_process';
 import { copyFileSync, writeFileSync } from 'node:fs';
@@ -25,7 +25,10 @@ int main(int count, char **words) {
 }
 `;
 
-/** Puts the programs into a directory, which pods mount at /resolvers. Returns why there is none for musl, if so. */
+/**
+ * Puts the programs into a directory, which pods mount at /resolvers. If the musl one is unavailable, returns the
+ * reason.
+ */
 export async function makeResolvers(directory: string): Promise<string | undefined> {
   copyFileSync('/usr/bin/getent', join(directory, 'getent'));
   const why = missingPackages([

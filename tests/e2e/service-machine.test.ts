@@ -1,4 +1,4 @@
-// What `skein install` does to a machine. Run by service.test.ts in one that is forgotten afterwards, and nowhere else.
+// What `skein install` does to a machine. Only service.test.ts runs this file, in a disposable machine.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ const DATA = '/var/lib/skein';
 const BACKUP = `${DATA}.backup`;
 const PASSPHRASE = `${DATA}.passphrase`;
 
-/** Said by whoever starts a machine that forgets all that was done to it. */
+/** Set by the test that starts the disposable machine. */
 const isForgotten = process.env['SKEIN_FORGETS'] === '1';
 
 describe('a machine with the service', function () {

@@ -1,4 +1,5 @@
-// A Deployment over two zones of real peers: it goes where it is cheap, clients wait for all of it, and a zone is emptied.
+// A Deployment across two zones of real peers: replicas go to the cheaper zone, clients wait for all replicas, and a
+// zone is evacuated.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -72,7 +73,7 @@ describe('a Deployment over two zones', function () {
     const chart = join(home.path, 'chart');
     const waiting = ['--timeout', '60s', '--wait'];
     assert.match(await ask(programs.helm!, 'ada', 'install', 'web', chart, ...waiting), /deployed/);
-    // One copy costs more, so that a second zone has one.
+    // One replica runs in the more expensive zone, so that a second zone has one.
     assert.equal(await copies(), 'office 3/3, paris 1/1');
     for (const at of ['ada', 'bob']) {
       const done = await ask(programs.kubectl, at, 'rollout', 'status', 'deployment/web');

@@ -171,7 +171,7 @@ describe('the single executable', function () {
         ),
       );
     }
-    /** Ends a pod; so who asks has it, and not a new one. */
+    /** Stops a pod, and checks that it is still the original process and not a new one. */
     async function ended(name: string, pid: number): Promise<void> {
       assert.doesNotThrow(() => process.kill(pid, 0), `the process of ${name} runs`);
       assert.equal(Number(await asked('logs', name)), pid, 'and is that of the pod');

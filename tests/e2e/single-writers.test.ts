@@ -1,4 +1,4 @@
-// A StatefulSet on real peers: its pod writes down that it lives, and what it wrote shows that there was never another.
+// A StatefulSet on real peers: its pod writes heartbeats to a file, which shows that two instances never ran at once.
 
 import assert from 'node:assert/strict';
 import { nodeOf, isReady, untilPods } from './cluster.ts';

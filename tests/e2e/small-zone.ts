@@ -1,4 +1,4 @@
-// A zone of real peers on loopback that come and go one by one, each with words of its own, for tests.
+// A test zone of real peers on loopback, which start and stop individually, each with its own flags.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -17,7 +17,7 @@ import { createNamespace, run, temporaryDirectory, untilLed } from './cluster.ts
 import { PROGRAM } from '../program.ts';
 import type { Ran } from './cluster.ts';
 
-/** Pace of questions while something is awaited. */
+/** The polling interval. */
 const PACE_MS = 25;
 
 interface ZonePeer {
@@ -32,13 +32,13 @@ interface ZonePeer {
 
 /** Where a peer runs, and how a test reaches it there. */
 export interface PeerPlace {
-  /** Words before a program that run it there. */
+  /** The command prefix that runs a program there. */
   readonly inside: readonly string[];
-  /** The same for commands that ask it, where they run elsewhere. */
+  /** The prefix for client commands, if they run elsewhere. */
   readonly beside?: readonly string[];
-  /** Where it listens, and how its pods run. */
+  /** Flags for where the peer listens and how its pods run. */
   readonly words: readonly string[];
-  /** From the URL of its API there to the one that leads to it from here. */
+  /** Maps the peer's own API URL to a URL that is reachable from the test. */
   readonly reach: (api: string) => Promise<string>;
 }
 
@@ -52,7 +52,10 @@ const onLoopback = async (): Promise<PeerPlace> => {
 };
 
 export interface SmallZone {
-  /** Founds the zone, joins it, or comes back; resolves when it is ready. With a token it joins even if it was here before. */
+  /**
+   * Bootstraps the zone, joins it, or restarts; resolves when the peer is ready. With a token it joins even if it was a
+   * member before.
+   */
   readonly start: (name: string, words?: readonly string[], token?: string) => Promise<void>;
   /** From its next start on, that peer runs this build of `skein`, and its pods outlive it. */
   readonly install: (name: string, program: string) => void;
@@ -61,14 +64,14 @@ export interface SmallZone {
   readonly apiOf: (name: string) => string;
   /** What it wrote to standard error since it started last. */
   readonly logOf: (name: string) => string;
-  /** SIGTERM; resolves when it has ended in order. */
+  /** SIGTERM; resolves when the peer has stopped gracefully. */
   readonly stop: (name: string) => Promise<void>;
   /** With the administrator's certificate as it is now: short-lived ones are renewed. */
   readonly at: (name: string) => Client;
   readonly status: (name: string) => Promise<PeerStatus['status']>;
-  /** Who leads, as `asked` knows it; waits until somebody does. */
+  /** The leader according to the peer `asked`. Waits until there is one. */
   readonly leader: (asked: string) => Promise<string>;
-  /** Asks that peer, from where it is. */
+  /** Runs `skein` against that peer, from where the peer runs. */
   readonly skein: (name: string, words: readonly string[], input?: string) => Promise<Ran>;
   /** SIGKILL; resolves when it is gone. */
   readonly kill: (name: string) => Promise<void>;
@@ -77,10 +80,10 @@ export interface SmallZone {
   readonly end: () => Promise<void>;
 }
 
-/** Of the log of a peer that did not get ready. */
+/** How many characters of its log are shown when a peer does not become ready. */
 const LAST_LETTERS = 2_000;
 
-/** No peer yet: the first that is started founds the zone. */
+/** Starts no peer. The first peer that is started bootstraps the zone. */
 export function createSmallZone(
   placeOf: (name: string) => Promise<PeerPlace> = onLoopback,
 ): SmallZone {
@@ -106,7 +109,7 @@ export function createSmallZone(
     return [...own, ...(hasDriver ? [] : ['--driver=process']), ...all];
   };
 
-  /** Puts the client in place that the kubeconfig, as it is now, is for. */
+  /** Creates the client from the current kubeconfig. */
   const connect = (name: string, peer: Omit<ZonePeer, 'client' | 'kubeconfig'>): Client => {
     const { child, ready, server } = peer;
     const kubeconfig = readFileSync(ready.kubeconfig, 'utf8');
@@ -143,7 +146,7 @@ export function createSmallZone(
       logFile: join(path, `${name}.log`),
       ...(isJoining ? { input: given ?? token! } : {}),
     });
-    // The log goes with the zone's directory.
+    // The log is deleted with the zone's directory.
     const ready = await child.ready.catch((error: Error) => {
       error.message += `\n${logOf(name).slice(-LAST_LETTERS)}`;
       throw error;
@@ -191,7 +194,7 @@ export function createSmallZone(
   };
 }
 
-/** Asks again until it holds, also when there was no answer; fails with what was seen last. */
+/** Polls until the condition holds, also after errors. On timeout, fails with the last result. */
 export async function eventually<T>(
   look: () => Promise<T>,
   holds: (seen: T) => boolean,
@@ -204,7 +207,7 @@ export async function eventually<T>(
       if (holds(seen)) return seen;
       last = JSON.stringify(seen);
     } catch (error) {
-      // What a look asserts was judged, and is wrong at once.
+      // A failed assertion inside the poll fails at once, without a retry.
       if (error instanceof assert.AssertionError) throw error;
       last = String(error);
     }
@@ -214,8 +217,7 @@ export async function eventually<T>(
 }
 
 /**
- * Runs a command until it ends well, for those that may be given twice: on a busy machine a zone answers late, or has no
- * leader for a moment.
+ * Retries an idempotent command until it succeeds. On a busy machine a zone may answer late or briefly have no leader.
  */
 export const insist = (command: () => Promise<Ran>): Promise<Ran> =>
   eventually(command, ({ code }) => code === 0);

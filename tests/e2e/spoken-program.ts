@@ -1,4 +1,4 @@
-// A program that a test listens to while it runs.
+// Runs a program, and lets a test wait for its output.
 
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
@@ -6,7 +6,7 @@ import { PROGRAM } from '../program.ts';
 
 export interface Spoken {
   readonly child: ChildProcess;
-  /** Resolves when standard output or error hold what fits. */
+  /** Resolves when standard output or standard error matches the pattern. */
   readonly says: (pattern: RegExp) => Promise<RegExpExecArray>;
   readonly exited: Promise<number | null>;
   readonly text: () => string;
@@ -32,7 +32,7 @@ export function startSpoken(
       for (const listener of hear) listener();
     });
   }
-  // Its last words may come after its exit.
+  // The last output may arrive after the exit event.
   const exited = new Promise<number | null>((done) => child.on('close', done));
   return {
     child,

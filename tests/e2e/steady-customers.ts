@@ -1,11 +1,12 @@
-// Customers that ask each way into a Service all the time, and write down each answer: to see what a machine's end costs.
+// Clients that keep calling a Service by every route and record each result, to measure the effect of a machine going
+// down.
 
 import { readFileSync } from 'node:fs';
 
 /**
- * For `node -e`, with the file for its notes, how long it waits for an answer, and what it asks: `NAME=HOST:PORT=HOST
- * HEADER`. Asks each by new connections and by kept ones. A kept connection that ended before an answer began is no
- * failure: the question is sent again, as browsers and libraries do.
+ * A script for `node -e`. Its arguments are the results file, the request timeout, and the targets as
+ * `NAME=HOST:PORT=HOST HEADER`. It calls each target over new and keep-alive connections. If a keep-alive connection
+ * closes before a response begins, the request is resent, as browsers and libraries do, and is not a failure.
  */
 export const CUSTOMER = `
 const { appendFileSync } = require('node:fs');

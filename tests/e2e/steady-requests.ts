@@ -8,7 +8,7 @@ import { HANG_MS } from '../timeouts.ts';
 const REST_MS = 20;
 
 export interface Pressed {
-  /** How often each was given. */
+  /** How often each response was received. */
   readonly answers: ReadonlyMap<string, number>;
   /** Sentences. */
   readonly failures: readonly string[];
@@ -27,7 +27,7 @@ export function pressSteadily(addresses: readonly string[]): SteadyRequests {
     while (!isOver) {
       const beganMs = performance.now();
       try {
-        // Slow is not failed: all programs of a busy machine may stand still for a moment.
+        // A slow response is not a failure: on a busy machine all processes may stall for a moment.
         const answer = await ask(address, HANG_MS);
         answers.set(answer, (answers.get(answer) ?? 0) + 1);
       } catch (error) {

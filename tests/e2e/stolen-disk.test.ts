@@ -1,4 +1,4 @@
-// What the copy of a data directory lets its holder do: that of a voter, and that of a node without a vote.
+// What a stolen copy of a data directory gives access to: a voter's, and a non-voting node's.
 
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, statSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { createSmallZone, eventually } from './small-zone.ts';
 
 const SECRET = 'the-combination-is-1-2-3-4-5';
 
-/** All files below, but for those of pods: what a pod reads lies on the disk of its node. */
+/** All files below the directory, except those of pods: data that a pod reads is on its node's disk. */
 function filesIn(directory: string): readonly string[] {
   return readdirSync(directory).flatMap((name) => {
     const path = join(directory, name);
@@ -22,7 +22,7 @@ function filesIn(directory: string): readonly string[] {
   });
 }
 
-/** The keys of Secrets that somebody gets out of a copied directory. */
+/** The Secret encryption keys that can be extracted from a copied directory. */
 async function keysIn(copy: string): Promise<readonly string[]> {
   const { view } = await surveyLog(nodeDisk(), join(copy, 'log'));
   const identity = await loadIdentity(join(copy, 'identity.json'));
@@ -75,7 +75,7 @@ describe('a copied data directory', function () {
     await zone.stop(node);
     for (const name of ['ada', node]) {
       const copy = join(path, name);
-      // A thief does not keep to locks.
+      // A thief ignores locks.
       const filter = (file: string): boolean => !basename(file).startsWith('lock.');
       cpSync(zone.directoryOf(name), copy, { recursive: true, filter });
       for (const file of filesIn(copy)) {
@@ -90,7 +90,7 @@ describe('a copied data directory', function () {
     assert.match(await survey('ada'), /^Secrets: +can be opened here$/m);
     assert.match(await survey(node), /^Secrets: +closed here: .* recover there/m);
 
-    // What else the copy of the node has ends with its membership.
+    // The other credentials in the node's copy stop working when its membership ends.
     const stolen = ['get', 'pods', '--kubeconfig', join(path, node, 'kubeconfig'), '--peer'];
     assert.equal((await skein([...stolen, zone.apiOf('ada')])).code, 0);
     await eventually(

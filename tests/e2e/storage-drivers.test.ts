@@ -1,4 +1,5 @@
-// A real peer and a storage driver: a claim gets its volume, a pod writes to it, and all is undone though the peer was killed meanwhile.
+// A real peer and a CSI driver: a claim gets its volume, a pod writes to it, and everything is cleaned up although the
+// peer was killed meanwhile.
 
 import assert from 'node:assert/strict';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -30,7 +31,7 @@ describe('a storage driver at a real peer', function () {
   before(async function () {
     needsMounts(this);
     directory = mkdtempSync(join(tmpdir(), 'skein-driver-'));
-    // The users of pods go through it.
+    // The users that pods run as must be able to traverse the directory.
     chmodSync(directory, 0o755);
     const registry = join(directory, 'plugins_registry');
     const store = createDriverStore(join(directory, 'store'));

@@ -1,4 +1,4 @@
-// A peer whose words nobody can write down: its log on a disk without room, and a pipe whose reader has gone.
+// A peer whose output cannot be written: its log is on a full disk, or goes to a pipe without a reader.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

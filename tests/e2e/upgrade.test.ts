@@ -77,7 +77,7 @@ const podsOf = (zone: SmallZone, app: string): Promise<readonly ApiObject[]> =>
 
 const nameOf = ({ metadata }: ApiObject): string => metadata?.name ?? '';
 
-/** Works in a loop until it is stopped; whoever waits for the next success hears of failures as well. */
+/** Runs `once` in a loop until stopped. Waiting for the next success also reports failures. */
 function steadily(once: (turn: number) => Promise<void>): {
   readonly next: () => Promise<void>;
   readonly stop: () => Promise<void>;
@@ -91,7 +91,7 @@ function steadily(once: (turn: number) => Promise<void>): {
     }
   })();
   const next = async (): Promise<void> => {
-    // What is under way may have begun before, and readers take turns.
+    // The request in flight may have begun earlier, and the readers take turns.
     const enough = done + 1 + NAMES.length;
     await Promise.race([
       work,
@@ -118,7 +118,7 @@ async function atAnyPeer(act: (name: string) => Promise<unknown>): Promise<void>
       await act(NAMES[turn % NAMES.length]!);
       return;
     } catch (error) {
-      // Only a peer that is away, or a leader that changes, is a reason to ask again.
+      // Only a peer that is down, or a change of leader, justifies a retry.
       assert.doesNotMatch(String(error), /forbidden|not a member|update all peers/i);
       if (performance.now() > untilMs) throw error;
     }
@@ -156,7 +156,10 @@ const read = (from: string, front: string): Promise<string> =>
     request.once('error', reject);
   });
 
-/** Clients on all machines, in turn, reach the Service by the others alone: if one of them fails, by the next. */
+/**
+ * Clients on all machines take turns to reach the Service through the other machines only, and try the next if one
+ * fails.
+ */
 const readSteadily = (addresses: readonly string[]) =>
   steadily(async (turn) => {
     const from = addresses[turn % addresses.length]!;
@@ -174,7 +177,7 @@ const readSteadily = (addresses: readonly string[]) =>
 async function sealedAt(zone: SmallZone, name: string): Promise<Readonly<Record<string, boolean>>> {
   const copy = join(zone.directoryOf(name), 'log.copy');
   try {
-    // The copy is nobody's log.
+    // The copy is not in use, so it gets no lock files.
     const filter = (file: string): boolean => !basename(file).startsWith('lock.');
     cpSync(join(zone.directoryOf(name), 'log'), copy, { recursive: true, filter });
     const { view } = await surveyLog(nodeDisk(), copy);
@@ -187,7 +190,7 @@ async function sealedAt(zone: SmallZone, name: string): Promise<Readonly<Record<
   }
 }
 
-/** The first release ends when a stream comes while it starts. A service manager starts it again. */
+/** The first release exits if a stream arrives while it starts. A service manager would restart it. */
 async function startAsService(zone: SmallZone, name: string): Promise<void> {
   try {
     await zone.start(name);
@@ -227,7 +230,7 @@ async function raiseFormatLevel(
 
   await zone.stop('eve');
   zone.install('eve', old);
-  // A service manager starts it again and again: a stream that comes too early can end this version before it speaks.
+  // Retries as a service manager would: an early stream can crash this version before it prints its message.
   const remedy = /run the newest program of the zone on this peer/;
   do {
     await zone.start('eve').catch(() => undefined);
@@ -257,7 +260,7 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     await Promise.all([writer.next(), reader.next()]);
     zone.install(name, program);
     await startAsService(zone, name);
-    // The next one may only go once this one serves again.
+    // The next peer may only stop once this one serves again.
     const front = addresses[NAMES.findIndex((one) => one === name)]!;
     const from = addresses.find((address) => address !== front)!;
     await eventually(
@@ -266,7 +269,9 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     );
     await Promise.all([writer.next(), reader.next()]);
   };
-  /** The one peer with another program leads, and all duties are with the others, which took them while it was away. */
+  /**
+   * The only peer with a different version leads, and the others hold all duties, which they took while it was down.
+   */
   const scaleUnder = async (leader: string): Promise<void> => {
     const others = NAMES.filter((name) => name !== leader);
     await skein(['cordon', ...others]);
@@ -282,7 +287,9 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     );
     await skein(['uncordon', ...others]);
   };
-  /** The leader comes first or last. `meanwhile` is done once the first peer is another than the others. */
+  /**
+   * Replaces the leader first or last. `meanwhile` runs once the first peer has a different version than the others.
+   */
   const replaceAll = async (
     program: string,
     isLeaderFirst: boolean,

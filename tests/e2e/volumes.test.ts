@@ -1,4 +1,5 @@
-// Settings, tokens and data of pods at a real peer: there from the first line, changed while the pod runs, kept between pods.
+// Volumes at a real peer, with configuration, tokens and data: present when the pod starts, updated while it runs, and
+// kept between pods.
 
 import assert from 'node:assert/strict';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -95,7 +96,7 @@ describe('volumes at a real peer', function () {
     assert.equal(claim.status?.phase, 'Bound');
     const phase = async (): Promise<string | undefined> =>
       (await zone.at('one').json<Pod>({ path: `${core}/pods/second` })).status?.phase;
-    // It speaks before the zone has heard that it runs.
+    // The pod prints before the zone knows that it runs.
     await eventually(phase, (now) => now === 'Running');
     await erase('persistentvolumeclaim/data');
     assert.equal(await phase(), 'Running');

@@ -29,7 +29,7 @@ describe('two peers and a witness', function () {
     const { voters, witnesses } = await threeVoters('one');
     assert.deepEqual([...voters].sort(), ['one', 'two', 'witness']);
     assert.deepEqual(witnesses, ['witness']);
-    // Each answers from what it has heard.
+    // Each peer answers from its own view.
     await Promise.all(['two', 'witness'].map(threeVoters));
     assert.deepEqual(namesOf(await zone.at('witness').json<ApiList>({ path: '/api/v1/nodes' })), [
       'one',
@@ -47,7 +47,7 @@ describe('two peers and a witness', function () {
     assert.equal(applied.code, 0, applied.err);
     const pods = await untilPods(zone.at('witness'), threeReady());
     assert.deepEqual([...new Set(pods.map(nodeOf))].sort(), ['one', 'two']);
-    // What a pod says is on its way to its log when it is ready.
+    // When the pod is ready, its output may not have reached its log yet.
     await eventually(
       () => zone.skein('witness', ['logs', pods[0]!.metadata?.name ?? '']),
       ({ out }) => out.includes('listening'),

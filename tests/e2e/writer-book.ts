@@ -1,4 +1,4 @@
-// A book in which the pod of a StatefulSet writes down that it lives, whatever runs it, and what that shows.
+// A file to which a StatefulSet's pod writes heartbeats, under any container driver, and the checks on that file.
 
 import assert from 'node:assert/strict';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
@@ -27,8 +27,9 @@ export interface WriterBook {
     spec?: Partial<PodSpec>,
   ) => Promise<void>;
   /**
-   * Takes a node from its writer with `lose` and waits until another writes. Fails where the old one did not outlive the loss
-   * or wrote once more after its successor. Resolves with the milliseconds from the loss until the successor wrote.
+   * Fails the writer's node with `lose`, and waits until a successor writes. Fails if the old writer did not outlive
+   * the loss, or wrote again after its successor. Resolves with the milliseconds from the loss to the successor's first
+   * write.
    */
   readonly judgeLoss: (node: string, lose: () => Promise<unknown>) => Promise<number>;
   readonly remove: () => void;

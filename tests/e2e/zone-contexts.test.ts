@@ -1,4 +1,4 @@
-// One address for all zones: contexts of kubectl, and --zone of skein, through a peer that passes the bytes on.
+// One address for all zones: kubectl contexts and `skein --zone`, through a peer that forwards the connection.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
@@ -135,7 +135,7 @@ describe('two zones at one address', function () {
       '--from-literal=a=b',
     ]);
     assert.equal(refused.code, 0, refused.err);
-    // Only the peer ends the pod that it has left.
+    // Only the peer can stop the pod that it left running.
     await peers.start('bob');
   });
 });

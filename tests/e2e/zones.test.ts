@@ -41,7 +41,7 @@ describe('zones across clouds', function () {
     const seen = await observe();
     console.log(`      ${JSON.stringify(seen)}`);
     deepEqual(seen.zones, ['aws open', 'office here', 'paris open']);
-    // The office is the dearest, and has no copy of its own.
+    // The office is the most expensive zone, and has no replica.
     equal(seen.answersBefore.includes('a'), false);
     ok(seen.answered > 0);
     deepEqual(seen.answersAfter, [seen.lost === 'b' ? 'd' : 'b']);

@@ -1,4 +1,4 @@
-// Clients of a round: each asks one peer after another, one request at a time, and remembers what it was told.
+// The clients of a round: each calls one peer after another, one request at a time, and records the responses.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../runtime/index.ts';
@@ -18,12 +18,12 @@ export type Fate = 'done' | 'refused' | 'unknown';
 export type Counts = Readonly<Record<Fate | 'conflict' | 'reads' | 'readsRefused', number>>;
 
 export interface Seen {
-  /** What became of each text that was created, by its name, which is its value too. */
+  /** The outcome of each create, by the name of the text, which is also its value. */
   readonly created: ReadonlyMap<string, Fate>;
   readonly increments: Readonly<Record<'done' | 'unknown', number>>;
   readonly history: Recorder<Keyed<RegisterInput>, RegisterOutput>;
   readonly counts: Counts;
-  /** What no client may ever be told. */
+  /** Responses that no client may ever get. */
   readonly wrongs: readonly string[];
 }
 
@@ -108,7 +108,7 @@ function count({ notes }: Client, outcome: Outcome): void {
 
 async function create(client: Client, door: Door, name: string): Promise<boolean> {
   const { notes, space } = client;
-  // Until it is known, nobody knows.
+  // The outcome is unknown until the response arrives.
   notes.created.set(name, 'unknown');
   const outcome = await door.create(space, name, name);
   count(client, outcome);
@@ -161,7 +161,10 @@ async function writeRegister(
   return outcome.type === 'done';
 }
 
-/** From what this client saw last: values are written once, so that a version stands for its value. */
+/**
+ * Compare-and-swap from the value that this client last saw. Values are written once, so a version identifies its
+ * value.
+ */
 async function swapRegister(client: Client, door: Door, key: string, to: string): Promise<boolean> {
   const { notes, space, name, known } = client;
   const from = known.get(key);
@@ -170,7 +173,7 @@ async function swapRegister(client: Client, door: Door, key: string, to: string)
   const outcome = await door.write(space, key, to, from.version);
   count(client, outcome);
   if (outcome.type === 'conflict') {
-    // Seen anew before the next try.
+    // The register must be read again before the next attempt.
     known.delete(key);
     invocation.returns({ type: 'compared', isSwapped: false });
     return true;
@@ -180,7 +183,7 @@ async function swapRegister(client: Client, door: Door, key: string, to: string)
   return outcome.type === 'done';
 }
 
-/** A write without a condition that lost every try to others did nothing. */
+/** An unconditional write that lost every attempt to other writers had no effect. */
 function settle(
   invocation: Invocation<RegisterOutput>,
   { type }: Outcome,

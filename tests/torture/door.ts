@@ -1,4 +1,4 @@
-// One peer's API as clients use it: texts, and of each request what is known of its outcome.
+// The torture clients' interface to one peer's API: it stores texts, and classifies the outcome of each request.
 
 import type { Client } from '../../cli/client/client.ts';
 import { createClient } from '../../cli/client/client.ts';
@@ -9,7 +9,7 @@ import type { PeerAccess } from '../../cli/kubeconfig/kubeconfig.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
 import { HANG_MS } from '../timeouts.ts';
 
-/** A client that hears nothing for so long goes on without knowing. */
+/** The request timeout, after which the outcome is unknown. */
 const patienceMs = 3_000;
 
 /** A text as the zone holds it. */
@@ -20,8 +20,8 @@ export interface Stored {
 }
 
 /**
- * done: it is durable. refused: it was certainly not done. conflict: not done, and another one had written. unknown: it
- * is, or will be, or never.
+ * done: the write is durable. refused: it was definitely not applied. conflict: it was not applied, because another
+ * client had written. unknown: it may have been applied, may be later, or never.
  */
 export type Outcome =
   | { readonly type: 'done'; readonly stored: Stored }
@@ -30,7 +30,7 @@ export type Outcome =
 export interface Door {
   readonly makeSpace: (space: string) => Promise<void>;
   readonly create: (space: string, name: string, value: string) => Promise<Outcome>;
-  /** For what a round begins with: rejects when it cannot be done. */
+  /** For the setup of a round: rejects on failure. */
   readonly mustCreate: (space: string, name: string, value: string) => Promise<void>;
   /** With `version`: only if nobody wrote since. */
   readonly write: (
@@ -39,9 +39,9 @@ export interface Door {
     value: string,
     version?: string,
   ) => Promise<Outcome>;
-  /** Linearizable; undefined when it fails or may be old. */
+  /** Linearizable; undefined if the read fails or may be stale. */
   readonly read: (space: string, name: string) => Promise<Stored | undefined>;
-  /** All of a space, linearizable. Rejects when it fails or may be old. */
+  /** All texts of a space, linearizable. Rejects if the read fails or may be stale. */
   readonly list: (space: string) => Promise<readonly Stored[]>;
   readonly status: () => Promise<PeerStatus['status']>;
   readonly createToken: (uses: number) => Promise<string>;
@@ -131,7 +131,7 @@ interface Answer<T> {
   readonly mayBeOld: boolean;
 }
 
-/** Bounded as a whole, the body too: a peer may be frozen in the middle of it. */
+/** The timeout covers the body too, because a peer may be frozen in the middle of it. */
 async function ask<T>(
   client: Client,
   request: { readonly method?: string; readonly path: string; readonly body?: ApiObject },
@@ -162,7 +162,7 @@ function knownOf({ status, message }: CommandFailure): 'refused' | 'conflict' | 
     case 507:
       return 'refused';
     case undefined:
-      // Not even connected; whatever was lost later may have arrived.
+      // Only a failure to connect is definite. A request that failed later may have arrived.
       return message.startsWith('Cannot reach') ? 'refused' : 'unknown';
     default:
       return 'unknown';

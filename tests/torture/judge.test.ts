@@ -1,4 +1,4 @@
-// The judge of a round bites: each way in which a zone could betray its clients is planted, and found.
+// Tests the checker of a round: each way in which a zone could break its guarantees is planted, and must be found.
 
 import assert from 'node:assert/strict';
 import { createRecorder } from '../linearizability/history.ts';

@@ -1,4 +1,4 @@
-// After a round, when all is whole again: what every peer holds, against what clients were told.
+// The checker of a round: once the zone has healed, compares every peer's data with the responses that clients got.
 
 import { checkHistory } from '../linearizability/checker.ts';
 import { keyed } from '../linearizability/model.ts';
@@ -13,7 +13,7 @@ export interface Held {
   readonly texts: readonly Stored[];
 }
 
-/** As sentences; none when nothing was lost, done twice, invented, or seen out of order. */
+/** The violations, as sentences. Empty if nothing was lost, applied twice, invented, or seen out of order. */
 export function judge(seen: Seen, held: readonly Held[]): readonly string[] {
   return [
     ...seen.wrongs,
@@ -58,7 +58,7 @@ function alike(held: readonly Held[]): string[] {
     .map(({ peer }) => `${peer} holds other texts or versions than ${first?.peer}`);
 }
 
-/** One order of all requests explains every answer, what each peer holds at the end included. */
+/** Linearizability: one order of all requests explains every response, and each peer's final data. */
 function ordered({ history }: Seen, held: readonly Held[]): string[] {
   for (const { peer, texts } of held) {
     for (const key of registers) {

@@ -1,4 +1,4 @@
-// Each peer in a network namespace of its own: a wire to each other peer, one to the clients, and no route out.
+// Puts each peer in its own network namespace, with a link to each other peer, one to the clients, and no route out.
 //
 //                 clients (the namespace of this program)
 //                /       |       \
@@ -24,7 +24,7 @@ export interface Wire {
 
 export interface Network {
   readonly addressOf: (peer: number) => string;
-  /** The words that run a program in a peer's namespace. */
+  /** The command prefix that runs a program in a peer's namespace. */
   readonly inside: (peer: number) => readonly string[];
   /** What is sent there is lost from now on, until `mend`. */
   readonly cut: (wire: Wire) => Promise<void>;
@@ -38,8 +38,8 @@ const wireName = (to: number): string => `to-${to + 1}`;
 
 /** Inside the sandbox only. Everything goes when the sandbox does. */
 export async function layNetwork(peers: number): Promise<Network> {
-  // Of their own to the sandbox: the names of its networks, and what killed peers leave of their pods. Not more than
-  // that, for this program itself may lie anywhere.
+  // Makes these directories private to the sandbox: the names of its network namespaces, and what killed peers leave of
+  // their pods. Nothing more is hidden, because this program itself may be anywhere.
   for (const place of ['/run/netns', '/var/tmp/skein', '/var/lib/skein-volumes']) {
     await command('mkdir', '-p', place);
     await command('mount', '-t', 'tmpfs', 'none', place);
@@ -50,7 +50,7 @@ export async function layNetwork(peers: number): Promise<Network> {
   for (let peer = 0; peer < peers; peer++) {
     for (let other = peer + 1; other < peers; other++) await layWire(peer, other);
   }
-  /** Cuts may overlap: a wire is whole again when as many were mended. */
+  /** Cuts may overlap, so they are counted: a link works again once every cut is undone. */
   const cuts = new Map<string, number>();
   return {
     addressOf,

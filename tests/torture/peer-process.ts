@@ -31,9 +31,9 @@ export interface PeerProcess {
 export interface PeerProcessOptions {
   readonly name: string;
   readonly logFile: string;
-  /** Words before the program: where it runs. */
+  /** The command prefix that decides where the peer runs. */
   readonly inside: readonly string[];
-  /** It ended, and nobody here ended it. */
+  /** Called when the process exits without the test having stopped it. */
   readonly fell: (how: string) => void;
 }
 

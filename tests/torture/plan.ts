@@ -1,4 +1,4 @@
-// What befalls the peers in one round, by its seed.
+// Plans the faults ("blows") of one round from its seed.
 
 import type { SeededRandom } from '../../runtime/index.ts';
 
@@ -16,16 +16,16 @@ export interface Blow {
   readonly forMs: number;
   /** How many peers it hits. */
   readonly count: number;
-  /** In this order; whoever leads then comes first if `aimsAtLeader`. */
+  /** The order of the victims. With `aimsAtLeader`, the leader at that time comes first. */
   readonly order: readonly number[];
   readonly aimsAtLeader: boolean;
-  /** Between one victim and the next, coming back. */
+  /** The delay between the recoveries of two victims. */
   readonly staggerMs: number;
   readonly shape: CutShape;
 }
 
 const blowsMax = 3;
-/** Blows begin in this time, so that some fall together. */
+/** Faults begin within this time, so that some overlap. */
 const spreadMs = 2_500;
 const forMsOf: Readonly<Record<BlowKind, { readonly least: number; readonly most: number }>> = {
   kill: { least: 100, most: 2_500 },
@@ -49,7 +49,7 @@ function planBlow(random: SeededRandom, kinds: readonly BlowKind[], peers: numbe
     kind,
     atMs: random.integer(spreadMs),
     forMs: least + random.integer(most - least),
-    // One half of the time, any number else.
+    // One peer in half of the cases, otherwise any number.
     count: random.float() < 0.5 ? 1 : 1 + random.integer(peers),
     order: shuffled(random, peers),
     aimsAtLeader: random.float() < 0.5,
@@ -67,7 +67,7 @@ function shuffled(random: SeededRandom, count: number): number[] {
   return all;
 }
 
-/** Whom it hits, once it is known who leads. */
+/** The peers that a fault hits, given the current leader. */
 export function victimsOf(
   { order, count, aimsAtLeader }: Blow,
   leader: number | undefined,

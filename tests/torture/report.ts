@@ -1,4 +1,4 @@
-// What a person reads of a round, and of all of them.
+// Formats the report of a round, and the summary of all rounds.
 
 import type { RoundReport } from './round.ts';
 

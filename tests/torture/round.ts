@@ -1,4 +1,4 @@
-// One round: clients at work, a storm, all made whole, and then every peer is asked what it holds.
+// One round: clients work during a storm of faults, everything is repaired, and then every peer's data is read.
 
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,7 +14,7 @@ import { startStorm } from './storm.ts';
 import { peerCount } from './zone.ts';
 import type { Peer, Zone } from './zone.ts';
 
-/** Clients work so long before the first blow, and after the last. */
+/** Clients work for this long before the first fault, and after the last. */
 const calmMs = 300;
 const pollMs = 50;
 
@@ -22,7 +22,7 @@ export interface RoundReport {
   readonly seed: string;
   readonly blows: readonly string[];
   readonly counts: Counts;
-  /** From the end of the storm until every peer was whole. */
+  /** From the end of the storm until every peer was healthy. */
   readonly healMs: number;
   readonly tookMs: number;
   readonly wrongs: readonly string[];
@@ -84,7 +84,7 @@ export async function playRound(options: RoundOptions): Promise<RoundReport> {
 export const askAll = (peers: readonly Peer[], space: string): Promise<readonly Held[]> =>
   Promise.all(peers.map(async ({ name, door }) => ({ peer: name, texts: await door.list(space) })));
 
-/** Until each peer is there, takes a write and gives a fresh read. Rejects with the last trouble. */
+/** Waits until each peer is up, accepts a write and serves a fresh read. Rejects with the last problem. */
 async function untilWhole({ peers }: Zone, space: string, interrupted: AbortSignal): Promise<void> {
   const limitMs = performance.now() + HANG_MS;
   const become = async (peer: Peer): Promise<void> => {
@@ -100,7 +100,7 @@ async function untilWhole({ peers }: Zone, space: string, interrupted: AbortSign
   await Promise.all(peers.map(become));
 }
 
-/** One that is absent is started: it was killed, and its disk was full or another blow hit it when it came back. */
+/** Starts a peer that is down: it was killed, and its disk was full or another fault hit it during its restart. */
 async function troubleOf(
   { door, isUp, revive }: Peer,
   space: string,

@@ -82,7 +82,7 @@ async function playAll(
 
 async function torture(isInSandbox: boolean): Promise<void> {
   const interrupt = new AbortController();
-  // Rounds that are over listen until their limit would have passed.
+  // Finished rounds keep their listeners until their timeout would have passed.
   setMaxListeners(0, interrupt.signal);
   for (const signal of ['SIGINT', 'SIGTERM', 'disconnect']) {
     process.on(signal, () => interrupt.abort());

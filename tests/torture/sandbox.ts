@@ -1,4 +1,5 @@
-// Namespaces of this run's own, for network, mounts and processes: whatever happens, the kernel takes all back with them.
+// A sandbox of network, mount and PID namespaces for one run. Whatever happens, the kernel cleans up everything in
+// them.
 
 import type { ChildProcess } from 'node:child_process';
 import { spawn, spawnSync } from 'node:child_process';
@@ -18,7 +19,7 @@ const flags = (): readonly string[] => [
   '--kill-child',
 ];
 
-/** All that is needed of it, tried. Nothing of it is seen outside, nothing stays. */
+/** Probes for everything that the sandbox needs. The probe is invisible outside and leaves nothing behind. */
 const probe = [
   'mkdir -p /run/netns',
   'mount -t tmpfs none /run/netns',
@@ -28,7 +29,7 @@ const probe = [
   'nsenter --net=/run/netns/probe true',
 ].join(' && ');
 
-/** Why there can be none here, as a sentence; undefined when there can. */
+/** Why no sandbox can be created here, as a sentence; undefined if one can. */
 export function sandboxTrouble(): string | undefined {
   const tried = spawnSync(unshare, [...flags(), 'sh', '-c', probe], {
     timeout: HANG_MS,
@@ -40,15 +41,15 @@ export function sandboxTrouble(): string | undefined {
   return `no namespaces for network and mounts here: ${words} (it takes Linux, iproute2, and root or user namespaces)`;
 }
 
-/** Whether this line of the shell, as root of a sandbox, does what it should. Nothing of it stays. */
+/** Whether this shell command succeeds as root in a sandbox. Leaves nothing behind. */
 export const tryInside = (line: string): boolean =>
   spawnSync(unshare, [...flags(), 'sh', '-c', line], { timeout: HANG_MS }).status === 0;
 
 export const isInside = (): boolean => process.env[insideVariable] === '1';
 
 /**
- * Runs this program again, inside. It hears of this one's end by its channel. When it is killed, so is everything that it
- * started: it is the first process of its namespace.
+ * Runs this program again inside the sandbox. The child learns of the parent's exit through its IPC channel. It is the
+ * first process of its PID namespace, so killing it kills everything that it started.
  */
 export function runInside(file: string, words: readonly string[]): ChildProcess {
   return spawn(unshare, [...flags(), process.execPath, file, ...words], {

@@ -1,4 +1,4 @@
-// Carries out the blows of a round. What it did to disks, wires and frozen peers is undone when it is over.
+// Injects the faults of a round. Changes to disks, links and frozen peers are undone at the end.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Wire } from './network.ts';
@@ -87,7 +87,9 @@ async function inTurn(
   await Promise.all(acting);
 }
 
-/** Another blow may hit it while it starts, or its disk be full: then it comes back when all is made whole. */
+/**
+ * Another fault may hit the peer while it starts, or its disk may be full. It is then restarted by the final repair.
+ */
 async function comeBack({ zone, full }: Running, peer: Peer): Promise<void> {
   if (peer.isUp() || full.has(zone.peers.indexOf(peer))) return;
   await peer.revive().catch(() => undefined);
@@ -119,7 +121,7 @@ async function cutWires(
   for (const wire of wires) await zone.network?.mend(wire);
 }
 
-/** Which ways are closed, seen from `victim`. */
+/** The directions that are cut, seen from `victim`. */
 function wiresOf(shape: CutShape, peers: readonly number[], victim: number): Wire[] {
   const others = peers.filter((peer) => peer !== victim);
   const out = others.map((to) => ({ from: victim, to }));

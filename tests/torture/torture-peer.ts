@@ -1,4 +1,5 @@
-// One whole peer in a process of its own, as `skein up` starts it, but with a log in small files: a disk that is full is felt at once.
+// One whole peer in its own process, as `skein up` starts it, but with small Raft log segments, so that a full disk
+// takes effect at once.
 
 import { hostPeer } from '../../actors/index.ts';
 import type { HostOptions } from '../../actors/index.ts';

@@ -1,4 +1,4 @@
-// The short form of `npm run torture`: a few rounds of each kind of blow against three real peers.
+// The short form of `npm run torture`: a few rounds of each kind of fault against three real peers.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -8,7 +8,7 @@ import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble } from './sandbox.ts';
 
 const program = fileURLToPath(new URL('./run.js', import.meta.url));
-/** Two rounds and a start at their own bounds. */
+/** Enough for two rounds and the start, each at its own timeout. */
 const limitMs = 5 * HANG_MS;
 
 interface Ran {

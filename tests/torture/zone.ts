@@ -1,4 +1,4 @@
-// Three whole peers that can be tormented: each with its process, its disk, its wires and a door for clients.
+// The three peers under torture, each with its process, disk, network links and API client.
 
 import { mkdirSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
@@ -22,7 +22,7 @@ export interface Peer extends PeerProcess {
   readonly door: Door;
   /** Absent outside the sandbox. */
   readonly disk: SmallDisk | undefined;
-  /** Starts it again on what it has. Rejects as `start`. */
+  /** Restarts the peer with its existing data. Rejects like `start`. */
   readonly revive: () => Promise<void>;
 }
 
@@ -40,7 +40,7 @@ export interface ZoneOptions {
   /** Logs and mounts go there. */
   readonly directory: string;
   readonly isInSandbox: boolean;
-  /** A peer ended, and nobody here ended it. */
+  /** Called when a peer exits without the test having stopped it. */
   readonly fell: (peer: number, how: string) => void;
 }
 
@@ -74,7 +74,7 @@ const orderOf = (peer: number, directory: string, place: Place): PeerOrder => ({
   taints: [],
 });
 
-/** Founds it; resolves when all three are Ready. */
+/** Bootstraps the zone, and resolves when all three peers are Ready. */
 export async function startZone({ directory, isInSandbox, fell }: ZoneOptions): Promise<Zone> {
   const network = isInSandbox ? await layNetwork(peerCount) : undefined;
   const places = await placesOf(network);

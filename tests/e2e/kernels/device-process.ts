@@ -1,4 +1,5 @@
-// Runs on a machine with a kernel of its own, and does to its copies of volumes what a test asks for in files.
+// Runs on a machine with its own kernel, and performs the operations on volume replicas that a test requests through
+// files.
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

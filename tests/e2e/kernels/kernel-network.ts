@@ -1,4 +1,4 @@
-// Machines with kernels of their own, on a network without a way out, for what needs devices of the kernel.
+// Machines with their own kernels on an isolated network, for tests that need kernel devices.
 //
 //     a bridge in a namespace: 10.91.0.254/24
 //          |       |       |
@@ -23,11 +23,11 @@ export const BRIDGE_ADDRESS = '10.91.0.254';
 const packages = [
   { name: 'user-mode-linux', holds: '/usr/bin/linux.uml' },
   { name: 'drbd-utils', holds: '/sbin/drbdsetup' },
-  // The other busybox would take its place, and does not run in the images of tests.
+  // The other busybox package would replace this one, and does not run in the test images.
   { name: 'busybox-static', holds: '/usr/bin/busybox' },
 ];
 
-/** Why there can be none here, as a sentence; undefined when there can. */
+/** Why such kernels cannot run here, as a sentence; undefined if they can. */
 export async function kernelTrouble(
   ...others: readonly DebianPackage[]
 ): Promise<string | undefined> {
@@ -36,11 +36,14 @@ export async function kernelTrouble(
 }
 
 export interface KernelNetwork {
-  /** Words that run a program in that network, on the kernel of this machine. */
+  /** A command prefix that runs a program in that network, on this machine's kernel. */
   readonly beside: readonly string[];
-  /** Words that run a program of this machine there, in a new machine with files below `directory`. Its disk outlives it. */
+  /**
+   * A command prefix that runs one of this machine's programs in a new kernel with files below `directory`. Its disk
+   * persists.
+   */
   readonly kernel: (directory: string, number: number) => readonly string[];
-  /** As if its power were cut. Nothing happens if that was so before. */
+  /** Simulates a power cut. Does nothing if the machine is already off. */
   readonly cutPower: (directory: string, number: number) => void;
   readonly close: () => Promise<void>;
 }
@@ -53,7 +56,7 @@ export async function openKernelNetwork(): Promise<KernelNetwork> {
   await ip('-n', name, 'link', 'set', 'lo', 'up');
   await ip('-n', name, 'link', 'add', 'bridge', 'type', 'bridge');
   await ip('-n', name, 'address', 'add', `${BRIDGE_ADDRESS}/24`, 'dev', 'bridge');
-  // Otherwise it has the address of one of its ports.
+  // Otherwise the bridge takes the MAC address of one of its ports.
   await ip('-n', name, 'link', 'set', 'bridge', 'address', '02:00:00:00:00:fe', 'up');
   for (const tap of ['tap1', 'tap2', 'tap3']) {
     await ip('-n', name, 'tuntap', 'add', tap, 'mode', 'tap');

@@ -1,4 +1,4 @@
-// A zone of two whole peers on kernels of their own, and a third one beside them that has no such devices.
+// A zone of two whole peers on their own kernels, and a third on the host's kernel, which lacks those devices.
 
 import { dirname } from 'node:path';
 import { createRelay } from '../../containerd/relay.ts';
@@ -7,7 +7,7 @@ import type { SmallZone } from '../small-zone.ts';
 import { BRIDGE_ADDRESS, openKernelNetwork } from './kernel-network.ts';
 
 export const KERNEL_PEERS: readonly string[] = ['one', 'two'];
-/** It founds the zone, and keeps its power. */
+/** This peer bootstraps the zone and never loses power. */
 export const THIRD_PEER = 'three';
 
 const SPARE = 3;
@@ -15,15 +15,18 @@ const MESH_PORT = 7460;
 const API_PORT = 6443;
 
 export interface KernelZone extends SmallZone {
-  /** Words that run a program on the machine of the third peer. */
+  /** A command prefix that runs a program on the third peer's machine. */
   readonly beside: readonly string[];
-  /** Words that run a program on one more kernel, at 10.91.0.3, with `--data=` in the zone's directory. */
+  /** A command prefix that runs a program on one more kernel, at 10.91.0.3, with `--data=` in the zone's directory. */
   readonly spare: () => readonly string[];
   /** Resolves when the machine is off. `start` gives it power again. */
   readonly cutPower: (name: string) => Promise<void>;
 }
 
-/** All three are ready. `before` are words that run the peers on the kernels, such as a script that starts a service first. */
+/**
+ * Resolves when all three peers are ready. `before` is a command prefix for the peers on the kernels, such as a script
+ * that starts a service first.
+ */
 export async function startKernelZone(before: readonly string[] = []): Promise<KernelZone> {
   const network = await openKernelNetwork();
   const { beside } = network;

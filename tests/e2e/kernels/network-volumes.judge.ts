@@ -46,10 +46,14 @@ const secret = (name: string, password: string) => ({
   },
 });
 
-/** Runs the script in its volume, says `done`, and stays. Other pods have other users, and may read its files. */
+/**
+ * A pod that runs the script in its volume, prints `done`, and keeps running. Other pods run as other users and may
+ * read its files.
+ */
 const pod = (name: string, nodeName: string, volume: object, script = 'true') => ({
   kind: 'Pod',
-  // A busy machine would have them ended now and then. Who has a disk is decided without that.
+  // On a busy machine, single writers would be stopped now and then. Ownership of a disk does not depend on this
+  // setting.
   metadata: { name, annotations: { 'skein.dev/single-writer': 'false' } },
   spec: {
     nodeName,
@@ -89,7 +93,7 @@ describe('volumes of real servers', function () {
       objects.map((one) => JSON.stringify({ apiVersion: 'v1', ...one })).join('\n---\n'),
     );
   const get = <T>(path: string): Promise<T> => zone.at(THIRD_PEER).json<T>({ path });
-  /** What its script has said. */
+  /** The output of the pod's script. */
   const saidBy = async (name: string): Promise<string> => {
     const look = () => zone.skein(THIRD_PEER, ['logs', name]);
     await eventually(
@@ -199,7 +203,7 @@ describe('volumes of real servers', function () {
     await apply(pod('holder', 'two', CLAIM, 'echo unflushed > last'));
     await saidBy('holder');
     await beside(['ip', 'link', 'set', 'tap3', 'down']);
-    // More than the peer has threads for files.
+    // More than the peer has threads for file I/O.
     const late = [1, 2, 3, 4, 5].map((number) => {
       const one = pod(`late-${number}`, 'two', NFS, 'ls');
       const [main] = one.spec.containers;

@@ -1,4 +1,5 @@
-// An internet with two private networks behind it, in network namespaces: routers that masquerade, and no route out of it all.
+// A simulated internet in network namespaces, with two private networks behind masquerading routers and no route to the
+// outside.
 //
 //     internet, a bridge: 192.0.2.0/24
 //      |          |            |               |
@@ -25,7 +26,7 @@ export const PUBLIC_ADDRESS: Readonly<Record<'b' | 'd', string>> = {
 
 const spaceFile = (space: string): string => `/run/netns/${space}`;
 
-/** The words that run a program there. */
+/** The command prefix that runs a program in that namespace. */
 export const inside = (space: string): readonly string[] => [
   'nsenter',
   `--net=${spaceFile(space)}`,
@@ -34,7 +35,7 @@ export const inside = (space: string): readonly string[] => [
 const ip = (space: string, ...words: string[]): Promise<void> =>
   command('ip', '-n', space, ...words);
 
-/** All that is needed of the machine, tried in a sandbox of its own. Nothing of it stays. */
+/** Probes, in a separate sandbox, for everything that the machine must support. Leaves nothing behind. */
 export const NAT_PROBE = [
   'mkdir -p /run/netns',
   'mount -t tmpfs none /run/netns',
@@ -67,7 +68,7 @@ async function space(name: string): Promise<void> {
   await ip(name, 'link', 'set', 'lo', 'up');
 }
 
-/** A wire to the bridge. */
+/** Connects a namespace to the bridge. */
 async function plugIn(name: string, address: string): Promise<void> {
   const ends = ['type', 'veth', 'peer', 'name', 'wan', 'netns', name];
   await ip('internet', 'link', 'add', `to-${name}`, ...ends);
@@ -103,7 +104,7 @@ const within = (space: string, ...words: string[]): Promise<void> => {
 };
 const nft = (space: string, rule: string): Promise<void> => within(space, 'nft', rule);
 
-/** Packets between b and d vanish from now on, either way, and nobody is told. */
+/** Silently drops all packets between b and d from now on, in both directions. */
 export async function partPublic(): Promise<void> {
   await nft('b', 'add table ip wall');
   for (const [chain, hook, field, of] of [

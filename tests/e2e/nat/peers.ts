@@ -1,4 +1,4 @@
-// Peers as `skein up` starts them, each in its place of the network, and commands run there.
+// Starts peers as `skein up` does, each in its network namespace, and runs commands there.
 
 import type { ChildProcess } from 'node:child_process';
 import { execFile, spawn } from 'node:child_process';
@@ -82,7 +82,7 @@ export async function startNatPeer(
     throw new Error(`${place} was not Ready within ${HANG_MS} ms: see ${logFile}`);
   });
   const { kubeconfig, mesh } = await Promise.race([ready, late]).catch((error: unknown) => {
-    // Nobody else knows of it yet.
+    // The caller has no handle on the process yet, so it must be killed here.
     child.kill('SIGKILL');
     throw error;
   });

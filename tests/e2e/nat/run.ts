@@ -1,5 +1,5 @@
-// Four peers, two of them behind routers that masquerade: who is linked to whom and how, what passes, and what happens when the
-// network changes. Runs itself in a sandbox and prints what it saw as a line of JSON, or what went wrong.
+// Four peers, two of them behind masquerading routers: which links form, what traffic passes, and what happens when the
+// network changes. Runs itself in a sandbox and prints its observations as a line of JSON, or the error.
 
 import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -24,13 +24,16 @@ const MOVED_TO = '192.0.2.33';
 interface Speeds {
   readonly relayMBperS: number;
   readonly directMBperS: number;
-  /** The slowest round trip while bytes passed the relay, in the best look of the doctor at it. */
+  /** The slowest round trip while the relay carried traffic, from the best of the doctor's checks. */
   readonly busyRoundTripMs: number;
 }
 
-/** What a first look finds, and what the test asserts of it. */
+/** The observations of a run, on which the test asserts. */
 export interface NatReport {
-  /** Times in ms until what is said was true, as a person asking saw it: for people, as all figures here. */
+  /**
+   * Times in ms until each condition held, as a polling user saw it. Like all figures here, they are only
+   * informational.
+   */
   readonly allAliveMs: number;
   readonly relayedMs: number;
   /** What the doctor says of the two behind routers. */
@@ -157,7 +160,7 @@ async function fetchBulk(peer: NatPeer, address: string): Promise<number> {
   return Math.round((bytes / 1e6 / (ms / 1000)) * 10) / 10;
 }
 
-/** Looked at again and again: a machine that stood still for a moment says nothing of the relay. */
+/** Measures repeatedly, because a brief stall of the machine says nothing about the relay. */
 async function roundTripWhile(carrying: Promise<unknown>, peer: NatPeer): Promise<number> {
   let isOver = false;
   const over = (): void => void (isOver = true);

@@ -19,7 +19,7 @@ import { must, until } from './steps.ts';
 const execute = promisify(execFile);
 
 const ONE_WAY_MS = 20;
-/** Where others find the public zones: at the far end of a slow road. */
+/** The addresses of the public zones, behind a proxy that adds latency. */
 const ROAD = { b: '192.0.2.102', d: '192.0.2.103' } as const;
 
 export interface ZonesReport {
@@ -99,7 +99,7 @@ interface Status {
   };
 }
 
-/** Asks again and again, one request after the other, for so long. Prints when each ended, and how. */
+/** A script that sends requests one after the other for this long, and prints the time and result of each. */
 const pressing = (address: string, forMs: number): string => `
   const results = [];
   const began = Date.now();
@@ -127,14 +127,14 @@ interface Result {
 const answersOf = (results: readonly Result[]): readonly string[] =>
   [...new Set(results.flatMap(({ answer }) => answer ?? []))].sort();
 
-/** The power goes: nothing on that machine says goodbye. */
+/** Simulates a power loss: nothing on that machine shuts down gracefully. */
 async function killMachine(place: 'a' | 'b' | 'd'): Promise<void> {
   const { stdout } = await execute('ip', ['netns', 'pids', place]);
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {
     try {
       process.kill(Number(pid), 'SIGKILL');
     } catch {
-      // It ended with another one.
+      // The process has already exited with another one.
     }
   }
 }
@@ -230,7 +230,7 @@ async function main(): Promise<void> {
 
 if (isInside()) {
   await main();
-  // The roads would go on.
+  // The latency proxies would keep this process running.
   process.exit();
 } else {
   const child = runInside(fileURLToPath(import.meta.url), process.argv.slice(2));

@@ -1,4 +1,4 @@
-// A road that takes its time: forwards TCP connections, and every byte arrives so many milliseconds later.
+// A TCP proxy that adds latency: every byte arrives the given number of milliseconds later.
 //
 //   node slow-road.js LISTEN-HOST TARGET-HOST PORT MS
 
@@ -11,7 +11,7 @@ function carry(from: Socket, to: Socket): void {
   const later = (act: () => void): void => void setTimeout(act, Number(ms));
   from.on('data', (bytes) => {
     later(() => {
-      // A slow reader holds the writer back, as on any road.
+      // Back-pressure: a slow reader pauses the writer.
       if (!to.destroyed && !to.write(bytes)) from.pause();
     });
   });

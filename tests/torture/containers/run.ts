@@ -1,4 +1,4 @@
-// `npm run torture -- --containers [--minutes N] [--seed TEXT]`: a shop in real containers, while its peers suffer.
+// `npm run torture -- --containers [--minutes N] [--seed TEXT]`: a shop in real containers, while faults hit its peers.
 
 import { deepEqual } from 'node:assert/strict';
 import { createSeededRandom, pick } from '../../../runtime/index.ts';
