@@ -1,8 +1,9 @@
-// The Kubernetes API of one Skein peer, beside the kube-apiserver of today with one etcd: the same requests in turn.
+// Benchmarks the Kubernetes API of one Skein peer against a current kube-apiserver with one etcd, with the same
+// requests in turn.
 //
 //   node dist/tests/bench/api.bench.js [--rounds 5] [--definitions]
 //
-// --definitions leaves Kubernetes out, and compares a peer that holds many kinds of users with one that holds none.
+// --definitions leaves Kubernetes out, and compares a peer that holds many custom kinds with one that holds none.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { loadavg, tmpdir } from 'node:os';
@@ -39,15 +40,15 @@ const { values: options } = parseArgs({
 const rounds = Number(options.rounds);
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Milliseconds, or so many a second at such a cost. */
+/** Returns milliseconds, or a rate with its CPU cost. */
 type Measure = (server: ApiServer, round: string) => Promise<number | Rate>;
 
 const isRate = (figure: number | Rate): figure is Rate => typeof figure === 'object';
 
-/** Two servers, by the words that their figures begin with. */
+/** Two servers, keyed by the prefix of their figures' names. */
 type Pair = Readonly<Record<string, ApiServer>>;
 
-/** Of several rounds; how far the first is ahead of the second. */
+/** Summarises several rounds, including how far the first server is ahead of the second. */
 function compare(names: readonly string[], found: readonly (readonly (number | Rate)[])[]) {
   const named = (unit: string, both: readonly number[]) =>
     Object.fromEntries(both.map((figure, at) => [`${names[at]}${unit}`, figure]));
@@ -62,7 +63,7 @@ function compare(names: readonly string[], found: readonly (readonly (number | R
   return { ...named('Ms', times), ahead: times[1]! / times[0]! };
 }
 
-/** Prints the figures, and answers with them as they were printed. */
+/** Prints the figures, and returns them as printed. */
 function report(name: string, figures: Readonly<Record<string, number>>): object {
   const rounded = Object.entries(figures).map(
     ([figure, value]) => [figure, Number(value.toFixed(2))] as const,
@@ -71,7 +72,7 @@ function report(name: string, figures: Readonly<Record<string, number>>): object
   return Object.fromEntries(rounded);
 }
 
-/** Of each server with its store. */
+/** The memory of each server, including its store. */
 const memoryOf = (pair: Pair): Record<string, number> =>
   Object.fromEntries(
     Object.entries(pair).map(([name, { pids }]) => [
@@ -99,7 +100,7 @@ async function run(pair: Pair, more: object): Promise<void> {
     listProtobuf,
     watch: (server) => watches.get(server)!.fanOut(),
   };
-  // Later the faster one holds more pods.
+  // Memory is measured first, because the faster server holds more pods later.
   const result: Record<string, unknown> = { memory: report('memory', memoryOf(pair)) };
   for (const [name, measure] of Object.entries(measures)) {
     const found = new Map<ApiServer, (number | Rate)[]>(servers.map((server) => [server, []]));
@@ -117,11 +118,11 @@ async function run(pair: Pair, more: object): Promise<void> {
   for (const each of watches.values()) each.close();
 }
 
-/** Starts a server in a directory of its own; both are gone at the end. */
+/** Starts a server in its own directory. Both are removed at the end. */
 type Start = (server: (directory: string) => Promise<ApiServer>) => Promise<ApiServer>;
 
 async function besideKubernetes(start: Start): Promise<void> {
-  // Before anybody else is there.
+  // Measured before any server runs.
   const hold = await measureHold();
   const [usual, most] = [hold.medianMs.toFixed(1), hold.mostMs.toFixed(1)];
   console.log(

@@ -34,7 +34,7 @@ const rounds = new Map<Point, Round[]>();
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Each contender in turn, and whoever went first goes last the next time. */
+/** Measures each contender in turn. The one that went first goes last in the next round. */
 async function measureAll(contenders: readonly Contender[], kind: LoadKind): Promise<void> {
   for (const clients of clientCounts) {
     for (let at = 0; at < roundCount; at++) {

@@ -23,7 +23,7 @@ const { values: options } = parseArgs({
 const quick = options.quick === true;
 const kills = Number(options.kills ?? (quick ? 3 : 30));
 const fullLoad = { kind: 'put', clients: 256, forMs: quick ? 5_000 : 60_000 } as const;
-/** Beside a kill. */
+/** The number of clients during a kill. */
 const clients = 64;
 /** Under load before the kill. */
 const beforeMs = 1_000;
@@ -35,7 +35,7 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 interface Calm {
   readonly round: Round;
-  /** Elections that nobody's death called for. */
+  /** Elections that happened although no member died. */
   readonly falseElections: number;
 }
 

@@ -49,7 +49,7 @@ async function run(directory: string, all: Watched[]): Promise<void> {
   if (typeof programs === 'string') console.error(`etcd is not measured: ${programs}`);
   else all.push(await startWatchedEtcd(programs, directory));
   const rounds = new Map<Watched, FanOutAnswer[]>(all.map((each) => [each, []]));
-  // Nobody is measured while its code is compiled.
+  // A warm-up, so that JIT compilation is not measured.
   for (const each of all) await each.fanOut(load);
   for (let at = 0; at < roundCount; at++) {
     for (const each of at % 2 === 0 ? all : all.toReversed()) {

@@ -20,7 +20,7 @@ import type { Cluster, PeerName } from '../e2e/cluster.ts';
 
 const rounds = Number(process.argv[2] ?? 10);
 const idleMs = 60_000;
-/** A started peer compiles and collects what starting left behind; it is idle after that. */
+/** After its start a peer spends time on JIT compilation and garbage collection. It is idle after this long. */
 const settleMs = 150_000;
 const startedAtMs = performance.now();
 /** Every write makes a new object. */
@@ -162,13 +162,13 @@ async function firstWrite(
         await createNamespace(cluster.at(name), `round-${names++}`);
         return performance.now() - sinceMs;
       } catch {
-        // Not yet: the time until one is accepted is what is measured.
+        // Failures are expected: the time until a write is accepted is what is measured.
       }
     }
   }
 }
 
-/** One request after another at a front, each on a connection of its own. */
+/** Sends one request after another to a Service's proxy listener, each on a new connection. */
 function startLoad(front: string) {
   let markedAtMs = performance.now();
   let isOver = false;

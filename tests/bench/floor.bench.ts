@@ -1,5 +1,5 @@
-// What keeps one client's put and an idle peer from being cheaper: each cause by itself, in a program that does nothing
-// else.
+// Measures the lower bounds on the cost of one client's put and of an idle peer: each cause separately, in a program
+// that does nothing else.
 //
 //   node [--no-opt] dist/tests/bench/floor.bench.js [--only disk|writes|worker|checksums|wake-ups|warming]
 //

@@ -17,7 +17,7 @@ import { inLoopbackZone } from './peers/loopback-zone.ts';
 const { values: options } = parseArgs({
   options: {
     peers: { type: 'string', default: '10' },
-    /** A started peer compiles and collects what starting left behind; it is idle after that. */
+    /** After its start a peer spends time on JIT compilation and garbage collection. It is idle after this long. */
     'settle-seconds': { type: 'string', default: '150' },
     seconds: { type: 'string', default: '60' },
     program: { type: 'string', default: PROGRAM },

@@ -39,7 +39,7 @@ const PULL_LIMIT_MS = 30 * 60_000;
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
-/** Busybox and layers of chance, which nothing compresses. */
+/** Busybox, plus layers of incompressible random data. */
 async function pushImage({ inside, image, address }: Machine, directory: string): Promise<void> {
   const there = (...words: readonly string[]) => run(inside[0]!, [...inside.slice(1), ...words]);
   const layout = `${join(directory, 'layout')}:large`;

@@ -1,4 +1,4 @@
-// What a request through an Ingress costs the proxy, beside HAProxy with a configuration written by hand.
+// The proxy's cost per request through an Ingress, compared with a hand-configured HAProxy.
 //
 // node dist/tests/bench/ingress.bench.js [REQUESTS] [HOSTS]      needs haproxy; default: 20000 requests, 1000 hosts
 
@@ -60,7 +60,7 @@ async function ask(port: number, count: number): Promise<void> {
   agent.destroy();
 }
 
-/** By hand: one frontend, one server for each Service, and nothing that is not needed to lead to it. */
+/** The handwritten configuration: one frontend, one server per Service, and only what routing needs. */
 const byHand = (port: number, pod: number): string => `
 defaults
   mode http
@@ -113,7 +113,7 @@ async function cost(of: string, at: number): Promise<Cost> {
   };
 }
 
-/** The least of all rounds: other programs only add to it. */
+/** The minimum of all rounds, because other programs can only add to the cost. */
 const best = (costs: readonly Cost[]): Cost => costs.toSorted((a, b) => a.cpuUs - b.cpuUs)[0]!;
 
 const [ours, hands]: [Cost[], Cost[]] = [[], []];

@@ -1,4 +1,5 @@
-// What the leader's judge costs: microseconds for one transaction, beside what applying it and following it takes anyhow.
+// The cost of the leader's write guard in microseconds per transaction, compared with applying and following the
+// transaction.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { dutyKey } from '../../actors/zone/duties/duty.ts';

@@ -1,4 +1,4 @@
-// Logs of six kinds of programs: what it costs to pack them, and to search them. `--megabytes N`, by default 1024.
+// The cost of compressing and searching the logs of six kinds of programs. `--megabytes N`, by default 1024.
 
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ const directory = mkdtempSync(join(tmpdir(), 'skein-logs-'));
 const places = archivePlaces(directory);
 for (const path of Object.values(places)) mkdirSync(path);
 
-/** The processor time of this process, and what it gives. */
+/** Runs `work`, and returns its result with this process's CPU time. */
 function measured<T>(work: () => T): { readonly seconds: number; readonly wall: number; of: T } {
   const [before, begun] = [process.cpuUsage(), performance.now()];
   const of = work();
@@ -57,7 +57,7 @@ try {
     newest200AnyCase: { contains: ['error'], limit: 200 },
     onceInAll: { contains: [NEEDLE] },
     nowhere: { contains: ['nowhere to be found'] },
-    // Four letters that are in every block let the filter skip none.
+    // With 4-grams that occur in every block, the Bloom filter can skip none.
     wholeRare: { contains: ['ERROR', ' 19999ms'] },
     wholeAnyCase: { contains: ['error', 'customer 77777 '] },
     wholeExpression: { regexp: ['Order \\d+ processed for customer 7777\\d in 1\\d\\d\\dms'] },

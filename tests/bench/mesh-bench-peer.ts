@@ -1,4 +1,4 @@
-// A peer of a benchmark: a member of a made-up cluster that echoes and swallows streams.
+// A benchmark peer: a member of a test cluster that echoes messages and discards streams.
 
 import { replicaProtocol, snapshotsProtocol } from '../../consensus/index.ts';
 import { generateIdentity } from '../../mesh/index.ts';
@@ -37,7 +37,7 @@ export const echo: Actor<Echo, undefined> = {
   schema: (value) => ((value as Partial<Echo>).type === 'echo' ? undefined : 'not an echo'),
 };
 
-/** Of a peer with an identity of its own, told of no others yet. */
+/** The configuration of a peer with a new identity, which knows no other peers yet. */
 export function newMember(authority: TestAuthority): PeerOrder {
   const identity = generateIdentity();
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');

@@ -1,9 +1,10 @@
-// Skein's mesh beside Debian's serf, as many processes of each on loopback; then its messages, bytes and probes alone.
+// Compares Skein's mesh with Debian's serf, with equally many processes on loopback. Then measures the mesh's messages,
+// bytes and probes alone.
 //
 //   node dist/tests/bench/mesh.bench.js [--agents 30] [--rounds 3] [--kills 2] [--idle-seconds 30] [--alone] [--only PART]
 //   node dist/tests/bench/mesh.bench.js --only crowd [--agents 100] [--idle-seconds 60]
 //
-// Each round is one life of each fleet, one after the other, and whoever lived first lives last the next time. --alone leaves
+// Each round is one run of each fleet, one after the other, and the order is reversed in the next round. --alone leaves
 // serf out; --only runs one part: lives, traffic, probes; the crowd, 30 or as many peers at rest, runs only when it is asked for.
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -41,7 +42,7 @@ async function compare(directory: string): Promise<ReadonlyMap<string, readonly 
   else say(`serf ${serf.version}`);
   const lives = new Map<string, Life[]>();
   for (let round = 0; round < Number(options.rounds); round++) {
-    // A fleet is new each time: nobody remembers the dead of the round before.
+    // Each round uses a new fleet, so that no agent remembers the dead of the previous round.
     const fleets: Fleet[] = [createSkeinFleet()];
     if (typeof serf !== 'string') fleets.push(createSerfFleet(serf));
     for (const { name } of fleets) lives.set(name, lives.get(name) ?? []);

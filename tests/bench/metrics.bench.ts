@@ -1,4 +1,5 @@
-// What keeping metrics costs a peer, in CPU time: reading a scrape, adding it, writing the journal and files, questions, memory.
+// What storing metrics costs a peer: CPU time to parse a scrape, add it, write the journal and files and run queries,
+// and memory.
 //
 //     npm run bench:metrics -- [--series 10000] [--rows 240]
 
@@ -77,7 +78,7 @@ async function keep(directory: string, count: number, until: number) {
   return { store, readMs: readMs / until, addMs: addMs / until };
 }
 
-/** What a panel of a dashboard asks: the rate of some series over two hours. */
+/** A typical dashboard query: the rate of some series over two hours. */
 async function ask(store: SeriesStore): Promise<number> {
   const answers = createPeerAnswers({
     store: async () => store,

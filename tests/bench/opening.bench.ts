@@ -25,7 +25,7 @@ const replicaId = 1;
 const keptRevisions = 10_000;
 const keyOf = (i: number): string => `/registry/pods/ns-${i % 50}/app-${(i * 7919) % objects}`;
 
-/** What stands behind the snapshot when the log is opened. */
+/** The log entries that follow the snapshot when the log is opened. */
 const tails = {
   none: { entries: 0, bytes: 0 },
   largest: { entries: (96 << 20) / objectBytes, bytes: objectBytes },

@@ -1,4 +1,4 @@
-// What matters, beside the rivals of today: one table after a quarter of an hour.
+// The main benchmarks, compared with current rivals: one table after about 15 minutes.
 //
 //   npm run bench [-- --only consensus,api]
 //

@@ -1,5 +1,5 @@
-// Real pods on real engines: how fast thirty run beside a bare client, where the time of a single one goes, how
-// fast those of a dead machine run elsewhere, what 110 cost a peer.
+// Real pods on real engines: how fast thirty start compared with a bare CRI client, where the start time of one goes,
+// how fast a dead machine's pods are replaced, and what 110 pods cost a peer.
 //
 //   node dist/tests/bench/pods.bench.js [--only start|timeline|loss|crowd] [--rounds 5] [--applies 100] [--kills 20]
 //     [--settle-seconds 60]

@@ -57,7 +57,7 @@ async function cutOnce(zone: KernelZone, customer: Customer): Promise<Cut> {
     const claim = await get<PersistentVolumeClaim>('persistentvolumeclaims/data-db-0');
     return findCondition(claim?.status?.conditions, REPLICATED)?.status === 'True';
   };
-  // The promise is for two copies, and a busy machine may part them at any time.
+  // The guarantee needs two connected replicas, and on a busy machine they may disconnect at any time.
   let machine: string | undefined;
   for (let from = customer.acknowledged.length; machine === undefined;) {
     await delay(LOOK_MS, undefined, { signal: isOver });

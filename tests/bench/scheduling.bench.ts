@@ -1,5 +1,5 @@
-// How fast pods get their nodes in a large zone, committed to a log with three voters that are processes of their own; beside it
-// the real kube-scheduler with kube-apiserver and one etcd, on the same objects.
+// Scheduling throughput in a large zone, with bindings committed by three voters in separate processes. Compared with
+// the real kube-scheduler, kube-apiserver and one etcd on the same objects.
 //
 //   npm run bench:scheduling -- [--nodes 5000] [--running 30000] [--waiting 16000] [--alone] [--profile FILE]
 //

@@ -1,5 +1,5 @@
-// How fast Services are through the kernel's rules and through a peer, beside the pod's own address and the real
-// kube-proxy; and what it costs both to keep the rules of many Services.
+// Service throughput through nftables and through a peer's userspace proxy, compared with the pod's own address and the
+// real kube-proxy. Also what maintaining the rules of many Services costs Skein and kube-proxy.
 //
 //   npm run bench:service [-- --seconds 2] [--rounds 5] [--sizes 1000,10000] [--alone]
 //

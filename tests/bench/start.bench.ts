@@ -24,7 +24,7 @@ const { values: options } = parseArgs({
 const rounds = Math.max(1, Number(options.rounds));
 const crowd = Number(options.crowd);
 
-/** Those that are there finish what follows their own start. */
+/** Lets the running peers finish their start-up work. */
 const SETTLE_MS = 2_000;
 
 type Figures = Readonly<Record<string, number>>;

@@ -1,4 +1,4 @@
-// How long the pod of a StatefulSet is away when its peer is killed: three real peers, one pod that writes all the time.
+// The downtime of a StatefulSet's pod when its peer is killed: three real peers, and one pod that writes continuously.
 //
 // node dist/tests/bench/writers.bench.js [kills]
 

@@ -1,4 +1,4 @@
-// Two servers of the Kubernetes API on loopback, each with one store of its own on disk: a Skein peer, and kube-apiserver with etcd.
+// Starts the two API servers on loopback, each with its own on-disk store: a Skein peer, and kube-apiserver with etcd.
 
 import { mkdirSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -19,9 +19,9 @@ type Asked = [method: string, path: string, body?: unknown, type?: string, accep
 
 export interface ApiServer {
   readonly name: string;
-  /** Resolves with the answer's head. Connections are kept. */
+  /** Resolves when the response headers arrive. Connections are kept alive. */
   readonly open: (...asked: Asked) => Promise<IncomingMessage>;
-  /** Resolves with the length of a good answer; throws for any other. */
+  /** Resolves with the length of a successful response, and throws on any other. */
   readonly ask: (...asked: Asked) => Promise<number>;
   /** Of the server and its store. */
   readonly pids: readonly number[];

@@ -1,4 +1,4 @@
-// What a cluster with many operators holds: definitions of the size that they publish, and objects of each.
+// The contents of a cluster with many operators: CustomResourceDefinitions of realistic size, and objects of each kind.
 
 import {
   integer,

@@ -1,4 +1,4 @@
-// What the servers of the API are measured by. Each load answers with the figure that counts for it.
+// The workloads of the API benchmark. Each returns its main figure.
 
 import { once } from 'node:events';
 import { performance } from 'node:perf_hooks';
@@ -16,7 +16,7 @@ const events = 20;
 const pods = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`;
 const MERGE = 'application/merge-patch+json';
 
-/** As a Deployment makes them, of no scheduler's: nobody else is to work on them. */
+/** A pod like those of a Deployment, but assigned to no running scheduler, so that nothing else works on it. */
 export const pod = (name: string): object => ({
   metadata: { name, labels: { app: 'web', tier: 'front' } },
   spec: {
@@ -44,7 +44,7 @@ export interface Rate {
 const cpuSecondsOf = ({ pids }: ApiServer): number =>
   pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
 
-/** By closed loops. `ask` gets the number of the request. */
+/** Measures the rate with closed-loop clients. `ask` gets the number of the request. */
 async function rateOf(server: ApiServer, ask: (turn: number) => Promise<unknown>): Promise<Rate> {
   const cpuBefore = cpuSecondsOf(server);
   const startMs = performance.now();
@@ -134,7 +134,7 @@ export async function openWatches(server: ApiServer): Promise<Watches> {
   let all: () => void = () => undefined;
   const open = async (): Promise<() => void> => {
     const response = await server.open('GET', `${maps}?watch=true&resourceVersion=0`);
-    // Events are small: each comes in one piece, and the first is of the object that is there.
+    // Events are small, so each arrives in one chunk. The first is for the existing object.
     const first = once(response, 'data');
     await first;
     response.on('data', () => {

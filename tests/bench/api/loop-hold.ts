@@ -1,4 +1,5 @@
-// How long a list of many pods holds the event loop of the peer that answers it: the gateway alone, asked from another thread.
+// Measures how long listing many pods blocks the event loop. Only the API server runs, and the client is in another
+// thread.
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,7 +12,7 @@ import { listed, pod, podName } from './loads.ts';
 const lists = 20;
 const path = '/api/v1/namespaces/default/pods';
 
-/** Asks each time it is told to, and says so when it has the whole answer. */
+/** Sends a request for each message, and reports when it has the whole response. */
 const client = `
   const { parentPort, workerData } = require('node:worker_threads');
   const { Agent, get } = require('node:https');
@@ -20,7 +21,9 @@ const client = `
     response.resume().on('end', () => parentPort.postMessage(response.statusCode));
   }));`;
 
-/** The longest turn of each list, as time that the thread had a core: what other work takes away in the middle does not count. */
+/**
+ * The longest event loop turn of each list, in the thread's CPU time, so that preemption by other work does not count.
+ */
 export interface Hold {
   readonly medianMs: number;
   readonly mostMs: number;
@@ -49,7 +52,7 @@ function coreMs(): number {
   return Number(text.split(' ', 1)[0]) / 1e6;
 }
 
-/** The longest time between two looks at the event loop until `done`. */
+/** The longest time between two polls of the event loop until `done`. */
 async function longestTurn(done: Promise<unknown>): Promise<number> {
   let isDone = false;
   void done.then(() => (isDone = true));

@@ -55,7 +55,7 @@ function problemOf(kind: LoadKind, key: string, outcome: Outcome): string | unde
   return outcome.value === value ? undefined : `${key} does not hold its value`;
 }
 
-/** Puts through the leader; gets are a read index and then a look at this peer's replica. */
+/** A put goes through the leader. A get is a read index followed by a read of this peer's replica. */
 export function operateOn(store: Store): Operate {
   return async (kind, key, text) => {
     if (kind !== 'get') {

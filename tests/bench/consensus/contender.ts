@@ -1,4 +1,4 @@
-// What a store that is measured must be able to do, and what one round of a load says.
+// The interface of a benchmarked store, and the result of one round of load.
 
 /** `get` is linearizable; `fill` writes every key once and takes as long as it takes. */
 export type LoadKind = 'fill' | 'put' | 'get';
@@ -38,7 +38,7 @@ export const value = 'v'.repeat(256);
 export const deadlineMs = 5_000;
 export const keyAt = (at: number): string => `key/${String(at).padStart(5, '0')}`;
 
-/** Of values in order: the one that `share` of them do not exceed; 0 of none. */
+/** The `share` quantile of sorted values; 0 if there are none. */
 export const quantile = (sorted: readonly number[] | Float64Array, share: number): number =>
   sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
 

@@ -1,4 +1,4 @@
-// A client of etcd as a process of its own: one line of order to it, one line of JSON back.
+// An etcd client in its own process. It takes one command per line, and answers with one line of JSON.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-// Several members at once: load at all of them, and which of them is the first to take a put.
+// Drives several members at once: load at all of them, or a race for the first accepted put.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { drive } from './closed-loops.ts';
@@ -6,9 +6,9 @@ import type { Operate } from './closed-loops.ts';
 import { keyAt, value } from './contender.ts';
 import type { Load, LoadAnswer } from './contender.ts';
 
-/** A loop whose member is away asks again after this long: it shall not take the processor from those that work. */
+/** A loop whose member is down retries after this long, so that it takes no CPU from the others. */
 const awayMs = 50;
-/** Of one try at a member that takes nothing yet. */
+/** The retry interval at a member that does not accept writes yet. */
 const retryMs = 2;
 const giveUpMs = 20_000;
 
@@ -45,7 +45,7 @@ export async function driveAll(members: readonly Operate[], load: Load): Promise
   };
 }
 
-/** Asks each over and over until one has done it. Rejects after 20 s. */
+/** Retries a put at every member until one succeeds. Rejects after 20 s. */
 export async function firstPut(members: readonly Operate[]): Promise<FirstPut> {
   let isDone = false;
   const limitMs = Date.now() + giveUpMs;

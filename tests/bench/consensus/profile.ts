@@ -1,4 +1,4 @@
-// Sums a .cpuprofile up: the share of time that each folder of ours, each package and Node itself had.
+// Summarises a .cpuprofile: the share of time spent in each Skein folder, in each package and in Node itself.
 
 import { readFile } from 'node:fs/promises';
 
@@ -23,7 +23,7 @@ function groupOf({ url, functionName }: Profile['nodes'][number]['callFrame']): 
   return ofNode === null ? functionName : `node:${ofNode[1]!}`;
 }
 
-/** Lines of "share  group", then of "share  function"; time of which V8 says idle is left out but for its share. */
+/** Lines of "share  group", then of "share  function". V8's idle time is left out, except for its own share. */
 export async function whereTimeGoes(path: string): Promise<string> {
   const { nodes, samples, timeDeltas } = JSON.parse(await readFile(path, 'utf8')) as Profile;
   const frames = new Map(nodes.map((node) => [node.id, node.callFrame]));

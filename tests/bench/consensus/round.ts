@@ -56,9 +56,9 @@ async function count(contender: Contender): Promise<Counts> {
 }
 
 /**
- * Rejects when no operation succeeded, and when a majority synced less than once a batch: closed loops have at most
- * one put of each client in a batch, so N puts of C clients are at least N / C batches one after the other, and before
- * each is answered two of the three members have synced it, not always the same two.
+ * Rejects if no operation succeeded, or if a majority synced less than once per batch. With closed loops a batch has at
+ * most one put per client, so N puts of C clients need at least N / C consecutive batches. Before each batch is
+ * acknowledged, two of the three members (not always the same two) must have synced it.
  */
 export async function measure(contender: Contender, load: Load): Promise<Round> {
   const before = await count(contender);

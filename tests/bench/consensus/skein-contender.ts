@@ -24,7 +24,7 @@ const startLimitMs = 30_000;
 export interface SkeinContender extends Contender {
   /** Watchers at the client, which must have a replica. */
   readonly fanOut: (load: FanOutLoad) => Promise<FanOutAnswer>;
-  /** Records what the leader's processor does while `work` runs, into a .cpuprofile file. */
+  /** Records a CPU profile of the leader while `work` runs, into a .cpuprofile file. */
   readonly profileLeader: (path: string, work: () => Promise<unknown>) => Promise<void>;
   readonly profileClient: (path: string, work: () => Promise<unknown>) => Promise<void>;
 }
@@ -36,7 +36,7 @@ export interface Replica {
   readonly ask: <T extends keyof Asks>(type: T, more?: Omit<Ask, 'type'>) => Promise<Asks[T]>;
 }
 
-/** Starts `member`, on what is in `directory` if there is anything; it founds the zone when there are no others. */
+/** Starts `member` with the data in `directory`, if any. It bootstraps the zone if there are no other members. */
 export async function startReplica(
   member: PeerOrder,
   directory: string,

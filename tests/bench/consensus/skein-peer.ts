@@ -26,11 +26,11 @@ export interface SkeinOrder {
   readonly mesh: PeerOrder;
   readonly directory: string;
   readonly isFounder: boolean;
-  /** Has no replica: reaches the store at another peer's door. */
+  /** The peer has no replica, and reaches the store through another peer's server (store-door.ts). */
   readonly isGuest: boolean;
 }
 
-/** What it can be asked for afterwards, one at a time, and what it answers. */
+/** The requests that the process then accepts, one at a time, and their responses. */
 export interface Asks {
   readonly status: StoreStatus;
   readonly syncs: number;
@@ -47,9 +47,9 @@ export interface Ask {
   readonly load?: Load;
   readonly fanOut?: FanOutLoad;
   readonly placement?: PlacementLoad;
-  /** At whose door a guest drives. */
+  /** The peer to which a client without a replica sends its load. */
   readonly at?: string;
-  /** At whose doors a guest drives at once, or asks until one of them has done its put. */
+  /** The peers to which such a client sends load at once, or a put until one of them accepts it. */
   readonly doors?: readonly string[];
   /** Where a profile goes. */
   readonly path?: string;

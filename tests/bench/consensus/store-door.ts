@@ -1,4 +1,4 @@
-// Reaching a store without a replica of one's own: one mesh request for each operation, one answer for each.
+// Store access for a peer without a replica: one mesh request and one response per operation.
 
 import type { Store } from '../../../consensus/index.ts';
 import { formatAddress } from '../../../runtime/index.ts';
@@ -51,7 +51,7 @@ type Asking =
       readonly settle: (reply: Reply) => void;
     };
 
-/** Operations at the door of `peer`. */
+/** Sends operations to the store server of `peer`. */
 export function askAtDoor(system: ActorSystem, peer: string): Operate {
   const target = system.ref<Request>(formatAddress({ peer, path: doorPath }));
   const asker: Actor<Asking, undefined> = {

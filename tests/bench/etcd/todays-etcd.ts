@@ -1,4 +1,4 @@
-// The etcd of today, which Skein is compared with, and a client to drive it.
+// Provides the current etcd release, which Skein is compared with, and a client to drive it.
 
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ export interface EtcdPrograms {
   readonly version: string;
 }
 
-/** `source` is the client's, below `tests/bench/`. Returns, in words, why there is none. */
+/** `source` is the client's source, below `tests/bench/`. If the programs are unavailable, returns the reason. */
 export async function prepareEtcd(source: string): Promise<EtcdPrograms | string> {
   const path = resolve('tests/bench', source);
   const hash = createHash('sha256').update(readFileSync(path)).digest('hex').slice(0, 12);

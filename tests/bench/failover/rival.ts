@@ -1,4 +1,4 @@
-// A zone of three whose leader can be killed.
+// The interface of a three-member cluster whose leader can be killed.
 
 import type { Contender, LoadAnswer } from '../consensus/contender.ts';
 

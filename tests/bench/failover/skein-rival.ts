@@ -1,4 +1,5 @@
-// Three voters of Skein, a process each; two guests without a replica ask at their doors over the mesh, one for load, one after a kill.
+// Three Skein voters, each in its own process. Two clients without a replica call them over the mesh: one for load, one
+// after a kill.
 
 import { once } from 'node:events';
 import { join } from 'node:path';

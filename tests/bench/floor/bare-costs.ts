@@ -48,7 +48,7 @@ export async function measureDisk(directory: string): Promise<unknown> {
 const ECHO = `const { parentPort } = require('node:worker_threads');
 parentPort.on('message', (bytes) => parentPort.postMessage(bytes));`;
 
-/** The way to a worker that does nothing and back, beside the work that it could take over. */
+/** The round trip to an idle worker thread, compared with the work that it could take over. */
 export async function measureWorker(): Promise<unknown> {
   const worker = new Worker(ECHO, { eval: true });
   const key = randomBytes(32);
@@ -70,7 +70,7 @@ export async function measureWorker(): Promise<unknown> {
   return figures;
 }
 
-/** An idle peer without a vote is woken so often: by the log's tick, by probes and their answers, and by heartbeats. */
+/** How often an idle non-voting peer wakes up: for Raft ticks, probes and their acks, and heartbeats. */
 const WAKE_UPS_A_SECOND = 25;
 const WATCH_SECONDS = 20;
 

@@ -28,7 +28,7 @@ interface Write {
   heardUs: number;
   /** The part of the system call in which its thread could have run, but had no core. */
   withoutCoreUs: number;
-  /** The file's time had changed, and was written too. */
+  /** The file's timestamp had changed, and was written too. */
   hasMetadata: boolean;
 }
 

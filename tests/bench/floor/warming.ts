@@ -1,4 +1,4 @@
-// One client's put in a zone that has just started, window by window.
+// The latency of one client's put in a freshly started zone, per time window.
 
 import { measure } from '../consensus/round.ts';
 import { startSkein } from '../consensus/skein-contender.ts';

@@ -1,8 +1,8 @@
-// Logs as usual programs write them: web servers, JSON, controllers, databases, Java and its traces.
+// Generates typical logs: web servers, JSON, controllers, databases, and Java with stack traces.
 
 import { createSeededRandom } from '../../../runtime/index.ts';
 
-/** Stands once in the logs that ask for it. */
+/** Occurs once in each log that is generated with it. */
 export const NEEDLE = 'zq7x9k2m1p';
 
 const BEGUN_MS = Date.UTC(2026, 0, 1);

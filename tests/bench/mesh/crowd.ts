@@ -46,7 +46,7 @@ export async function measureCrowd(options: CrowdOptions): Promise<CrowdCost> {
     listen: listenAt(at),
     peers: at === 0 ? [] : first,
   }));
-  // The one that all others are told of is not measured: it has a link more for each of them at first.
+  // The seed peer is not measured, because at first it has an extra link to every other peer.
   const alone = orders.slice(1, measured + 1).map((order) => [order]);
   const others = [orders[0]!, ...orders.slice(measured + 1)];
   const together = Array.from({ length: crowds }, (_, i) =>

@@ -15,9 +15,9 @@ export interface Fleet {
   readonly name: string;
   /** `alive`, `suspect` where it is told, `dead`, and `label X` once the label is X. */
   readonly sightings: Sightings;
-  /** Whether it says that it only suspects somebody. */
+  /** Whether its agents report suspicion. */
   readonly tellsSuspicion: boolean;
-  /** Starts the `at`th; every one but that at 0 is told where that one is. */
+  /** Starts agent number `at`. All other agents are given the address of agent 0. */
   readonly spawn: (at: number) => Agent;
   /** Changes what an agent says of itself. */
   readonly label: (agent: Agent, value: string) => void;

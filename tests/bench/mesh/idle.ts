@@ -9,7 +9,7 @@ export interface IdleCost {
   /** Of one core. */
   readonly cpuPercent: number;
   readonly residentMb: number;
-  /** Of what it shares with others, like its program, its part only. */
+  /** Proportional set size: shared memory, such as the program's code, counts only with this process's share. */
   readonly proportionalMb: number;
 }
 

@@ -1,4 +1,4 @@
-// One life of a fleet: it forms, rests, takes in a last one, tells a label, and loses some.
+// One run of a fleet: it forms, idles, admits one more agent, spreads a label, and loses some agents.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../consensus/contender.ts';
@@ -8,7 +8,7 @@ import { idleCost } from './idle.ts';
 import type { Spread } from './sightings.ts';
 
 const LIMIT_MS = 90_000;
-/** Started processes go on linking and compiling for a while, and collect what starting left behind. */
+/** After their start, processes spend some time on linking, JIT compilation and garbage collection. */
 const SETTLE_MS = 30_000;
 
 export interface LifeOptions {
@@ -27,7 +27,7 @@ export interface Life {
   readonly joinMs: number;
   readonly joinLoadedMs: number;
   readonly label: Spread;
-  /** Until it is held for suspect or dead. */
+  /** Until the agent is considered suspect or dead. */
   readonly doubt: Spread;
   readonly kill: Spread;
   readonly freeze: Spread;
@@ -136,7 +136,7 @@ async function tellLabel(fleet: Fleet, agents: readonly Agent[]): Promise<Spread
 }
 
 async function freeze({ sightings }: Fleet, agents: readonly Agent[]) {
-  // None of those that are killed later: whoever was taken for dead and came back is given more time for a minute.
+  // Not an agent that is killed later: an agent that was declared dead and came back gets longer timeouts for a minute.
   const victim = agents[2]!;
   const others = namesBut(agents, victim);
   const dead = sightings.spread(others, victim.name, ['dead'], LIMIT_MS);

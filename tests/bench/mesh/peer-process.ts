@@ -1,4 +1,4 @@
-// One or more peers of the mesh in a process of their own, which tells its parent what each of them sees.
+// A process with one or more mesh peers, which reports to its parent what each of them sees.
 
 import { startOrdered } from '../mesh-bench-peer.ts';
 import type { PeerOrder } from '../mesh-bench-peer.ts';

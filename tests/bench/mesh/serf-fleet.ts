@@ -73,7 +73,7 @@ function setTag(host: string, value: string): void {
       socket.write(packr.pack(part));
     }
   });
-  // Its answers say nothing that the log does not.
+  // The responses add nothing to the log.
   socket.resume();
   socket.setTimeout(5_000, () => socket.destroy());
 }

@@ -1,4 +1,4 @@
-// Who knew what of whom, and when: the same bookkeeping for every contender, by the clock of this process.
+// Records when each agent observed each state of another, in the same way for every contender, by this process's clock.
 
 export interface Spread {
   readonly firstMs: number;
@@ -7,13 +7,16 @@ export interface Spread {
 }
 
 export interface Sightings {
-  /** `observer` holds `subject` for `what` from now on. */
+  /** Records that `observer` now sees `subject` in state `what`. */
   readonly note: (observer: string, subject: string, what: string) => void;
   readonly holds: (observer: string, subject: string, what: string) => boolean;
   readonly forget: (agent: string) => void;
   /** Resolves when `isThere` holds, asked after each sighting. Rejects with `label` after `limitMs`. */
   readonly until: (isThere: () => boolean, limitMs: number, label: string) => Promise<void>;
-  /** When each observer first held `subject` for one of `whats`, counted from now; the caller acts right after. */
+  /**
+   * When each observer first saw `subject` in one of the states `whats`, counted from now. The caller acts right
+   * afterwards.
+   */
   readonly spread: (
     observers: readonly string[],
     subject: string,

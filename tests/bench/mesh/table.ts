@@ -1,4 +1,4 @@
-// What came out of the lives of each fleet, side by side.
+// Formats the results of each fleet's runs side by side.
 
 import { median } from '../consensus/contender.ts';
 import type { Life } from './life.ts';
@@ -31,7 +31,7 @@ const rows: readonly Row[] = [
   { name: 'idle, its share of it, MB', pick: ({ idle }) => idle?.proportionalMb },
 ];
 
-/** Median over lives; undefined when none measured it. */
+/** The median over runs; undefined if no run measured it. */
 function figure(lives: readonly Life[], { pick, digits = 0 }: Row): number | undefined {
   const values = lives.flatMap((life) => pick(life) ?? []);
   return values.length === 0 ? undefined : Number(median(values).toFixed(digits));

@@ -10,7 +10,7 @@ export interface Row {
   readonly against: string;
 }
 
-/** How many times as good as the rival: the same on a fast machine and on a slow one. */
+/** Skein's lead as a ratio to the rival, which does not depend on the machine's speed. */
 export function leadOf({ unit, skein, rival }: Row): number | undefined {
   if (rival === undefined || rival === 0 || skein === 0) return undefined;
   return unit === 'a second' ? skein / rival : rival / skein;

@@ -9,7 +9,7 @@ export interface Release {
   readonly leads: Readonly<Record<string, number>>;
 }
 
-/** Less is chance: two runs of one program differ by as much. */
+/** A smaller loss is noise: two runs of one program differ by as much. */
 const WORSE = 0.8;
 
 const digits = (value: number): string =>

@@ -12,9 +12,9 @@ export interface FamilyCost {
   readonly wakesPerSecond: number;
   readonly processes: number;
   readonly residentMb: number;
-  /** Of what it shares with others, like Node's own code, its part only. */
+  /** Proportional set size: shared memory, such as Node's code, counts only with this process's share. */
   readonly proportionalMb: number;
-  /** What no file holds: the kernel can neither share nor drop it. */
+  /** Anonymous memory, which the kernel can neither share nor drop. */
   readonly ownMb: number;
 }
 

@@ -25,7 +25,7 @@ export interface LoopbackZone {
 export const commandOf = (program: string): readonly [string, ...string[]] =>
   program.endsWith('.js') ? [process.execPath, resolve(program)] : [resolve(program)];
 
-/** Founds a zone that `size` peers may belong to, and ends it after `work`. */
+/** Bootstraps a zone for up to `size` peers, and stops it after `work`. */
 export async function inLoopbackZone<T>(
   program: string,
   size: number,

@@ -1,4 +1,4 @@
-// The least that makes a pod on an engine: the three calls of CRI that a peer makes too, with the same words. Beside it a peer is measured.
+// The baseline for pod starts: a bare client that makes the same three CRI calls as a peer, with the same arguments.
 
 import { join } from 'node:path';
 import type { ContainerConfig } from '../../../actors/node/containers/driver/container-config.ts';

@@ -6,7 +6,7 @@ import type { MachineZone } from '../../e2e/machine-zone.ts';
 
 const LIMIT_MS = 300_000;
 export const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
-/** Holds, and ends at once when it is asked to. */
+/** An image that idles, and exits at once when it is stopped. */
 const IMAGE = 'pause:1';
 
 const imageOf = (zone: MachineZone): string => zone.machineOf('peer-1').image(IMAGE);

@@ -1,4 +1,5 @@
-// Debian's PostgreSQL as a StatefulSet on a replicated claim, and a customer of its Service who remembers what it promised.
+// Debian's PostgreSQL as a StatefulSet on a replicated claim, and a client of its Service that records acknowledged
+// commits.
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -82,7 +83,7 @@ export interface Customer {
   readonly lost: () => Promise<readonly number[]>;
 }
 
-/** `beside` runs a program on the machine whose node port is asked, at `address`. */
+/** `beside` runs a program on the machine whose node port the client uses, at `address`. */
 export function createCustomer(
   beside: readonly string[],
   address: string,

@@ -22,7 +22,7 @@ const PROGRAM = 'kube-scheduler';
 const AT_ONCE = 32;
 const LOOK_MS = 20;
 
-/** Builds the programs where they are not there yet. Throws, in words, where that cannot be. */
+/** Builds the programs if they are missing. Throws with the reason if that fails. */
 export const prepareKubernetes = (): Promise<void> => prepareApiserver([PROGRAM]);
 
 async function create(
@@ -57,7 +57,7 @@ function startScheduler(directory: string, { port, token }: Apiserver, own: numb
   const config = file('scheduler.json', {
     apiVersion: 'kubescheduler.config.k8s.io/v1',
     kind: 'KubeSchedulerConfiguration',
-    // Its own limit of 50 requests a second would be all that is measured.
+    // Otherwise only its default limit of 50 requests per second would be measured.
     clientConnection: { kubeconfig, qps: 100_000, burst: 100_000 },
     leaderElection: { leaderElect: false },
   });
@@ -102,7 +102,7 @@ export async function placeByKubernetes(
   directory: string,
   load: PlacementLoad,
 ): Promise<Omit<PlacementAnswer, 'cpuMs'>> {
-  // Nobody would take the taint from a new node.
+  // No controller runs here that would remove the taint from a new node.
   const server = await startApiserver(directory, ['TaintNodesByCondition']);
   const [own] = (await somePorts(1)) as [number];
   let scheduler: ChildProcess | undefined;

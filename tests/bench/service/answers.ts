@@ -1,4 +1,4 @@
-// Runs where clients are, and asks a place again and again until the wanted server answers: then it says so.
+// Runs in the clients' network namespace. Polls an address until the expected server answers, and then reports that.
 
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -12,7 +12,7 @@ export interface Awaited {
 }
 
 const PACE_MS = 1;
-/** A packet that is dropped shall not cost the second after which TCP repeats it. */
+/** A short timeout, so that a dropped packet does not cost TCP's one-second retransmission delay. */
 const PATIENCE_MS = 50;
 
 async function answerAt({ host, port }: Awaited): Promise<string> {

@@ -10,12 +10,12 @@ import type { TwoMachines } from './two-machines.ts';
 
 const PROGRAM = 'kube-proxy';
 
-/** Throws, in words, where it cannot be built. */
+/** Throws with the reason if kube-proxy cannot be built. */
 export const prepareKubeProxy = (): Promise<void> => buildKubernetes([PROGRAM]);
 
 export interface KubeProxy {
   readonly pid: number;
-  /** Rejects with its last words when it ends by itself. */
+  /** Rejects with its last output if it exits by itself. */
   readonly failure: Promise<never>;
   /** Its rules go as well. */
   readonly stop: () => Promise<void>;
@@ -59,7 +59,7 @@ export function startKubeProxy(
   const failure = once(child, 'exit').then(() => {
     throw new Error(`kube-proxy has ended:\n${readFileSync(log, 'utf8').slice(-2_000)}`);
   });
-  // Only who waits for an answer has to hear of it.
+  // Only callers that await this promise need to see the failure.
   failure.catch(() => undefined);
   return {
     pid: child.pid!,

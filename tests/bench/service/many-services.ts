@@ -19,7 +19,7 @@ export interface ManyServices {
   readonly add: (name: string, port: number) => Promise<string>;
   /** Puts another pod in the place of that one: the same address with another port. */
   readonly move: (name: string, port: number) => Promise<unknown>;
-  /** A write that no Service is about. */
+  /** A write that affects no Service. */
   readonly writeElse: (turn: number) => Promise<unknown>;
 }
 
@@ -28,7 +28,7 @@ interface Reply {
   readonly said: string;
 }
 
-/** On a busy machine the peer may not know in time whether a write is done: then it is asked again. */
+/** On a busy machine the outcome of a write may be unknown, and the write is then retried. */
 async function write(
   server: ApiServer,
   ...asked: readonly [method: string, path: string, body: object, type?: string]

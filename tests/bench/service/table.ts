@@ -1,4 +1,4 @@
-// The figures of the benchmark of Services as a table for people.
+// Formats the figures of the Service benchmark as a table.
 
 import type { Kind, Traffic } from './traffic.ts';
 import type { Router } from './two-machines.ts';

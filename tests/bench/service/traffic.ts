@@ -1,4 +1,5 @@
-// How many requests pass on each of several ways to the same server, in turns: the machine is never equally busy.
+// Measures the request rate on several routes to the same server. The routes take turns, because the machine's load
+// varies.
 
 export const KINDS = {
   kept: [],
@@ -7,16 +8,16 @@ export const KINDS = {
 } as const;
 export type Kind = keyof typeof KINDS;
 
-/** The best of all rounds: other programs only take from it. */
+/** The best of all rounds, because other programs can only lower it. */
 interface Figure {
   readonly perSecond: number;
-  /** How much that is of the first way's. */
+  /** The figure as a fraction of the first route's. */
   readonly share: number;
   /** Of client, kernel, server and what is between them. Other work on the machine changes it little. */
   readonly cpuUs: number;
 }
 
-/** By way. */
+/** By route. */
 export type Traffic = Readonly<Record<string, Readonly<Record<Kind, Figure>>>>;
 
 export interface TrafficOptions {
@@ -54,7 +55,7 @@ export async function measureTraffic(
   for (const way of names) await ask(way, 'kept');
   for (let round = 0; round < rounds; round++) {
     for (const kind of kinds) {
-      // Whoever comes later in a round may find the machine busier.
+      // The order alternates, because a later route in a round may find the machine busier.
       for (const way of round % 2 === 0 ? names : names.toReversed()) {
         seen.get(way + kind)!.push(await ask(way, kind));
       }

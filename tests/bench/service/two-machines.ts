@@ -1,5 +1,5 @@
-// Two machines that lead one client to one pod, by the rules of Skein and of kube-proxy. In network namespaces without a
-// way out.
+// Two machines that route one client to one pod, one with Skein's rules and one with kube-proxy's, in isolated network
+// namespaces.
 //
 //     client --- skein --- pod        the pod is 10.92.9.9, and has an address on each link
 //        |         |        |
@@ -20,13 +20,13 @@ export type Place = 'skein' | 'kube' | 'client' | 'pod';
 export type Router = 'skein' | 'kube';
 
 export interface TwoMachines {
-  /** Words before a program that run it there. */
+  /** The command prefix that runs a program there. */
   readonly inside: (place: Place) => readonly string[];
   /** Runs a program there to its end, and gives what it says. */
   readonly run: (place: Place, ...words: readonly string[]) => Promise<string>;
   /** Of Skein's machine, for the client. */
   readonly gateway: string;
-  /** An address of the pod that leads there by that machine, past all Services. */
+  /** An address of the pod that is routed through that machine, bypassing all Services. */
   readonly podAt: (router: Router) => string;
   /** Sends the client's packets for that address over that machine. */
   readonly lead: (address: string, router: Router) => Promise<void>;
@@ -48,7 +48,7 @@ function addressOn(place: Place, other: Place): string {
   return `10.92.${at}.${links[at]!.indexOf(place) + 1}`;
 }
 
-/** Those of a benchmark that was killed before it could remove them. */
+/** Removes the namespaces of a benchmark that was killed before it could clean up. */
 async function removeOrphans(): Promise<void> {
   const { stdout } = await run('ip', ['netns', 'list']);
   for (const [name, pid] of stdout.matchAll(/^skein-bench-(\d+)-\w+/gm)) {

@@ -1,4 +1,4 @@
-// What a program costs that keeps the rules of Services: to load them, to change one, and while nothing happens.
+// The cost of the program that maintains Service rules: to load them, to change one, and while idle.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { median } from '../consensus/contender.ts';
@@ -13,7 +13,7 @@ const WARM_UPS = 100;
 const PAUSE_MS = 1_200;
 const REST_MS = 10_000;
 
-/** A Service whose pod changes, by the way of one of the programs. */
+/** A Service whose pod changes, routed by one of the programs. */
 export interface Watched {
   readonly name: string;
   /** Resolves when the client gets that answer there. */
@@ -33,8 +33,8 @@ export interface Upkeep {
 }
 
 /**
- * `start` gives the id of the program, with no rules there yet. Its CPU time for a write that no Service is about does
- * not count, because one of the programs is the API server as well.
+ * `start` starts the program with no rules installed, and returns its pid. The CPU time of a write that affects no
+ * Service is subtracted, because one of the programs is also the API server.
  */
 export async function measureUpkeep(
   services: ManyServices,
@@ -57,7 +57,7 @@ export async function measureUpkeep(
   await delay(REST_MS);
   const restShare = (cpuMsOf(pid) - restCpuMs) / REST_MS;
 
-  /** The CPU time of all turns, without that of rest. */
+  /** The CPU time of all turns, minus the idle cost. */
   const costOf = async (work: (turn: number) => Promise<unknown>): Promise<number> => {
     const [beganMs, cpuMs] = [performance.now(), cpuMsOf(pid)];
     for (let turn = 0; turn < CHANGES; turn++) {

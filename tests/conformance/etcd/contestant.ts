@@ -1,4 +1,4 @@
-// What the two stores are both asked, and the one shape in which they answer.
+// The common interface through which both stores are tested, and the common shape of their responses.
 
 import type {
   KeyValue,
@@ -9,7 +9,7 @@ import type {
   WatchEvent,
 } from '../../../consensus/index.ts';
 
-/** Refusals by what they mean to whoever asks. */
+/** Errors, classified by their meaning to the client. */
 export type RefusalKind =
   | 'compacted'
   | 'future revision'
@@ -26,7 +26,7 @@ export interface RangeAnswer {
   readonly more: boolean;
 }
 
-/** What a watch has heard so far. */
+/** The events that a watch has received so far. */
 export interface Watched {
   readonly heard: (readonly [revision: Revision, events: readonly WatchEvent[]])[];
   isCompacted: boolean;

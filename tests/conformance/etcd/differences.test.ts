@@ -73,7 +73,7 @@ describe('where the store differs from etcd', () => {
       await store.transact({ compare: [], success: [remove('a'), put('b', '2')] });
     }
     await skein.compact(cleared + 2);
-    // Not in the background: what is left meanwhile depends on the moment.
+    // Compacts synchronously, because what remains during a background compaction depends on timing.
     const physically = { revision: cleared + 2, physical: true };
     assert.ok(!isRefusal(await oracle().gateway.ask('kv/compaction', physically)));
     await both(['b', '3']);

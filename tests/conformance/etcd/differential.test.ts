@@ -1,4 +1,4 @@
-// Skein's store answers as etcd does, whatever is asked: the same random questions to both, every answer compared.
+// Differential test against etcd: sends the same random requests to both stores and compares every response.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,10 +14,10 @@ import { createMachineContestant, createStoreContestant } from './skein-contesta
 import { leases, sequence } from './steps.ts';
 import type { Step } from './steps.ts';
 
-/** SKEIN_SEED names one, or several as first-last, in its place. */
+/** SKEIN_SEED overrides this with one seed, or a range as first-last. */
 const usualSeeds = '1-8';
 const sequencesPerSeed = 8;
-/** Of them, with the first seed, to a whole zone log. */
+/** How many sequences of the first seed also run against a whole zone log. */
 const wholeSequences = 2;
 /** A store compacts and restarts by itself, and chooses the ids of its leases. */
 const onlyOfMachines: ReadonlySet<Step['type']> = new Set(['grant', 'compact', 'restart']);
@@ -90,7 +90,7 @@ describe('the store beside etcd', function () {
   });
 });
 
-/** Where a new store's revision is below the other's, it writes until it is there; below all keys that are asked for. */
+/** If a new store's revision is behind the other's, writes until it has caught up, to a key below all tested keys. */
 async function sameRevision(etcd: Contestant, skein: Contestant): Promise<void> {
   for (;;) {
     const [theirs, ours] = [await etcd.revision(), await skein.revision()];

@@ -1,4 +1,4 @@
-// Asks both stores the same, step by step, and holds every answer of one against the other's.
+// Sends the same steps to both stores, and compares every pair of responses.
 
 import assert from 'node:assert/strict';
 import type { Compare, Operation, Revision, Transaction } from '../../../consensus/index.ts';
@@ -6,8 +6,8 @@ import type { Contestant, Watched } from './contestant.ts';
 import { lastKey } from './steps.ts';
 import type { Step } from './steps.ts';
 
-/** How long etcd may take to tell a watch what happened. */
-/** Events take milliseconds: so long only what never comes is waited for. */
+/** How long etcd may take to deliver a watch event. */
+/** Events take milliseconds, so this timeout is reached only if an event never comes. */
 const tellLimitMs = 30_000;
 const lookAgainMs = 5;
 
@@ -38,7 +38,7 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
   const watches: WatchPair[] = [];
   let { compacted } = duel;
 
-  /** The same question to both. */
+  /** Sends the same request to both stores. */
   const both = async <T>(ask: (of: Contestant) => Promise<T>, step: unknown): Promise<T> => {
     const [skein, etcd] = [await ask(duel.skein), await ask(duel.etcd)];
     score.answers += 1;
@@ -50,7 +50,7 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
     return skein;
   };
 
-  /** A write that every watch hears, so that nothing it was to hear before is still on its way. */
+  /** A write that every watch receives, which shows that no earlier event is still in flight. */
   const mark = async (): Promise<void> => {
     const open = watches.filter(({ skein }) => !skein.isCompacted);
     const keys = new Set(open.map(({ from }) => from));
@@ -98,9 +98,10 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
         break;
       }
       case 'watch': {
-        // An empty range etcd refuses to watch.
+        // etcd refuses to watch an empty range.
         const [from, end] = ordered(step.from, step.end);
-        // Of the compacted revision itself etcd tells what is left, Skein nothing: see the table of differences.
+        // For the compacted revision itself, etcd sends the remaining events and Skein none: see the table of
+        // differences.
         const after = at(step.back) === compacted - 1 ? compacted - 2 : at(step.back);
         const [skein, etcd] = [
           await duel.skein.watch(from, end, after),
@@ -128,7 +129,7 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
 const ordered = (a: string, b: string): readonly [string, string] =>
   a === b ? [a, `${a}\0`] : a < b ? [a, b] : [b, a];
 
-/** Until etcd has told as much as Skein, which tells at once; what differs then is for the caller to say. */
+/** Waits until etcd has delivered as many events as Skein, which delivers at once. The caller compares them. */
 async function settle({ skein, etcd }: WatchPair): Promise<void> {
   const limit = Date.now() + tellLimitMs;
   const isThere = (): boolean =>
@@ -141,7 +142,7 @@ async function settle({ skein, etcd }: WatchPair): Promise<void> {
   }
 }
 
-/** Relative revisions and numbers of leases become those of now. */
+/** Resolves relative revisions and lease numbers to their current values. */
 function resolve(
   { compare, success, failure = [] }: Transaction,
   at: (back: number) => Revision,

@@ -1,4 +1,4 @@
-// etcd, asked in the terms of Skein's store.
+// Adapts etcd to the interface of Skein's store.
 
 import { assert } from '../../../runtime/index.ts';
 import type {

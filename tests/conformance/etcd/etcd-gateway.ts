@@ -51,7 +51,7 @@ export interface WireWatch {
   readonly events?: readonly WireEvent[];
 }
 
-/** etcd's own words. */
+/** etcd's own error. */
 export interface Refusal {
   readonly refused: string;
 }
@@ -61,7 +61,7 @@ export interface EtcdGateway {
     path: P,
     body: object,
   ) => Promise<(Answers[P] & WireHeader) | Refusal>;
-  /** Returns how to stop, once etcd has said that it watches. Rejects when it will not. */
+  /** Resolves with a stop function once etcd has confirmed the watch. Rejects if etcd refuses it. */
   readonly watch: (create: object, heard: (message: WireWatch) => void) => Promise<() => void>;
   readonly close: () => void;
 }

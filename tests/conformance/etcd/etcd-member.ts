@@ -1,4 +1,4 @@
-// Members of etcd as processes on loopback: ports, flags, health and end.
+// Runs etcd members as processes on loopback: ports, flags, health checks and shutdown.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-// One member of etcd for a suite of tests: started before them, ended by its id after them, also when they fail.
+// One etcd member for a test suite: started before the tests, and killed by its pid after them, even if they fail.
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ export interface EtcdOracle {
   readonly clear: () => Promise<Revision>;
 }
 
-/** To be called in a `describe`. Where etcd cannot be had its tests are pending, and the reason is printed. */
+/** Call this inside `describe`. If etcd is unavailable, the tests are skipped and the reason is printed. */
 export function useEtcd(): () => EtcdOracle {
   let oracle: EtcdOracle | undefined;
   let stop = async (): Promise<void> => {};
@@ -38,7 +38,7 @@ export function useEtcd(): () => EtcdOracle {
     const gateway = createEtcdGateway(clientPort!);
     stop = async () => {
       gateway.close();
-      // Nobody needs what it has; asked kindly it waits for its watches.
+      // Its data is not needed, and a graceful shutdown would wait for its watches.
       await endProcesses(members, 'SIGKILL');
       process.off('exit', kill);
       await rm(directory, { recursive: true });

@@ -1,4 +1,4 @@
-// Skein's store, asked what etcd is asked: the state machine alone, or a whole zone log through its port.
+// Adapts Skein's store to the differential test: the state machine alone, or a whole zone log through its port.
 
 import { assert, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
@@ -15,11 +15,11 @@ import type { Answer, Contestant, RefusalKind, Watched } from './contestant.ts';
 const ttlMs = 3_600_000;
 
 export interface SkeinContestant extends Contestant {
-  /** Goes on with a copy made by way of a snapshot; its watches go on too. */
+  /** Continues with a copy restored from a snapshot. The watches continue too. */
   readonly restart: () => void;
 }
 
-/** What an error means to whoever asks; anything else was not expected. */
+/** Classifies an error by its meaning to the client. Any other error is unexpected. */
 function kindOf(error: unknown): { readonly refused: RefusalKind } {
   assert(error instanceof SkeinError, `not a refusal: ${String(error)}`);
   const { code, message } = error;
@@ -90,7 +90,7 @@ export function createMachineContestant(revision: Revision): SkeinContestant {
           told = at;
           events(at, changed);
         };
-        // A watch that had heard all goes on from the newest: what is older may be compacted by now.
+        // A watch that was up to date resumes from the newest revision, because older ones may be compacted by now.
         if (!watched.isCompacted) driver.machine.watch(from, end, told, { events: listen, ended });
       };
       begin();

@@ -1,11 +1,11 @@
-// Chance in the shape of what clients ask: revisions and leases are named relatively, so that a shorter sequence means the same.
+// Generates random client requests. Revisions and leases are relative, so that a shrunk sequence keeps its meaning.
 
 import * as fc from 'fast-check';
 import type { Compare, Operation, Transaction } from '../../../consensus/index.ts';
 
 export type Step =
   | { readonly type: 'transact'; readonly transaction: Transaction }
-  /** `back` revisions before the newest; below 0 is yet to come. */
+  /** `back` revisions before the newest. A negative value is a future revision. */
   | {
       readonly type: 'range';
       readonly from: string;
@@ -85,7 +85,7 @@ const compare: fc.Arbitrary<Compare> = fc.oneof(
     .map(([where, is, to]): Compare => ({ ...where, target: 'value', is, to })),
 );
 
-/** Few of a length that the limit refuses. */
+/** A few lists are long enough to exceed the limit. */
 const operations = fc.oneof(
   { weight: 60, arbitrary: fc.array(operation, { maxLength: 4 }) },
   {

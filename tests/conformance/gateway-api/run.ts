@@ -1,4 +1,4 @@
-// Runs the Gateway API's own conformance suite against a peer with a real engine, in a network without a way out.
+// Runs the Gateway API's conformance suite against a peer with a real engine, in an isolated network.
 //
 //   npm run judge:gateway [-- -run-test HTTPRouteCORS]      more flags are the suite's own
 
@@ -20,7 +20,7 @@ const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
 const home = join(cache, 'skein', `gateway-api-${VERSION}`);
 const run = promisify(execFile);
 
-/** The echo server under each name that a case asks for: no case is about what else these images do. */
+/** Loads the echo server under each image name that the cases use. No case depends on anything else in those images. */
 async function loadImages(engine: string, directory: string): Promise<void> {
   const [layout, root, archive] = ['layout', 'root', 'echo.tar'].map((one) => join(directory, one));
   mkdirSync(join(root!, 'tmp'), { recursive: true });

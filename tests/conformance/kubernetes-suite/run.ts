@@ -1,4 +1,4 @@
-// Runs Kubernetes' own conformance suite against three peers with real engines, in a network without a way out.
+// Runs Kubernetes' conformance suite against three peers with real engines, in an isolated network.
 //
 //   npm run judge:kubernetes [-- --focus=sig-auth --procs=4]      more flags are ginkgo's
 
@@ -24,7 +24,7 @@ const REGISTRY_PORT = 5001;
 const cache = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
 const home = join(cache, 'skein', `kubernetes-suite-${VERSION}`);
 
-/** Cases about the distribution of traffic want three of Kubernetes' zones. */
+/** The traffic distribution cases need three topology zones. */
 async function labelZones(zone: MachineZone): Promise<void> {
   for (const name of zone.names) {
     const body = { metadata: { labels: { 'topology.kubernetes.io/zone': name } } };
@@ -62,7 +62,7 @@ async function runSuite(zone: MachineZone): Promise<number> {
     `--kubectl-path=${join(home, 'kubectl')}`,
     '--provider=skeleton',
     `--num-nodes=${zone.names.length}`,
-    // What it would gather is the kubelet's.
+    // The logs that it would collect are the kubelet's.
     '--dump-logs-on-failure=false',
   ];
   const env = { ...process.env, KUBE_TEST_REPO_LIST: registries };

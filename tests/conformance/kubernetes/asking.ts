@@ -1,4 +1,4 @@
-// Short ways to ask for the objects of one kind in one namespace.
+// Shorthands for requests on the objects of one kind in one namespace.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';
@@ -11,10 +11,10 @@ export const JSON_PATCH = 'application/json-patch+json';
 export const APPLY = 'application/apply-patch+yaml';
 export const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
-/** Questions of one scenario, from what its namespace is called. */
+/** The requests of one scenario, given the name of its namespace. */
 export type Story = (namespace: string) => readonly Question[];
 
-/** Who manages which field is compared in place of the object. */
+/** Compares the managed fields instead of the object. */
 export const shown = (question: Question): Question => ({ ...question, managers: true });
 
 export function asking(kind: KindName, namespace: string) {
@@ -24,7 +24,7 @@ export function asking(kind: KindName, namespace: string) {
   );
 }
 
-/** For the collection `all`, whose good objects `goodOne` makes. */
+/** For the collection `all`, for which `goodOne` builds valid objects. */
 export function askingAt(all: string, goodOne: (name: string) => JsonObject) {
   const good = (name: string, body: JsonObject = {}): JsonObject => ({ ...goodOne(name), ...body });
   return {

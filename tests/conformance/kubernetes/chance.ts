@@ -1,11 +1,11 @@
-// Chance from a seed: a seed is a run.
+// Seeded randomness: a seed determines a run.
 
 import type { Random } from '../../../runtime/index.ts';
 import { assert } from '../../../runtime/index.ts';
 
 export interface Chance {
   readonly pick: <T>(from: readonly T[]) => T;
-  /** True so often, of one. */
+  /** True with probability `share`. */
   readonly happens: (share: number) => boolean;
   /** From 0, below the limit. */
   readonly below: (limit: number) => number;

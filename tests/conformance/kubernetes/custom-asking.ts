@@ -1,4 +1,5 @@
-// Short ways to define a kind and to ask for its objects. Each scenario has a group of its own, by the name of its namespace.
+// Shorthands for defining a custom kind and for requests on its objects. Each scenario has its own API group, named
+// after its namespace.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { askingAt, MERGE } from './asking.ts';
@@ -74,7 +75,7 @@ export function askingCustom(namespace: string, versionName = 'v1') {
       type: MERGE,
       body: { spec },
     }),
-    /** Nothing is kept, so both servers have the same afterwards. */
+    /** A dry run stores nothing, so both servers have the same state afterwards. */
     tryToMake: (spec: unknown): Question => asked.make('tried', { spec }, '?dryRun=All'),
   };
 }

@@ -1,4 +1,4 @@
-// Scenarios of kinds that users bring: what becomes of their objects by schema, rules and subresources.
+// Scenarios for custom resources: how schemas, validation rules and subresources affect their objects.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Story } from './asking.ts';

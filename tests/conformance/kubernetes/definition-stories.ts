@@ -1,4 +1,4 @@
-// Scenarios of definitions: what they may say, and what their objects do when they change.
+// Scenarios for CustomResourceDefinitions: which are valid, and what happens to their objects when they change.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Story } from './asking.ts';
@@ -9,7 +9,7 @@ const sized = object({ size: integer });
 const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 const scale = { specReplicasPath: '.spec.size', statusReplicasPath: '.status.ready' };
 
-/** Of the field `spec`. Most are wrong. */
+/** Schemas for the field `spec`. Most are invalid. */
 const schemas: readonly JsonObject[] = [
   {},
   { type: 'thing' },

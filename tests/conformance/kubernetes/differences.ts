@@ -1,4 +1,4 @@
-// Where the answers to a scenario differ, place by place.
+// Finds the paths at which the two servers' responses to a scenario differ.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../actors/api/request/body.ts';
@@ -18,11 +18,11 @@ export interface Difference {
 
 export interface Comparison {
   readonly differences: readonly Difference[];
-  /** Answers that were held against each other. */
+  /** The number of responses that were compared. */
   readonly compared: number;
 }
 
-/** Goes on until one server did what the other refused: after that they have not the same objects. */
+/** Stops once one server has accepted what the other rejected, because their objects differ from then on. */
 export function compareAnswers(
   { name, questions }: Scenario,
   kubernetes: readonly Facts[],
@@ -47,10 +47,10 @@ export function compareAnswers(
 /** Objects of different kinds differ as a whole. */
 const kindOf = ({ object }: Facts): unknown => (isObject(object) ? object['kind'] : undefined);
 
-/** What became of a request, and why; not what the object is. */
+/** The outcome of a request and its reason, without the object. */
 const inShort = ({ object: _object, ...rest }: Facts): unknown => rest;
 
-/** With their wrong fields, if both refuse for the same. */
+/** Uses the real server's invalid fields if both servers reject the same field. */
 const agreeingWith = (theirs: Facts, ours: Facts): Facts =>
   haveOneInCommon(theirs.causes, ours.causes) ? { ...ours, causes: theirs.causes! } : ours;
 

@@ -1,4 +1,4 @@
-// Asks a real kube-apiserver and Skein's gateway the same, and prints where they differ without a known reason.
+// Sends the same requests to a real kube-apiserver and to Skein's API server, and prints unexplained differences.
 //
 //   npm run differential -- [--seed 1] [--count 400] [--record]
 //   npm run differential -- --seed 2 --add seed-2-59,seed-2-72      asks only these, and keeps the answers beside the recorded
@@ -34,7 +34,7 @@ const { values } = parseArgs({
 
 const added = values.add.split(',').filter((name) => name !== '');
 
-/** The real server says nowhere when a changed definition is in force. */
+/** The real server does not report when a changed definition takes effect. */
 const DEFINITION_MS = 2_000;
 
 await prepareApiserver();

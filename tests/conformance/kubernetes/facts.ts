@@ -1,4 +1,4 @@
-// What is to be the same in two answers: the code, the reason, the fields that were refused, and the object.
+// The parts of a response that are compared: the code, the reason, the rejected fields, and the object.
 
 import { isObject } from '../../../actors/api/request/body.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
@@ -7,7 +7,7 @@ import type { Question, Reply } from './question.ts';
 export interface Facts {
   readonly code: number;
   readonly reason?: string;
-  /** The refused fields, each with the reason; the words differ from release to release. */
+  /** The rejected fields, each with its reason. Messages are left out, because they differ between releases. */
   readonly causes?: Readonly<Record<string, readonly string[]>>;
   readonly object?: unknown;
 }
@@ -40,10 +40,13 @@ export function factsOf({ code, body }: Reply, { managers }: Pick<Question, 'man
   };
 }
 
-/** What each server says for itself, and nobody can compare. */
+/** Server-specific fields, which cannot be compared. */
 const own = new Set(['uid', 'resourceVersion', 'creationTimestamp', 'selfLink', 'managedFields']);
 
-/** What servers choose or read from a clock; questions name no time after 2020 and ask for no other ports and addresses than these. */
+/**
+ * Values that servers allocate or read from a clock. Requests name no time after 2020, and ask for no other ports and
+ * addresses than these.
+ */
 const chosen: readonly (readonly [RegExp, string])[] = [
   [/[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID'],
   [/^20[2-9][1-9]-\d\d-\d\dT[\d:.]+Z$/, 'NOW'],
@@ -52,7 +55,7 @@ const chosen: readonly (readonly [RegExp, string])[] = [
   [/\b(\d+):3\d{4}\//g, '$1:PORT/'],
 ];
 
-/** Without nulls, which say nothing, and without what is each server's own, as its words about columns. */
+/** Removes nulls, which carry no information, and server-specific values such as column descriptions. */
 function plain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(plain);
   if (typeof value === 'string')
@@ -89,7 +92,7 @@ interface Managed {
   }[];
 }
 
-/** The fields of each manager, by his name and how he wrote them. */
+/** The fields of each manager, by manager name and operation. */
 const managersOf = ({ metadata }: JsonObject): unknown =>
   Object.fromEntries(
     ((metadata as Managed).managedFields ?? []).map(({ manager, operation, fieldsV1 }) => [

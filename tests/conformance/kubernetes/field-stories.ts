@@ -1,4 +1,4 @@
-// Scenarios of fields that chance seldom fills with something that is nearly right.
+// Scenarios for fields that random generation rarely fills with a nearly valid value.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';

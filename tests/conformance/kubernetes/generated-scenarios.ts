@@ -1,4 +1,4 @@
-// Scenarios by chance: objects of every kind, made, changed and patched, most of them wrong somewhere.
+// Random scenarios: objects of every kind are created, updated and patched, and most are invalid somewhere.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { APPLY, MERGE, STRATEGIC } from './asking.ts';
@@ -17,12 +17,12 @@ const makes = (subject: Subject, body: JsonObject, namespace: string): Question 
   body: named(subject, body, nameIn(namespace), namespace),
 });
 
-/** All but what says who the object is: a part of a patch. */
+/** The object without its identifying fields, for use in a patch. */
 function partOf({ apiVersion: _a, kind: _k, metadata: _m, ...rest }: JsonObject): JsonObject {
   return rest;
 }
 
-/** One object made whole or spoiled, then changed in some way, then looked at. */
+/** Creates one valid or mutated object, changes it in some way, and reads it. */
 export function generatedScenario(chance: Chance, subject: Subject, name: string): Scenario {
   const good = chance.pick(subject.bodies);
   const bad = spoiled(chance, subject.schema, good);

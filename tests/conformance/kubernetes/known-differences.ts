@@ -1,11 +1,11 @@
-// Where Skein answers otherwise than kube-apiserver, and means it. An entry that nothing needs fails the tests.
+// The intentional differences between Skein and kube-apiserver. An unused entry fails the tests.
 
 import type { Difference } from './differences.ts';
 
 export interface KnownDifference {
   /** Why it is right as it is. */
   readonly because: string;
-  /** The places in the answer. */
+  /** The paths in the response. */
   readonly at: RegExp;
   /** `POST /api/v1/…`; default any. */
   readonly asked?: RegExp;

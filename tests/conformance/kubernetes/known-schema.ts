@@ -1,4 +1,5 @@
-// Which fields both servers know: those of Skein's schema, but for what the real server drops because it is not switched on.
+// The fields that both servers know: those of Skein's schema, except fields that the real server drops because their
+// feature is disabled.
 
 import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';

@@ -1,4 +1,4 @@
-// A network with nothing but loopback, for programs that dial addresses which are only made up for them.
+// A network namespace with only loopback, for programs that dial made-up addresses.
 
 import { spawnSync } from 'node:child_process';
 
@@ -6,8 +6,8 @@ import { spawnSync } from 'node:child_process';
 const mark = 'SKEIN_OWN_NETWORK';
 
 /**
- * True where this program runs in such a network. Else runs it there, to its end, and answers false: then nothing is left to do. Needs root, or
- * user namespaces.
+ * True if this program already runs in such a namespace. Otherwise reruns the program there, waits for it, and returns
+ * false: the caller has nothing left to do. Needs root or user namespaces.
  */
 export function isInOwnNetwork(): boolean {
   if (process.env[mark] === '1') return true;

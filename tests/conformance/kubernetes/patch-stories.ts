@@ -1,4 +1,4 @@
-// Scenarios of patches: lists merged by their keys, directives, operations that do not fit, and appliers who want the same field.
+// Patch scenarios: lists merged by key, directives, operations that do not apply, and server-side apply conflicts.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Story } from './asking.ts';

@@ -1,4 +1,4 @@
-// What both servers are asked: requests in a row, of which later ones may build on earlier answers.
+// The requests sent to both servers: a sequence in which later requests may use earlier responses.
 
 import { isObject } from '../../../actors/api/request/body.ts';
 import { mergePatch } from '../../../actors/api/patch/merge-patch.ts';
@@ -9,19 +9,21 @@ export interface Question {
   readonly target: string;
   /** Text goes as it is, anything else as JSON. */
   readonly body?: unknown;
-  /** The body is the object of this earlier answer (from 0), with `body` merged into it: what clients do who read, change and write. */
+  /**
+   * The body is the object of this earlier response (counted from 0), with `body` merged into it: a read-modify-write.
+   */
   readonly onAnswer?: number;
   /** Content-Type; default application/json. */
   readonly type?: string;
   readonly accept?: string;
-  /** Who manages which field is part of the answer. */
+  /** Whether managed fields are part of the compared response. */
   readonly managers?: true;
 }
 
 export const isWrite = ({ method, target }: Question): boolean =>
   method !== 'GET' && !target.includes('dryRun=All');
 
-/** A story in a namespace of its own, by the same name. */
+/** A sequence of requests in its own namespace, which has the scenario's name. */
 export interface Scenario {
   readonly name: string;
   readonly questions: readonly Question[];
@@ -43,7 +45,7 @@ export async function tell(ask: Ask, { questions }: Scenario): Promise<readonly 
   return replies;
 }
 
-/** With what earlier answers said in the place of `<uid of 0>` and `<resourceVersion of 0>`. */
+/** Replaces `<uid of 0>` and `<resourceVersion of 0>` with the values from earlier responses. */
 function filledIn(question: Question, replies: readonly Reply[]): Question {
   const { onAnswer, body, ...rest } = question;
   const whole = onAnswer === undefined ? body : mergePatch(replies[onAnswer]?.body, body ?? {});

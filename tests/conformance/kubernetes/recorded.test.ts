@@ -1,4 +1,4 @@
-// Skein answers as a real kube-apiserver did: every recorded answer is held against the gateway's.
+// Compares the responses of Skein's API server with the recorded responses of a real kube-apiserver.
 
 import assert from 'node:assert/strict';
 import { compareAnswers } from './differences.ts';

@@ -1,4 +1,4 @@
-// What the real server answered, kept so that every test run can hold Skein against it without the server.
+// Stores the real server's responses, so that every test run can compare Skein with them without that server.
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -23,7 +23,7 @@ export function writeRecording(scenarios: readonly Recorded[]): void {
   writeFileSync(file, gzipSync(text, { level: 9 }));
 }
 
-/** Before what is kept already: they were asked alone. */
+/** They go before the existing recordings, because they were recorded on their own. */
 export function addToRecording(scenarios: readonly Recorded[]): void {
   const added = new Set(scenarios.map(({ name }) => name));
   writeRecording([...scenarios, ...readRecording().filter(({ name }) => !added.has(name))]);

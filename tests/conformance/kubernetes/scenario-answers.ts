@@ -1,4 +1,4 @@
-// What one server says to a scenario, in a namespace made for it.
+// Collects one server's responses to a scenario, in a namespace created for it.
 
 import type { Facts } from './facts.ts';
 import { factsOf } from './facts.ts';

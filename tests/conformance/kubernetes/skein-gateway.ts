@@ -1,11 +1,11 @@
-// Skein's gateway, asked what the real server is asked.
+// Skein's API server, set up to receive the same requests as the real one.
 
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { createFixture } from '../../actors/api/api-fixture.ts';
 import type { Ask } from './question.ts';
 
-/** A gateway over a store in memory, of a zone whose peers know all kinds. */
+/** An API server over an in-memory store, in a zone whose peers know all kinds. */
 export async function startSkein(): Promise<Ask> {
   const { ask, store } = await createFixture({ roles: true });
   store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: `${NEWEST_LEVEL}` }] });

@@ -1,4 +1,4 @@
-// Changes a good object in a few places, anywhere that the schema has a field.
+// Mutates a valid object in a few places, at any field of the schema.
 
 import { isObject } from '../../../actors/api/request/body.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
@@ -7,14 +7,14 @@ import type { Chance } from './chance.ts';
 import { knownFields } from './known-schema.ts';
 import { valueFor } from './values.ts';
 
-/** A field that could be there, of an object that is. */
+/** A field that an existing object has or could have. */
 interface Place {
   readonly object: JsonObject;
   readonly name: string;
   readonly field: SchemaField;
 }
 
-/** Who an object is and what it says of itself is not spoiled here. */
+/** An object's identity and status are not mutated. */
 const kept = new Set(['apiVersion', 'kind', 'status', 'managedFields', 'selfLink']);
 const keptOfMetadata = new Set([
   'name',
@@ -40,12 +40,12 @@ function placesIn(definition: string, object: JsonObject): Place[] {
     });
 }
 
-/** A copy with one to three fields changed, added, removed or said twice. */
+/** A copy with one to three fields changed, added, removed or duplicated. */
 export function spoiled(chance: Chance, definition: string, good: JsonObject): JsonObject {
   const copy = structuredClone(good);
   for (let left = chance.pick([1, 1, 1, 2, 3]); left > 0; left--) {
     const places = placesIn(definition, copy);
-    // What is there says more than what could be.
+    // Mutating existing fields reveals more than adding new ones.
     const there = places.filter(({ object, name }) => object[name] !== undefined);
     spoil(chance, chance.pick(chance.happens(0.4) && there.length > 0 ? there : places));
   }

@@ -1,4 +1,4 @@
-// Scenarios that somebody thought of: what clients do with objects, and what they do wrong, apart from the fields of a kind.
+// Handwritten scenarios: correct and incorrect requests that do not depend on a kind's fields.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { asking, APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE } from './asking.ts';

@@ -1,4 +1,4 @@
-// Good objects of the kinds that both servers serve, richer than a test of one rule needs.
+// Valid objects of the kinds that both servers serve, with more fields than a test of one rule needs.
 
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { apiVersionOf, kindDefinition } from '../../../actors/kinds/kind-table.ts';

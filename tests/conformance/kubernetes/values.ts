@@ -1,10 +1,10 @@
-// Values for any field of the schema: likely ones, unlikely ones, and a few of a wrong type.
+// Generates values for any field of the schema: likely ones, unlikely ones, and a few of the wrong type.
 
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import type { Chance } from './chance.ts';
 import { knownFields } from './known-schema.ts';
 
-/** The words that some field somewhere means something by. */
+/** Strings that have a meaning in some field. */
 const words = [
   ['Always', 'Never', 'OnFailure', 'IfNotPresent', 'File', 'FallbackToLogsOnError'],
   ['ClusterFirst', 'ClusterFirstWithHostNet', 'Default', 'None', 'Memory', 'Directory'],
@@ -52,7 +52,7 @@ const scalars: Readonly<Record<string, (chance: Chance) => unknown>> = {
 /** Of wrong types, so that reading fails. */
 const oddities = [null, 'x', 7, 1.5, true, [], {}, ['x']];
 const oddShare = 0.03;
-/** Below this depth objects have nothing but what they must. */
+/** Below this depth, objects have only required fields. */
 const depthLimit = 3;
 
 /** A value for a field, or for one item of it. */
@@ -67,7 +67,7 @@ export function valueFor(chance: Chance, { type, shape }: SchemaField, depth = 0
   return one();
 }
 
-/** An object that has most of what it must, and some of what it may. */
+/** An object with most of its required fields and some optional ones. */
 function objectOf(chance: Chance, definition: string, depth: number): object {
   const fields = knownFields(definition);
   const share = depth > depthLimit ? 0 : Math.min(0.4, 2 / fields.length);

@@ -1,4 +1,4 @@
-// Runs Prometheus' own cases against the language, and says of each that does not pass why.
+// Runs Prometheus' test cases against Skein's PromQL, and reports why each failing case fails.
 
 import { labelsKey, labelsText, type Labels } from '../../../actors/promql/labels.ts';
 import { NO_VALUE, type LeafSource, type StoredSeries } from '../../../actors/promql/leaf.ts';
@@ -16,7 +16,7 @@ export interface Judged {
   readonly text: string;
   /** Undefined if it passes. */
   readonly problem?: string;
-  /** Why it is meant to be so, if it is. */
+  /** The reason, if the failure is a known difference. */
   readonly reason?: string;
 }
 
@@ -141,7 +141,7 @@ function noteProblem({ expects }: Case, { warnings, infos }: Answer): string | u
   return undefined;
 }
 
-/** An instant must have the same answer as the middle one of three steps. */
+/** An instant query must give the same result as the middle step of a three-step range query. */
 async function problemInGraph(
   one: Case,
   source: Pick<LeafSource, 'answer'>,
@@ -178,7 +178,7 @@ async function problemOf(
   }
 }
 
-/** Judges all cases of one script. */
+/** Runs all cases of one script. */
 export async function judged(name: string, script: string): Promise<readonly Judged[]> {
   const results: Judged[] = [];
   let store = new Store();

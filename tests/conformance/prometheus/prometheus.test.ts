@@ -1,4 +1,4 @@
-// Prometheus' own cases, where they are on this machine.
+// Runs Prometheus' PromQL test cases, if they are on this machine.
 
 import assert from 'node:assert/strict';
 import { judged } from './judgement.ts';

@@ -1,4 +1,4 @@
-// Judges the language by Prometheus' own cases, which stay in the cache of Go's modules.
+// Checks Skein's PromQL against Prometheus' test cases, which stay in Go's module cache.
 //
 //   npm run judge:promql [-- functions.test]      only those scripts
 

@@ -1,4 +1,4 @@
-// Reads the scripts in which Prometheus keeps its cases: `load`, `clear`, and `eval` with what must come out.
+// Parses Prometheus' test scripts: `load`, `clear`, and `eval` with its expected results.
 
 import { labelsOf, labelValue, withLabel, type Labels } from '../../../actors/promql/labels.ts';
 import { NO_VALUE } from '../../../actors/promql/leaf.ts';
@@ -61,7 +61,7 @@ function valuesOf(text: string): Value[] {
     const many = /^([+-]?[\w.]+?(?:e[+-]?\d+)?)([+-][\w.]+?(?:e[+-]?\d+)?)?x(\d+)$/i.exec(word);
     if (many === null) return [numberOf(word)];
     const [, first, step = '0', times] = many;
-    // Added up one by one, with the same rounding as there.
+    // Summed step by step, to get the same rounding as Prometheus.
     const values = [numberOf(first!)];
     while (values.length <= Number(times)) values.push(values.at(-1)! + numberOf(step));
     return values;

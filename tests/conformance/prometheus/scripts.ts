@@ -1,4 +1,4 @@
-// Where Prometheus' cases lie on this machine: in the cache of Go's modules. They are no part of the project.
+// Locates Prometheus' test scripts in Go's module cache. They are not part of this project.
 
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -37,7 +37,7 @@ export async function scriptsOf(options: {
   const directory = join(home, 'promql/promqltest/testdata');
   return (
     readdirSync(directory)
-      // Names with letters beyond ASCII stand in quotes here. Without them they are an experiment of Prometheus.
+      // Skein requires quotes around non-ASCII names. Unquoted ones are an experimental Prometheus feature.
       .filter((name) => name.endsWith('.test') && name !== 'unquoted_utf8_names.test')
       .sort()
       .map((name) => ({ name, text: readFileSync(join(directory, name), 'utf8') }))
