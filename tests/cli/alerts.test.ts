@@ -1,4 +1,4 @@
-// `skein alerts` and its kin, before the real resources and a receiver that the test is.
+// `skein alerts` and related commands, against the real resources and a receiver that the test provides.
 
 import assert from 'node:assert/strict';
 import { uidOfNamespace } from '../../actors/objects/namespace-uid.ts';

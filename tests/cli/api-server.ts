@@ -1,4 +1,4 @@
-// The real gateway over the store in memory, on a TLS socket of loopback, and a person's terminal before it.
+// The real API server over an in-memory store, on a loopback TLS socket, and a terminal to run commands against it.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,10 +39,10 @@ export interface Person {
   readonly home?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly input?: string;
-  /** A person sits in front of it. */
+  /** Whether the terminal is interactive. */
   readonly isInteractive?: boolean;
   readonly interrupted?: AbortSignal;
-  /** Told what is printed while the command runs. */
+  /** Called with the output while the command runs. */
   readonly onOut?: (text: string) => void;
 }
 

@@ -1,4 +1,4 @@
-// `skein apply`: the server merges, and who applied before keeps what was applied.
+// `skein apply`: the server merges, and earlier field managers keep their fields.
 
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';

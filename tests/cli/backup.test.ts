@@ -1,4 +1,4 @@
-// `skein backup` before the real API, and what `skein up --restore` refuses.
+// `skein backup` against the real API, and the inputs that `skein up --restore` refuses.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

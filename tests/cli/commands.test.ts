@@ -1,4 +1,4 @@
-// Commands against the real gateway over the store in memory: what they print, and how they end.
+// Commands against the real API server over an in-memory store: their output and exit codes.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Completion as a person meets it: a line, the Tab key, and what the shell makes of it.
+// Shell completion as a user sees it: a line, the Tab key, and the shell's result.
 
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';

@@ -1,4 +1,4 @@
-// `skein doctor` against a gateway whose diagnosis the test tells: its lines, its exit codes, its values.
+// `skein doctor` against an API server whose diagnosis the test supplies: its output, exit codes and values.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { diagnosisText } from '../../cli/commands/doctor.ts';

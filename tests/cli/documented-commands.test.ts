@@ -1,4 +1,4 @@
-// What the documents tell people to type is what the program takes.
+// Checks that the program accepts every command line in the documentation.
 
 import assert from 'node:assert/strict';
 import { commandLines, commandOf, userDocuments } from '../documented.ts';

@@ -1,4 +1,5 @@
-// What a person is told of copies in several zones: why they are where they are, and what emptying a zone means.
+// What the CLI shows about replicas in several zones: why they are where they are, and the effects of evacuating a
+// zone.
 
 import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { evacuations } from '../../actors/peer/federation/evacuation-resource.ts';
@@ -38,7 +39,7 @@ describe('copies in several zones, for a person', () => {
     const text = typeof value === 'string' ? value : JSON.stringify(value);
     return store.transact({ compare: [], success: [{ type: 'put', key, value: text }] });
   };
-  /** The desk of a zone that is the only voter. */
+  /** Changes the charter as a zone that is the only voter would. */
   const change: CharterDesk['change'] = async (next) => {
     const decided = next(charterOf(store.view)!);
     if (decided.ok) await put(charterKey, decided.value);

@@ -1,4 +1,5 @@
-// `skein images load` brings images from archives as other programs write them, and says what is wrong with the others.
+// `skein images load` imports images from archives that other programs write, and explains what is wrong with invalid
+// ones.
 
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';

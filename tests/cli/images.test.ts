@@ -1,4 +1,4 @@
-// `skein images` shows who has which images, and sets where they come from.
+// `skein images` shows which nodes have which images, and configures where images come from.
 
 import assert from 'node:assert/strict';
 import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';

@@ -1,4 +1,4 @@
-// `skein logs` over many pods: what it asks for, how it prints what peers found, and how it follows pods that come.
+// `skein logs` over many pods: its requests, how it prints the peers' results, and how it follows new pods.
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
@@ -96,7 +96,7 @@ describe('skein logs', () => {
       '2',
     ];
     const ran = await api.skein(['logs', ...words, '--node', 'n1', '-o', 'json']);
-    // No such node was made, and that is said.
+    // The node does not exist, and the command says so.
     assert.match(ran.err, /there is no node "n1"/);
     assert.equal((await api.skein(['logs', ...words])).code, 0);
     const { contains, not, regexp, context, namespace } = asked[0]!;

@@ -1,4 +1,4 @@
-// `skein network` shows who has which addresses, and changes only what may change.
+// `skein network` shows the address assignments, and changes only the settings that may change.
 
 import assert from 'node:assert/strict';
 import { networks } from '../../actors/peer/routing/network-resource.ts';

@@ -1,4 +1,4 @@
-// Commands about peers, and streams of pods, against a gateway whose peers and pods are told by the test.
+// Commands for peers and pod streams, against an API server whose peers and pods the test supplies.
 
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';

@@ -1,4 +1,4 @@
-// Asking why a pod waits, and a scheduler of one's own that places pods by what nodes have left.
+// Explaining why a pod is pending, and a custom scheduler that places pods by the nodes' free capacity.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

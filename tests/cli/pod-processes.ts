@@ -1,4 +1,4 @@
-// Containers for tests of commands: what is run in a pod is a process of this machine, and its ports are this machine's.
+// Fake containers for command tests: commands in a pod run as local processes, and its ports are this machine's.
 
 import { spawn } from 'node:child_process';
 import { connect } from 'node:net';

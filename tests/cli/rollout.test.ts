@@ -1,4 +1,4 @@
-// `skein rollout` of daemon sets and stateful sets: how far it is, what was before, and the way back.
+// `skein rollout` for DaemonSets and StatefulSets: status, history and undo.
 
 import assert from 'node:assert/strict';
 import { rolloutProgress } from '../../cli/rollout/rollout-progress.ts';

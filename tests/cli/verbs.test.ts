@@ -1,4 +1,4 @@
-// Verbs that change, copy and forward, as a person types them, with what they say about mistakes.
+// Commands that change, copy and forward, as a user types them, and their error messages.
 
 import assert from 'node:assert/strict';
 import {
@@ -229,7 +229,7 @@ describe('verbs that hands know', function () {
   });
 
   it('edit does not undo what somebody else has changed meanwhile', async () => {
-    // The editor is somebody else too: it scales while the text is open.
+    // The editor also acts as a second client: it scales the object while the text is open.
     const other = join(api.directory, 'other.json');
     await api.skein(['patch', 'deploy/web', '-p', '{"spec":{"replicas":5}}']);
     writeFileSync(other, '');

@@ -1,4 +1,4 @@
-// What a person does about zones that are lost for good, from the command to the charter.
+// Handling permanently lost zones, from the command to the charter.
 
 import { equal, match } from 'node:assert/strict';
 import { zoneChanges } from '../../actors/peer/federation/zone-change-resource.ts';

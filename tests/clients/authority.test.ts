@@ -1,4 +1,4 @@
-// The authority of a real cluster is replaced while kubectl uses it.
+// Rotates a real cluster's certificate authority while kubectl uses the cluster.
 
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The same words to kubectl and to `skein`, at the same peer: what they print has to be the same.
+// Runs kubectl and `skein` with the same arguments against the same peer. Their output must be the same.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -70,7 +70,7 @@ const MAKES: readonly string[] = [
   'create clusterrolebinding r --clusterrole=view --user=jo,flo --user=x',
 ];
 
-/** What reads, and what is refused: the whole text is the same. */
+/** Reads and rejected commands, whose whole output must be the same. */
 const READS: readonly string[] = [
   'get pods -o name',
   'get pods -o jsonpath={.items[*].metadata.name}',

@@ -1,4 +1,5 @@
-// Clients that nobody here wrote, for tests: kubectl and helm of several releases, and Prometheus; fetched once and kept outside the tree.
+// Third-party clients for tests: several releases of kubectl and helm, and Prometheus. They are fetched once and cached
+// outside the tree.
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -114,7 +115,7 @@ export interface Clients {
   readonly helm: string | undefined;
 }
 
-/** The programs of a release, or in words why they cannot be had here. */
+/** The programs of a release, or the reason why they are unavailable here. */
 export async function clientsOf(release: ClientRelease): Promise<Clients | string> {
   const source: ClientSource = SOURCES[release];
   const home = join(CACHE, release);
@@ -130,7 +131,7 @@ export async function clientsOf(release: ClientRelease): Promise<Clients | strin
   };
 }
 
-/** The same; where they cannot be had, says why and skips what asks. */
+/** The same, but skips the calling test with the reason if they are unavailable. */
 export async function clientsOrSkip(
   context: Mocha.Context,
   release: ClientRelease,
@@ -139,13 +140,13 @@ export async function clientsOrSkip(
   return typeof clients === 'string' ? skip(context, 'clients', clients) : clients;
 }
 
-/** The path of Prometheus, beside which promtool lies; where it cannot be had, says why and skips what asks. */
+/** The path of Prometheus, with promtool next to it. Skips the calling test with the reason if it is unavailable. */
 export async function prometheusOrSkip(context: Mocha.Context): Promise<string> {
   const home = join(CACHE, 'prometheus');
   const program = join(home, prometheus.program);
   try {
     await fetchOnce(home, prometheus, [prometheus.program, prometheus.tool]);
-    // Built for a later Debian, it may want what this one has not.
+    // The program is built for a later Debian, and may need libraries that this one lacks.
     await command(program, ['--version'], home);
     return program;
   } catch (error) {
@@ -156,8 +157,8 @@ export async function prometheusOrSkip(context: Mocha.Context): Promise<string> 
 const TYPED_CLIENT = resolve('tests/clients/typed-client');
 
 /**
- * The path of the program in typed-client/; where it cannot be built in time, says why and skips what asks. Go keeps what
- * it has compiled, so that the next run goes on from there. It makes way for other tests.
+ * The path of the program in typed-client/. Skips the calling test with the reason if it cannot be built in time. Go
+ * caches what it has compiled, so the next run continues from there. The build yields to other tests.
  */
 export async function typedClientOrSkip(context: Mocha.Context): Promise<string> {
   const digest = createHash('sha256');
@@ -187,7 +188,9 @@ export interface Shells {
   };
 }
 
-/** Other shells than bash, unpacked and not installed; where they cannot be had, says why and skips what asks. */
+/**
+ * Shells other than bash, unpacked but not installed. Skips the calling test with the reason if they are unavailable.
+ */
 export async function shellsOrSkip(context: Mocha.Context): Promise<Shells> {
   const home = join(CACHE, 'shells');
   const root = join(home, 'unpacked');

@@ -1,4 +1,4 @@
-// Leaders elected on a Lease: each candidate asks a peer of its own, and one of them loses its peer.
+// Leader election on a Lease: each candidate uses a different peer, and one of them loses its peer.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';

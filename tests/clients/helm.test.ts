@@ -1,4 +1,4 @@
-// helm 4 and 3: a release with a hook and a test through its whole life, waited for, at a peer that does not lead.
+// helm 4 and 3 against a follower: the whole lifecycle of a release with a hook and a test, with waiting.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -124,7 +124,7 @@ describe('helm', function () {
 
       it('rolls back, lists and tells the history', async () => {
         assert.match(await helm('rollback', release, '1', ...waiting), /Rollback was a success/);
-        // helm 3 does not wait for those that are too many.
+        // helm 3 does not wait for surplus pods to go.
         await eventually(
           () => shown(replicas),
           (ready) => ready === '1',

@@ -1,4 +1,5 @@
-// Informers of @kubernetes/client-node: when their peer dies or ends its API they go on at another one, with the revision they have.
+// Informers of @kubernetes/client-node: when their peer dies or stops its API, they resume at another peer from their
+// last revision.
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
@@ -12,7 +13,7 @@ import { configAt, useSharedCluster } from './shared-cluster.ts';
 const NAMESPACE = 'informers';
 const LABELS = { for: 'informers' };
 
-/** What an event is told by; of an object that is there, also which version of it. */
+/** Identifies an event, including the object's version if the object still exists. */
 const told = (type: string, { metadata }: V1ConfigMap): string =>
   type === 'DELETED'
     ? `${type} ${metadata?.name}`
@@ -20,7 +21,7 @@ const told = (type: string, { metadata }: V1ConfigMap): string =>
 
 /** Makes, changes and removes one object after another until it is stopped. */
 class Writer {
-  /** What a watch has to tell, in this order. */
+  /** The events that a watch must deliver, in order. */
   readonly expected: string[] = [];
   readonly #api: CoreV1Api;
   #isOver = false;
@@ -52,7 +53,7 @@ class Writer {
   }
 }
 
-/** Tells of each event as it came, before the informer drops what it knows already. */
+/** Reports each event as it arrives, before the informer drops those that it already knows. */
 class ToldWatch extends Watch {
   readonly seen: string[] = [];
   readonly news = new EventEmitter();

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 export interface ElectionTiming {
   /** A lease that nobody renewed for so long may be taken. */
   readonly leaseMs: number;
-  /** A holder that could not renew for so long holds no more; shorter than the lease. */
+  /** A holder that could not renew for this long gives up. Shorter than the lease. */
   readonly renewMs: number;
   readonly retryMs: number;
 }
@@ -20,7 +20,7 @@ export interface Term {
   untilMs?: number;
 }
 
-/** Takes part until `signal` aborts. Tells each term of its own to `onTerm` when it begins. */
+/** Takes part in the election until `signal` aborts. Calls `onTerm` at the start of each term that it wins. */
 export async function takePart(
   config: KubeConfig,
   place: { readonly namespace: string; readonly name: string; readonly identity: string },
@@ -30,7 +30,7 @@ export async function takePart(
 ): Promise<void> {
   const { namespace, name, identity } = place;
   const api = config.makeApiClient(CoordinationV1Api);
-  /** The lease as it was seen to change last: clocks of others are not compared. */
+  /** When the lease was last seen to change, by the local clock. Other clocks are not compared. */
   let seen: { readonly version: string | undefined; readonly atMs: number } | undefined;
   let term: Term | undefined;
   let renewedMs = 0;
@@ -52,7 +52,7 @@ export async function takePart(
       await api.createNamespacedLease({ namespace, body: { metadata: { name }, spec } });
     } else {
       const version = old.metadata?.resourceVersion;
-      // Counted from the answer: it may have been changed while the question was on its way.
+      // Counted from the response, because the lease may have changed while the request was in flight.
       if (seen?.version !== version) seen = { version, atMs: performance.now() };
       const isMine = old.spec?.holderIdentity === identity;
       if (!isMine && nowMs < seen!.atMs + timing.leaseMs) return false;

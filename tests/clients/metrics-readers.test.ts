@@ -1,4 +1,4 @@
-// Programs that were made for a Prometheus ask a peer instead: promtool itself, and Grafana as its data source asks.
+// Prometheus clients query a peer instead of Prometheus: promtool itself, and the requests of Grafana's data source.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,5 @@
-// What clients see at a peer whose zone has lost its quorum: reads with a warning, and writes that are refused, in words.
+// What clients see at a peer whose zone has lost its quorum: reads carry a warning, and writes are refused with an
+// explanation.
 
 import assert from 'node:assert/strict';
 import { CoreV1Api } from '@kubernetes/client-node';
@@ -38,7 +39,7 @@ describe('without a quorum', function () {
     });
 
     it(`kubectl ${release} is refused a change, and told why`, async () => {
-      // A peer that stood still meanwhile cannot say what became of it.
+      // A peer that stalled meanwhile does not know the write's outcome.
       const { code } = await eventually(
         () => kubectl('create', 'configmap', 'refused', '--from-literal=a=1'),
         ({ err }) => /quorum|leader/.test(err),
@@ -59,7 +60,7 @@ describe('without a quorum', function () {
         () => assert.fail('it was created'),
         (error: ApiException<string>) => error,
       );
-    // A peer that stood still meanwhile cannot say what became of it, and answers 504.
+    // A peer that stalled meanwhile does not know the write's outcome, and answers 504.
     await eventually(write, ({ code }) => code === 503);
   });
 });

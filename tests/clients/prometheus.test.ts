@@ -1,4 +1,4 @@
-// Prometheus finds what runs here by one peer's API, and scrapes pods and the peers themselves.
+// Prometheus discovers its targets through one peer's API, and scrapes pods and the peers themselves.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -45,7 +45,10 @@ metadata: { name: measured, annotations: { prometheus.io/scrape: 'true' } }
 spec: { selector: { app: measured }, ports: [{ name: metrics, port: 80, targetPort: metrics }] }
 `;
 
-/** The example, at this peer and in haste; and beside its jobs those of the roles that find the same pods by their endpoints. */
+/**
+ * The example configuration, for this peer and with short intervals, plus jobs for the roles that find the same pods
+ * through their endpoints.
+ */
 function configuration(server: string): string {
   const example = readFileSync(join(EXAMPLE, 'prometheus.yaml'), 'utf8')
     .replaceAll('127.0.0.1:6443', new URL(server).host)

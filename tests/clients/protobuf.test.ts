@@ -55,7 +55,7 @@ describe('protobuf from kubectl 1.36', function () {
     const clients = await clientsOrSkip(this, '1.36');
     program = clients.kubectl;
     const { json } = await createFixture();
-    // Says what there is, keeps what is posted, and answers that it cannot be.
+    // Serves discovery, records what is posted, and rejects it.
     const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
       const chunks: Buffer[] = [];
       for await (const chunk of request) chunks.push(chunk as Buffer);

@@ -27,14 +27,14 @@ export interface SharedCluster {
 }
 
 /**
- * To be called where a suite is described: gives its hooks the cluster. Whoever kills a peer of it starts it again, and what a suite
- * makes lies in a namespace of its own.
+ * Call this inside `describe`; it gives the suite's hooks the cluster. A suite that kills a peer must restart it, and
+ * must create its objects in its own namespace.
  */
 export function useSharedCluster(): () => SharedCluster {
   users += 1;
   let shared: SharedCluster | undefined;
   before(async function () {
-    // Asked for only now, it comes after the suite's own hooks, which may need the cluster.
+    // Registered only now, so that it runs after the suite's own hooks, which may need the cluster.
     this.test?.parent?.afterAll(async () => {
       users -= 1;
       if (users === 0) await end();
@@ -50,7 +50,7 @@ export function useSharedCluster(): () => SharedCluster {
   return () => shared!;
 }
 
-/** Words by which kubectl asks a peer that does not lead. */
+/** The kubectl flags for connecting to a follower. */
 export const accessWords = ({ cluster, follower }: SharedCluster): readonly string[] => [
   '--kubeconfig',
   cluster.flock.kubeconfig,

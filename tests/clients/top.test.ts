@@ -40,7 +40,7 @@ describe('kubectl top', function () {
   before(async () => {
     const api = apiOf();
     await api.json({ method: 'POST', path, body: web });
-    // A node tells of a new container within seconds.
+    // A node reports a new container within seconds.
     await eventually(
       async () => (await api.json<{ items: { containers: unknown[] }[] }>({ path: PODS })).items,
       (pods) => pods.length === 3 && pods.every(({ containers }) => containers.length === 2),

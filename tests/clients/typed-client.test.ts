@@ -1,4 +1,4 @@
-// Kubernetes' own types in Go read from protobuf what they read from JSON, and its client needs no other encoding.
+// Kubernetes' Go types decode the same from protobuf as from JSON, and its Go client works with protobuf alone.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-// What people do with kubectl, verb by verb, at a peer that does not lead; each release in a namespace of its own.
+// kubectl, verb by verb, against a follower. Each kubectl release uses its own namespace.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
@@ -25,14 +25,14 @@ spec:
 `;
 
 interface Step {
-  /** Words of kubectl; those in capitals stand for what differs from run to run. */
+  /** kubectl's arguments. Those in capitals are placeholders for values that differ between runs. */
   readonly words: string;
   readonly input?: string;
   /** What its output, or its complaint, has to match. */
   readonly says: RegExp;
   /** Default 0. */
   readonly code?: number;
-  /** What others write by themselves, such as logs and events, may come a moment later: asked again until then. */
+  /** Retry until the output matches, because logs and Events may appear a moment later. */
   readonly comes?: true;
   readonly only?: readonly ClientRelease[];
 }
@@ -44,7 +44,7 @@ const JSON_PATCH = JSON.stringify([{ op: 'remove', path: '/metadata/labels/patch
 const BOUND = JSON.stringify({ apiVersion: 'v1', spec: { nodeName: 'peer-3' } });
 const MARKED = (name: string): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata: { name: ${name}, labels: { marked: 'yes' } }\n`;
-/** What would be pruned by itself is not all there any more when 1.20 asks for it. */
+/** Not all the kinds that kubectl 1.20 would prune by default are still served. */
 const PRUNE = '--prune -l marked=yes --prune-ALLOWLIST=core/v1/ConfigMap';
 
 const AGENT = `apiVersion: apps/v1
@@ -311,7 +311,7 @@ describe('the verbs of kubectl', function () {
             .replaceAll('DIR', directory)
             .replaceAll('ALLOWLIST', release === '1.20' ? 'whitelist' : 'allowlist');
           const expected = new RegExp(says.source.replace('RELEASE', release), says.flags);
-          // Apart: a busy zone may add a warning that a read is old.
+          // Matched separately, because a busy zone may add a warning about a stale read.
           const isSaid = ({ out, err }: Ran): boolean => expected.test(out) || expected.test(err);
           const ask = (): Promise<Ran> => kubectl(said.split(' '), input);
           const ran = await (comes === true ? eventually(ask, isSaid) : ask());

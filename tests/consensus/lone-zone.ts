@@ -17,7 +17,7 @@ export interface LoneZone {
   readonly close: () => Promise<void>;
 }
 
-/** Founds the zone in `directory`, or opens it again. It need not lead yet. */
+/** Bootstraps the zone in `directory`, or reopens it. The peer may not be the leader yet. */
 export async function openLoneZone(
   directory: string,
   options: Pick<ZoneLogOptions, 'segmentBytes' | 'memory' | 'judge'> = {},

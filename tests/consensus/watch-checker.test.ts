@@ -1,4 +1,4 @@
-// The judge of watches finds each way in which a watch can be wrong, and nothing wrong with a true one.
+// The watch checker detects each way in which a watch can be wrong, and accepts a correct one.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

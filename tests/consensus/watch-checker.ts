@@ -1,4 +1,4 @@
-// Judges what a watcher was told, over all the replicas it was told by, against what truly happened.
+// Checks the events that a watcher received, across all replicas that it used, against the true history.
 //
 //   began --events, progress--> ... --ended--> began again (resumed after what it knew, or listed anew) ...
 
@@ -22,9 +22,9 @@ export interface KeyRange {
   readonly end: string;
 }
 
-/** One thing a watcher did or heard; `committed` is the newest revision that had been committed by then, when known. */
+/** One action or event of a watcher. `committed` is the newest committed revision at that time, if known. */
 export type Heard =
-  /** `listed`: it read everything at `after` and knows all before; else it goes on from what it was told. */
+  /** `listed`: the watcher listed everything at `after`. Otherwise it resumes from the events that it has received. */
   | { readonly type: 'began'; readonly after: Revision; readonly how: 'listed' | 'resumed' }
   | {
       readonly type: 'events';
@@ -59,7 +59,10 @@ export interface WatchFault {
   readonly sentence: string;
 }
 
-/** `before` is what was there before the first change. What was before each event follows from the changes themselves, not from what some replica says was before. */
+/**
+ * `before` is the state before the first change. Each event's previous value is derived from the changes themselves,
+ * not from what a replica reports.
+ */
 export function createTrueHistory(
   changes: readonly TrueChange[],
   before: readonly KeyValue[] = [],
@@ -103,7 +106,7 @@ interface Position {
   isOpen: boolean;
   /** Where this watch began. */
   after: Revision;
-  /** All up to here has been told or listed; 0 before the first watch. */
+  /** Everything up to here has been delivered or listed; 0 before the first watch. */
   told: Revision;
   /** The last progress of this watch; 0 for none. */
   progress: Revision;
@@ -113,11 +116,11 @@ interface Position {
 export interface WatchRecord {
   readonly range: KeyRange;
   readonly heard: readonly Heard[];
-  /** The watch was still open and had all the time it needed to be told of everything up to here. */
+  /** The watch was still open and had enough time to receive everything up to here. */
   readonly completeUpTo?: Revision;
 }
 
-/** Everything that is wrong with what a watcher heard; empty when nothing is. */
+/** All faults in the events that a watcher received; empty if there are none. */
 export function checkWatch(history: TrueHistory, record: WatchRecord): readonly WatchFault[] {
   const faults: WatchFault[] = [];
   const say = (kind: WatchFaultKind, sentence: string): void =>
@@ -269,13 +272,13 @@ function isSame(a: unknown, b: unknown): boolean {
 
 export interface WatchRecorder {
   readonly heard: Heard[];
-  /** Where a resumed watch should go on: all up to here has been told. */
+  /** The revision from which to resume: everything up to it has been delivered. */
   readonly told: () => Revision;
   /** A watcher for one watch, to be given to a store right after. What comes once a later one began is not recorded. */
   readonly begin: (after: Revision, how: 'listed' | 'resumed') => Watcher;
 }
 
-/** Writes down what a watcher hears. `committed` and `compacted` say what is true at that moment, when it can be known. */
+/** Records a watcher's events. `committed` and `compacted` give the true state at that moment, if it can be known. */
 export function createWatchRecorder(
   known: {
     readonly committed?: () => Revision | undefined;

@@ -1,11 +1,12 @@
-// What containerd and its network plugins are told: everything below one directory, nothing of the machine's own engine.
+// The configuration of containerd and its CNI plugins: everything is below one directory, and nothing is shared with
+// the machine's own engine.
 
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { MachineNetwork } from './machine-network.ts';
 
 const PLUGINS = '/usr/lib/cni';
-/** There control groups are systemd's to make, as engines are told on most machines. */
+/** With systemd, the engine uses the systemd cgroup driver, as on most machines. */
 const HAS_SYSTEMD =
   existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
 
@@ -46,7 +47,7 @@ function writePodNetwork(at: (name: string) => string, network: MachineNetwork):
   writeFileSync(at('cni/10-pods.conflist'), JSON.stringify(pods));
 }
 
-// It may not lower what the kernel kills first where the machine lacks CAP_SYS_RESOURCE, such as in a sandbox for tests.
+// The engine must not lower OOM scores if the machine lacks CAP_SYS_RESOURCE, as a test sandbox may.
 const engineToml = (at: (name: string) => string, registryPort: number): string => `
 version = 2
 root = "${at(places.root)}"

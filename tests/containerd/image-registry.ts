@@ -6,7 +6,7 @@ import { createService } from './service-process.ts';
 import type { Service } from './service-process.ts';
 
 export interface RegistryPlan {
-  /** Words before the program, to run it in another network. */
+  /** A command prefix, to run the registry in another network namespace. */
   readonly inside?: readonly string[];
   readonly port: number;
   readonly storage: string;
@@ -16,7 +16,7 @@ export interface RegistryPlan {
   readonly isReadOnly: boolean;
   /** Default 127.0.0.1. Others reach it at an address of its machine. */
   readonly host?: string;
-  /** Whom it lets in, as in the file of `htpasswd`. Default: everybody. */
+  /** The allowed users, in `htpasswd` format. By default everybody is allowed. */
   readonly users?: string;
 }
 

@@ -1,4 +1,5 @@
-// Ends a machine by what the kernel and its directory say, so that it works when its engine, or the test that made it, is dead.
+// Tears down a test machine using only kernel state and its directory, so that it works even if its engine or its test
+// is dead.
 
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
@@ -62,13 +63,13 @@ function kill(pid: number): void {
   }
 }
 
-/** A pod's, and what held only that pod. */
+/** Removes a pod's cgroup, and the parents that held only that pod. */
 function removeGroup(group: string): void {
   for (const path of [group, dirname(group)]) {
     try {
       rmdirSync(path);
     } catch {
-      // Others are in it.
+      // The cgroup is still in use.
       return;
     }
   }

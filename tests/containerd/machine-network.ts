@@ -1,4 +1,4 @@
-// Where a test machine's engine and pods are reachable: on this machine, or in network namespaces that form a network without a way out.
+// The network of a test machine's engine and pods: this machine's, or network namespaces that form an isolated network.
 //
 //     wire, a bridge: 10.90.0.0/24, with .254 for programs beside the machines
 //      |              |              |
@@ -16,7 +16,7 @@ const REGISTRY_PORT = 5000;
 const BRIDGES = 200;
 
 export interface MachineNetwork {
-  /** Words that run a program there; none for this machine. */
+  /** The command prefix that runs a program there; empty for this machine. */
   readonly inside: readonly string[];
   /** By which other machines reach it. */
   readonly address: string;
@@ -24,9 +24,9 @@ export interface MachineNetwork {
   readonly podRange?: string;
   readonly podBridge?: string;
   readonly registryPort: number;
-  /** Its plug in the wire, by words for `ip`; absent on this machine. */
+  /** The `ip` arguments that name its port on the bridge; absent on this machine. */
   readonly plug?: readonly string[];
-  /** What to delete when all is over: words for `ip`. */
+  /** The `ip` arguments for the cleanup. */
   readonly toDelete: readonly (readonly string[])[];
 }
 
@@ -40,7 +40,7 @@ export async function ownNetwork(): Promise<MachineNetwork> {
   for (let i = 0; i < BRIDGES; i++) {
     const place = (first + i) % BRIDGES;
     const podBridge = `skein-test-${place}`;
-    // Only one can make it: so the range is its own too.
+    // Only one test can create the bridge, which also reserves the address range for it.
     const isMade = await ip('link', 'add', podBridge, 'type', 'bridge').then(
       () => true,
       () => false,
@@ -86,7 +86,7 @@ export async function apartNetworks(
     ...(hasPodNetwork && { podRange: `10.244.${place}.0/24`, podBridge: 'pods' }),
     registryPort: REGISTRY_PORT,
     plug: ['-n', wire, 'link', 'set', `to-${place}`],
-    // The wire goes with the first machine, and nobody needs it then.
+    // The bridge is deleted with the first machine, when it is no longer needed.
     toDelete: [
       ['netns', 'delete', `${name}-${place}`],
       ...(place === 1 ? [['netns', 'delete', wire]] : []),
@@ -94,13 +94,13 @@ export async function apartNetworks(
   }));
 }
 
-/** Words that run a program beside the machines, in the network that `inside` of one of them is in. */
+/** The command prefix that runs a program next to the machines, derived from the `inside` prefix of one of them. */
 export const besideMachine = ([program = '', place = '']: readonly string[]): readonly string[] => [
   program,
   place.replace(/\d+$/, 'wire'),
 ];
 
-/** Cuts a machine off from the others, who hear nothing of it, or joins it to them again. */
+/** Silently disconnects a machine from the others, or reconnects it. */
 export async function setPlugged({ plug }: MachineNetwork, isPlugged: boolean): Promise<void> {
   if (plug === undefined) throw new Error('this machine has no wire that could be cut');
   await ip(...plug, ...(isPlugged ? ['master', 'bridge'] : ['nomaster']));

@@ -1,4 +1,4 @@
-// Takes the power from a test machine in a network of its own, and gives it back: what was in memory is gone, the disk stays.
+// Cuts and restores the power of a test machine in its own network namespace: memory is lost, and the disk stays.
 
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -53,7 +53,7 @@ async function endOthers([, place = '']: readonly string[]): Promise<void> {
   }
 }
 
-/** Where the peer keeps what a restart of its machine ends: the addresses of pods are there, too. */
+/** Where the peer keeps state that a reboot clears, including the addresses of pods. */
 function memoryOf(directory: string): readonly string[] {
   const configurations = join(directory, 'cni');
   return readdirSync(configurations).flatMap((name) => {

@@ -50,7 +50,7 @@ const rootOf = (pid: string): string =>
     .split('\n')
     .find((line) => line.split(' ')[4] === '/') ?? '';
 
-/** Directories of control groups that hold a process. */
+/** The cgroup directories of a process. */
 export function controlGroupsOf(pid: number): readonly string[] {
   return textOf(`/proc/${pid}/cgroup`)
     .split('\n')

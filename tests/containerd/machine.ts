@@ -30,17 +30,23 @@ export interface Machine {
   readonly socket: string;
   /** For anything that should go when the machine does. In memory, as the engine's own data. */
   readonly directory: string;
-  /** Words before a program that run it there: `[...machine.inside, 'skein', 'up']`. None on this machine. */
+  /** The command prefix that runs a program there: `[...machine.inside, 'skein', 'up']`. Empty on this machine. */
   readonly inside: readonly string[];
   /** By which the other machines reach it. */
   readonly address: string;
   /** What its engine calls an image. */
   readonly image: (name: TestImage) => string;
-  /** Cuts it off from the others without a word, or joins it again; for machines in networks of their own. */
+  /**
+   * Silently disconnects the machine from the others, or reconnects it. Only for machines in their own network
+   * namespaces.
+   */
   readonly setPlugged: (isPlugged: boolean) => Promise<void>;
   readonly engine: Service;
   readonly registry: Service;
-  /** Waits until nothing is left of pods: an engine lets go of some a little later. Gives what stays, one sentence each. */
+  /**
+   * Waits until nothing is left of pods, because an engine releases some resources late. Returns one sentence for each
+   * leftover.
+   */
   readonly leftovers: () => Promise<readonly string[]>;
   /** Ends all of it, pods included, whether the engine lives or not. */
   readonly close: () => Promise<void>;
@@ -84,7 +90,7 @@ async function findTrouble(): Promise<string | undefined> {
   return undefined;
 }
 
-/** For a `before` hook: where there can be no machines, says why and skips what asks. */
+/** For a `before` hook: skips the suite with the reason if test machines cannot run here. */
 export async function machinesOrSkip(context: Context): Promise<void> {
   skipBecause(context, 'containerd', await machineTrouble());
   await testImages();
@@ -110,7 +116,7 @@ export async function startMachines(
 async function start(network: MachineNetwork): Promise<Machine> {
   await endOrphans();
   const directory = mkdtempSync(join(tmpdir(), `skein-machine-${process.pid}-`));
-  // Memory: quick, and engines cannot lay their file systems over every disk.
+  // tmpfs is fast, and engines cannot use overlay file systems on every disk.
   await run('mount', ['-t', 'tmpfs', 'none', directory]);
   await run('mount', ['--make-shared', directory]);
   writeFileSync(join(directory, NETWORK_FILE), JSON.stringify(network));

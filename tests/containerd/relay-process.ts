@@ -1,4 +1,5 @@
-// Runs in a machine's network and takes connections of sockets that were opened outside of it: the program behind relay.ts.
+// The program behind relay.ts: it runs in a machine's network namespace and accepts connections on sockets that were
+// opened outside it.
 
 import { connect } from 'node:net';
 import type { Server, Socket } from 'node:net';

@@ -1,4 +1,4 @@
-// A way for a test into the network of its machines, which otherwise has none.
+// Forwards a test's connections into the isolated network of its machines.
 //
 //     test --> 127.0.0.1:PORT, a socket opened here --handed over--> a process there --> HOST:PORT of a machine or pod
 
@@ -12,7 +12,7 @@ import type { Machine } from './machine.ts';
 const PROGRAM = fileURLToPath(new URL('relay-process.js', import.meta.url));
 
 export interface Relay {
-  /** `127.0.0.1:PORT`, which leads to that port there. */
+  /** Returns a `127.0.0.1:PORT` that is forwarded to that host and port. */
   readonly to: (host: string, port: number) => Promise<string>;
   readonly close: () => Promise<void>;
 }
@@ -23,7 +23,7 @@ export function createRelay(machine: Pick<Machine, 'inside'>): Relay {
   const child = spawn(program, words, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const gone = once(child, 'exit');
   const known = new Map<string, Promise<string>>();
-  /** A socket is handed over after the one before: it says only that one was taken, not which. */
+  /** Sockets are handed over one at a time, because the acknowledgement does not say which one was taken. */
   let before: Promise<unknown> = Promise.resolve();
   const open = async (host: string, port: number): Promise<string> => {
     const server = createServer();

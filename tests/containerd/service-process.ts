@@ -9,7 +9,7 @@ import { statFields } from '../../actors/node/containers/keeper/process-identity
 import { HANG_MS } from '../timeouts.ts';
 
 export interface ServicePlan {
-  /** All words, with what comes before the program to run it elsewhere. */
+  /** The whole command, including any prefix that runs it elsewhere. */
   readonly command: readonly string[];
   /** What it says once it serves. */
   readonly readyLine: string;
@@ -19,7 +19,7 @@ export interface ServicePlan {
 export interface Service {
   /** Resolves once it serves. Again after a `kill`. */
   readonly start: () => Promise<void>;
-  /** At once and without a word. */
+  /** Kills it at once, without a graceful shutdown. */
   readonly kill: () => Promise<void>;
   /** It holds its connections and answers nothing, until `thaw`. */
   readonly freeze: () => Promise<void>;
@@ -30,7 +30,7 @@ function keep(logFile: string, text: string): void {
   try {
     appendFileSync(logFile, text);
   } catch {
-    // A test has filled the disk: that is for the program to get over.
+    // A test has filled the disk, which the program itself has to cope with.
   }
 }
 

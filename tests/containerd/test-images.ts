@@ -40,7 +40,7 @@ const serve = (version: number): readonly string[] => [
   `/www/${version}`,
 ];
 
-/** By name and tag. Whoever changes one gets a new cache. */
+/** By name and tag. Changing a recipe invalidates the cache. */
 const RECIPES = {
   /** For sandboxes. */
   'pause:1': { command: ['sh', '-c', hold] },

@@ -1,8 +1,9 @@
-// Is there an order in which a sequential object gives these answers, and which no clock contradicts?
+// The linearizability checker: is there an order, consistent with real time, in which a sequential object gives these
+// responses?
 //
 // The search of Wing and Gong with Lowe's memory of configurations, each key apart. Observations that keep it small:
-//   - Who never returns need never be put in order: the search ends when all that returned are.
-//   - A read that fits may as well come at once: nothing else is tried.
+//   - An operation that never returns need not be ordered: the search ends once all completed ones are.
+//   - A read that matches the state can be ordered at once: nothing else is tried.
 //   - An operation of unknown outcome need not come before one that makes the same of the state without it.
 //   - Of unknown operations that ask the same, the one invoked first can stand for any of them.
 //
@@ -24,7 +25,7 @@ export type Verdict<I, O> =
   | {
       readonly type: 'not-linearizable';
       readonly key: string;
-      /** The order found that holds most of those that returned. */
+      /** The order found that contains the most completed operations. */
       readonly order: readonly Operation<I, O>[];
       /** The operation that could not return after it. */
       readonly stuck: Operation<I, O>;
@@ -37,7 +38,7 @@ export interface CheckLimits {
   readonly configurations?: number;
 }
 
-/** Judges a history, key by key; the first key that is not linearizable decides. */
+/** Checks a history key by key. The first key that is not linearizable decides the verdict. */
 export function checkHistory<S, I, O>(
   model: Model<S, I, O>,
   history: readonly Operation<I, O>[],
@@ -168,8 +169,9 @@ function firstReturn<I, O>(pending: PendingList<I, O>): Entry<I, O> | undefined 
 }
 
 /**
- * What may come next in `state`: operations invoked before the first return; those of unknown outcome last.
- * `before` is what an operation of unknown outcome was spent on, in vain unless the next one needs it.
+ * The candidates for the next operation in `state`: those invoked before the first return, with unknown outcomes last.
+ * `before` is the state before an operation of unknown outcome was used, which was pointless unless the next operation
+ * needs it.
  */
 function candidatesOf<S, I, O>(
   search: Search<S, I, O>,

@@ -1,4 +1,4 @@
-// The checker against histories of others, whose verdicts are known: it sees a history and nothing else.
+// Tests the checker on other projects' histories with known verdicts. The checker sees only the history.
 
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// What clients asked of an object, what they were answered, and which of the two came first.
+// A history: the requests that clients sent to an object, the responses, and their order.
 
 /** One request of one client. Of operations that share an instant, none came before the other. */
 export interface Operation<I, O> {
@@ -10,12 +10,12 @@ export interface Operation<I, O> {
 }
 
 export interface Recorder<I, O> {
-  /** The client asks now; the answer is given to what this returns, at most once. */
+  /** Records an invocation now. Report its response through the returned object, at most once. */
   readonly invoke: (client: string, input: I) => Invocation<O>;
   readonly operations: () => readonly Operation<I, O>[];
 }
 
-/** An invocation that is never told its end stays of unknown outcome. */
+/** An invocation whose end is never reported has an unknown outcome. */
 export interface Invocation<O> {
   readonly returns: (output: O) => void;
   /** It certainly did not take effect: no part of the history. */

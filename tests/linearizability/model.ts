@@ -1,4 +1,4 @@
-// A sequential object: what the checker holds a history against.
+// A model: the sequential object against which the checker tests a history.
 
 /**
  * `step` is a function of its arguments alone. Two inputs with the same JSON are the same request.
@@ -11,14 +11,14 @@ export interface Model<S, I, O> {
   /** Whether, where this answer can be given at all, the state stays as it is: a read, or a failed comparison. */
   readonly isRead: (input: I, output: O) => boolean;
   /**
-   * Whether `input` can be answered `output` after no choice of `others` from `state`. Saves the search from
-   * going on after a mistake; absent, or false in doubt, it only takes longer.
+   * Whether no sequence of `others` from `state` lets `input` return `output`. This prunes the search after a wrong
+   * choice. If it is absent, or false when in doubt, the search only takes longer.
    */
   readonly isOutOfReach?: (state: S, input: I, output: O, others: readonly I[]) => boolean;
   readonly equals: (a: S, b: S) => boolean;
   /** Any 32 bits; equal for equal states. */
   readonly hash: (state: S) => number;
-  /** Operations with different keys do not touch the same part of the state: each key is judged alone. */
+  /** Operations with different keys touch different parts of the state, so each key is checked separately. */
   readonly keyOf?: (input: I) => string;
 }
 

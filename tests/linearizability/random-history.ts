@@ -1,4 +1,4 @@
-// Histories of a real object under clients whose requests overlap as chance has it.
+// Generates histories of a real object whose clients' requests overlap at random.
 
 import type { SeededRandom } from '../../runtime/index.ts';
 import type { Operation } from './history.ts';
@@ -19,7 +19,7 @@ export function randomRegisterHistory(
   { operations, clients, values, unknown }: RandomHistoryOptions,
 ): readonly Operation<RegisterInput, RegisterOutput>[] {
   const history: Operation<RegisterInput, RegisterOutput>[] = [];
-  // When each client may ask again; who lost an answer goes on as somebody else.
+  // When each client may send again. A client that lost a response continues under a new name.
   const free = Array.from({ length: clients }, (_, at) => ({ name: `${at}`, at: 0 }));
   let state: RegisterValue;
   let now = 0;

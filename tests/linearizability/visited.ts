@@ -19,8 +19,8 @@ export interface Visited<S> {
   readonly removeSpent: (at: number) => void;
   readonly isSpent: (at: number) => boolean;
   /**
-   * Remembers the present configuration with `state`. False when the search was in one that could do at least
-   * as much: the same but for unknown operations, of which it had spent no others.
+   * Records the current configuration with `state`. False if the search has already visited one that dominates it: the
+   * same except for unknown operations, of which it had used only a subset.
    */
   readonly enter: (state: S) => boolean;
   readonly size: () => number;

@@ -1,4 +1,4 @@
-// What one peer may make this one read: no more for one that comes and goes.
+// The rate limit on one peer's gossip. Reconnecting does not raise it.
 
 import { equal } from 'node:assert/strict';
 import { createGossipGate } from '../../mesh/gossip-gate.ts';

@@ -1,4 +1,4 @@
-// Lines that strangers can cause do not fill a log, and none is forgotten.
+// Log lines that strangers can trigger are rate-limited, and none goes unaccounted for.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { limitLines } from '../../mesh/log-rate-limit.ts';

@@ -1,4 +1,4 @@
-// A clock whose pace a test sets: slow while something is brought about, fast while nothing but time has to pass.
+// A clock whose speed a test sets: slow while something is being done, and fast while only time has to pass.
 
 import type { Clock, Timer } from '../../runtime/index.ts';
 

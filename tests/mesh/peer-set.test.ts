@@ -1,4 +1,4 @@
-// A set that can be drawn from.
+// A set of peers from which random members can be drawn.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import fc from 'fast-check';

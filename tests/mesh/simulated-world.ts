@@ -88,7 +88,7 @@ export function kill({ network }: World, node: Node): void {
   node.host.crash();
 }
 
-/** A killed peer's next life, with what it had on disk. */
+/** Restarts a killed peer with the data on its disk. */
 export async function restart(world: World, node: Node, options: StartOptions = {}): Promise<Node> {
   const next = await startNode(world, node.id, { book: node.book, ...options });
   world.nodes[world.nodes.indexOf(node)] = next;

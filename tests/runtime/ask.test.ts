@@ -1,4 +1,4 @@
-// Questions: exactly one outcome, within the deadline.
+// The ask pattern: each request has exactly one outcome, within its deadline.
 
 import assert from 'node:assert/strict';
 

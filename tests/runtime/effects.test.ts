@@ -1,4 +1,4 @@
-// Timers and promises of actors: what was cancelled, replaced or outlived never arrives.
+// Timers and promises of actors: a result that was cancelled, replaced or outlived its actor is never delivered.
 
 import assert from 'node:assert/strict';
 

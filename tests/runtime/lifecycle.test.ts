@@ -177,7 +177,7 @@ describe('an actor', () => {
     turns[0]!();
     assert.deepEqual(diary, ['a start', 'a 0', 'a 1', 'a 2', 'a 3']);
     assert.equal(turns.length, 2);
-    // Within a turn too, the system's word comes before the messages that wait.
+    // Within a turn too, system signals come before waiting messages.
     ref.tell((ctx) => ctx.stop(ctx.self));
     ref.tell('too late');
     turns[1]!();

@@ -1,4 +1,5 @@
-// What others send as MessagePack: what we write comes back, and no claim is believed before it is counted.
+// Decoding untrusted MessagePack: our own encoding round-trips, and declared lengths are checked before they are
+// trusted.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-// Chance: seeded streams repeat and are apart from each other; all streams keep their bounds.
+// Randomness: seeded streams are repeatable and independent, and all streams stay within their bounds.
 
 import assert from 'node:assert/strict';
 

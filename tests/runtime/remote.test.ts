@@ -1,4 +1,4 @@
-// Actors on other peers: through the resolver out, through the door in.
+// Remote actors: messages leave through the resolver and arrive through `deliver`.
 
 import assert from 'node:assert/strict';
 
@@ -152,7 +152,7 @@ describe('the door for messages of other peers', () => {
     assert.equal(system.deliver('there', ref.address, good), undefined);
     const bad = system.deliver('there', ref.address, { ...good, name: 7 });
     assert.match(bad!, /refuses the message: name is number, not a string$/);
-    // A schema that trips over the value has refused it.
+    // A schema that throws on the value counts as rejecting it.
     assert.match(system.deliver('there', ref.address, null)!, /refuses the message/);
     await pass(0);
     assert.deepEqual(answers, ['hello you']);
@@ -271,7 +271,7 @@ describe('the door for messages of other peers', () => {
     assert.deepEqual(diary, ['private start']);
     assert.equal(system.counters().refusedMessages, 1);
     const refFrom = (text: string) => system.refFrom<unknown>('there', text as Address);
-    // Anybody may name an actor; the place of a question is of use to nobody but the one who was asked.
+    // Any peer may name an actor, but the reply address of a request is usable only by the peer that was asked.
     assert.equal(refFrom('skein://elsewhere/a').address, 'skein://elsewhere/a');
     assert.equal(refFrom('skein://there/ask/1').address, 'skein://there/ask/1');
     assert.throws(() => refFrom('skein://elsewhere/ask/1'), /only the peer that was asked/);

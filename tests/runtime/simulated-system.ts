@@ -1,4 +1,5 @@
-// What the tests of the runtime share: one actor system in a simulated world, and an actor that writes down.
+// Shared helpers of the runtime tests: one actor system in a simulated world, and an actor that records what it
+// receives.
 
 import {
   createActorSystem,

@@ -1,4 +1,5 @@
-// Others judge the test driver, so that nodes are tested with one that keeps to the Container Storage Interface.
+// Runs csi-sanity against the test driver, so that nodes are tested with a driver that conforms to the Container
+// Storage Interface.
 
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

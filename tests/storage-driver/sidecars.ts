@@ -1,4 +1,4 @@
-// What the programs beside a storage driver do in a cluster: make volumes for claims, attach them, and let them grow.
+// Stand-ins for the CSI sidecars, which provision volumes for claims, attach them and expand them.
 //
 // Published drivers bring them as containers. Here they are a few lines each, called by the test.
 

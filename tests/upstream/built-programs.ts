@@ -21,7 +21,7 @@ export const kubernetesProgram = (name: string): string => join(kubernetesHome, 
 /** The path of `etcd` or of a client, once it is built. */
 export const etcdProgram = (name: string): string => join(etcdHome, name);
 
-/** Runs the script unless all `programs` are there. Throws, in words, where they cannot be built. */
+/** Runs the script unless all `programs` exist. Throws with the reason if they cannot be built. */
 async function build(
   programs: readonly string[],
   script: string,

@@ -1,4 +1,4 @@
-// A real kube-apiserver on etcd, as processes of this machine. To be run where nothing but loopback is to be reached.
+// A real kube-apiserver with etcd, as local processes. Run it only where nothing but loopback is reachable.
 
 import { spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -14,7 +14,10 @@ import { buildEtcd, buildKubernetes, etcdProgram, kubernetesProgram } from './bu
 
 const PROGRAM = 'kube-apiserver';
 
-/** Builds it and its store where they are not there yet, with other programs of Kubernetes. Throws, in words, where that cannot be. */
+/**
+ * Builds kube-apiserver, etcd and the other named Kubernetes programs if they are missing. Throws with the reason if
+ * that fails.
+ */
 export async function prepareApiserver(others: readonly string[] = []): Promise<void> {
   await buildEtcd();
   await buildKubernetes([PROGRAM, ...others]);
@@ -29,7 +32,10 @@ export interface Apiserver {
   readonly stop: () => Promise<void>;
 }
 
-/** Keeps its data and its log under `directory`. No controller makes accounts here, so pods are admitted without. */
+/**
+ * Keeps its data and log under `directory`. No controller creates ServiceAccounts here, so pods are admitted without
+ * one.
+ */
 export async function startApiserver(
   directory: string,
   withoutAdmission: readonly string[] = [],
@@ -61,7 +67,7 @@ export async function startApiserver(
     'service-cluster-ip-range': '10.96.0.0/12',
     'allow-privileged': true,
     'disable-admission-plugins': ['ServiceAccount', ...withoutAdmission].join(','),
-    // Nobody waits for its turn: what is compared is the server, not its queue.
+    // Disables queueing, because the comparison is about the server and not its flow control.
     'enable-priority-and-fairness': false,
     'max-requests-inflight': 0,
     'max-mutating-requests-inflight': 0,
@@ -92,7 +98,7 @@ export async function startApiserver(
     ask,
     stop: async () => {
       agent.destroy();
-      // Nobody needs what they have.
+      // Their data is not needed.
       await endProcesses(children, 'SIGKILL');
       process.off('exit', kill);
     },

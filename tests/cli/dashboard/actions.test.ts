@@ -1,4 +1,4 @@
-// What the dashboard asks of the API when somebody does something to a workload.
+// The API requests that the dashboard sends for actions on a workload.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import {

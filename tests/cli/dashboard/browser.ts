@@ -1,4 +1,4 @@
-// A real browser for the dashboard's pages: Debian's Chromium, and what is asked of every page.
+// A real browser for the dashboard's pages (Debian's Chromium), and the checks that every page must pass.
 
 import assert from 'node:assert/strict';
 import { AxeBuilder } from '@axe-core/playwright';
@@ -24,14 +24,14 @@ export interface OpenedPage {
 export async function startBrowser(context: Context): Promise<Browser> {
   const why = missingPackages([{ name: 'chromium', holds: PROGRAM }]);
   skipBecause(context, 'browser', why);
-  // It draws with the processor either way, and this way with much less of it.
+  // Chromium renders on the CPU either way, and uses much less of it with these flags.
   const light = ['--disable-gpu', '--disable-software-rasterizer'];
   const quiet = ['--disable-background-networking', '--disable-component-update'];
   const args = [...light, ...quiet, ...(process.getuid?.() === 0 ? ['--no-sandbox'] : [])];
   return chromium.launch({ executablePath: PROGRAM, args, timeout: HANG_MS });
 }
 
-/** A page of its own, as of somebody who comes for the first time. `nowMs` is what its clock says. */
+/** A fresh page, as for a first-time visitor. `nowMs` sets its clock. */
 export async function openPage(
   browser: Browser,
   nowMs: number,
@@ -42,7 +42,7 @@ export async function openPage(
   const page = await context.newPage();
   const troubles: string[] = [];
   page.on('console', (message) => {
-    // That the API says no to something is an answer like others.
+    // An error response from the API is a normal response.
     const isAnswer = message.text().startsWith('Failed to load resource');
     if (message.type() === 'error' && !isAnswer) troubles.push(message.text());
   });
@@ -51,14 +51,14 @@ export async function openPage(
   return { page, troubles };
 }
 
-/** Opens the dashboard of a peer at this place, and shows who one is. */
+/** Opens a peer's dashboard at the location `place`, and signs in with the token. */
 export async function signIn(page: Page, server: string, token: string, place = ''): Promise<void> {
   await page.goto(`${server}/ui/${place}`);
   await page.getByRole('textbox', { name: 'Token' }).fill(token);
   await page.getByRole('button', { name: 'Show me the cluster' }).click();
 }
 
-/** Fails for what keeps somebody from using the page, and names it. */
+/** Fails on accessibility violations, and names them. */
 export async function assertAccessible(page: Page): Promise<void> {
   const { violations } = await new AxeBuilder({ page }).analyze();
   const found = violations.map(

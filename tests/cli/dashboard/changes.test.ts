@@ -1,4 +1,4 @@
-// What the dashboard tells of the last hour.
+// The dashboard's list of changes in the last hour.
 
 import { deepEqual } from 'node:assert/strict';
 import { changesOf, didText, whoText } from '../../../cli/dashboard/changes.ts';

@@ -1,4 +1,4 @@
-// What is told of a workload by events.
+// What the dashboard shows about a workload from its Events.
 
 import { deepEqual } from 'node:assert/strict';
 import { eventsAbout } from '../../../cli/dashboard/events.ts';

@@ -1,4 +1,4 @@
-// What somebody types to search logs, and how lines are shown.
+// The log search syntax, and how lines are shown.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { LogLine } from '../../../cli/dashboard/log-search.ts';

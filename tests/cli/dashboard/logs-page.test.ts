@@ -1,4 +1,4 @@
-// The page Logs in a real browser: a question in the address, its lines, and those that come later.
+// The Logs page in a real browser: a query in the URL, its lines, and lines that arrive later.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { Browser } from 'playwright-core';

@@ -9,7 +9,7 @@ import type { ShownCluster } from './shown-cluster.ts';
 import { crashingPod, MINUTE_MS, startShownCluster, waitingPod } from './shown-cluster.ts';
 
 const HOSTILE = '<img src=x onerror=alert(1)>\u001B[31m\u202Ered';
-/** What the page follows. */
+/** The lists that the page watches. */
 const LISTS = /\/v1\/(pods|nodes|events|deployments|statefulsets|daemonsets|jobs)\b/;
 const WEB = '/apis/apps/v1/namespaces/shop/deployments/web';
 
@@ -46,7 +46,7 @@ describe('the page Now', function () {
       pod: () => crashingPod(cluster.ago(9 * MINUTE_MS), cluster.ago(MINUTE_MS), HOSTILE),
     });
     await verdict(page, 'mail does not run.');
-    // What programs say is text, whatever is in it.
+    // Program output is rendered as text, whatever it contains.
     await page.getByText('<img src=x onerror=alert(1)>').first().waitFor();
     equal(await page.locator('img').count(), 0);
     await assertAccessible(page);

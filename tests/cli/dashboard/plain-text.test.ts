@@ -1,4 +1,4 @@
-// Text of programs as a page shows it.
+// How a page shows program output.
 
 import { equal } from 'node:assert/strict';
 import { plainText } from '../../../cli/dashboard/plain-text.ts';

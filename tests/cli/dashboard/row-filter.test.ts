@@ -1,4 +1,4 @@
-// How the page Workloads finds some of them.
+// The row filter of the Workloads page.
 
 import { deepEqual } from 'node:assert/strict';
 import { isFound } from '../../../cli/dashboard/row-filter.ts';

@@ -1,4 +1,5 @@
-// A cluster for the dashboard to show: the real gateway on loopback, with objects as controllers and nodes leave them.
+// A cluster for the dashboard to show: the real API server on loopback, with objects as controllers and nodes would
+// leave them.
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
@@ -213,7 +214,7 @@ export const readyPod = (startTime: string): Body => ({
   ],
 });
 
-/** A pod whose program ends again and again with these words. */
+/** A pod in a crash loop, with this termination message. */
 export const crashingPod = (startTime: string, finishedAt: string, message: string): Body => ({
   phase: 'Running',
   startTime,
@@ -231,7 +232,7 @@ export const crashingPod = (startTime: string, finishedAt: string, message: stri
   ],
 });
 
-/** A pod that no machine takes. */
+/** An unschedulable pod. */
 export const waitingPod = (message: string): Body => ({
   phase: 'Pending',
   conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }],

@@ -1,4 +1,4 @@
-// What pods used becomes a line for their workload.
+// Turns the resource usage of pods into a chart line for their workload.
 
 import assert from 'node:assert/strict';
 import { pathOf, podValues, usageOf, usagePaths } from '../../../cli/dashboard/usage.ts';

@@ -1,4 +1,4 @@
-// The door of `skein dashboard`: whom it lets through, and what happens when the peer behind it dies.
+// The local proxy of `skein dashboard`: which requests it lets through, and what happens when the peer behind it dies.
 
 import { equal, match } from 'node:assert/strict';
 import { once } from 'node:events';

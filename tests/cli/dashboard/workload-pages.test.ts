@@ -1,4 +1,4 @@
-// The pages of workloads in a real browser: found by keyboard, changed with a moment to take it back, and by rights.
+// The workload pages in a real browser: keyboard navigation, changes with an undo period, and permissions.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { Readable } from 'node:stream';
@@ -14,7 +14,9 @@ import { startShownCluster } from './shown-cluster.ts';
 const CART = '/apis/apps/v1/namespaces/shop/deployments/cart';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 
-/** Whatever waits for a second waits for good: a slow machine must not do what is to be taken back. */
+/**
+ * Makes one-second timers wait forever, so that a slow machine does not apply a change that the test is about to undo.
+ */
 const HOLD_SECONDS = `
   const begin = window.setTimeout;
   window.setTimeout = (work, ms, ...rest) => (ms === 1000 ? 0 : begin(work, ms, ...rest));

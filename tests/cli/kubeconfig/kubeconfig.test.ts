@@ -1,4 +1,4 @@
-// Which kubeconfig, and which peers of it.
+// Which kubeconfig is chosen, and which of its peers.
 
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// What others write does nothing to a terminal but colour it.
+// Untrusted log text cannot affect a terminal, except for colours.
 
 import assert from 'node:assert/strict';
 import { shownLine, shownStream, shownText } from '../../../cli/logs/shown-text.ts';

@@ -1,4 +1,4 @@
-// Command lines: what is understood, and what is said about the rest.
+// Parsing of command lines: what is accepted, and the errors for the rest.
 
 import assert from 'node:assert/strict';
 import { parseArguments } from '../../../cli/shell/arguments.ts';

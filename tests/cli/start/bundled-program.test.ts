@@ -1,4 +1,4 @@
-// How the bundled program is loaded: from what the build has compiled, and as well without.
+// Loading the bundled program, with and without the build's V8 code cache.
 
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

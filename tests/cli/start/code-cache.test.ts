@@ -1,4 +1,4 @@
-// Which compiled code a start takes.
+// Which V8 code cache is used at start-up.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { cacheOf, codeIn } from '../../../cli/start/code-cache.ts';

@@ -1,4 +1,4 @@
-// Whatever the moment of a crash: what was acknowledged is there, and what is there was appended.
+// After a crash at any moment, the log has every acknowledged entry, and only entries that were appended.
 
 import assert from 'node:assert/strict';
 

@@ -1,4 +1,4 @@
-// A log on a simulated disk, and the small things that tests of it say often.
+// A log on a simulated disk, and helpers for its tests.
 
 import assert from 'node:assert/strict';
 

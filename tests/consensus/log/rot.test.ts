@@ -1,4 +1,4 @@
-// Damage that no crash explains is found, named, and never read over.
+// Corruption that no crash explains is detected and reported, and never skipped.
 
 import assert from 'node:assert/strict';
 

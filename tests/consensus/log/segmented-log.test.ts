@@ -1,4 +1,4 @@
-// What the log promises while it runs: order, one sync for many, a stop for good, and room.
+// The guarantees of a running log: order, group commit, a permanent stop after a failure, and handling of a full disk.
 
 import assert from 'node:assert/strict';
 
@@ -258,7 +258,7 @@ describe('a disk without room', () => {
     let last = 0;
     while (log.hasRoom()) {
       await run(log.append({ entries: [entry(++last, 1, 900)] }));
-      // Behind the making of the next segment: until that has ended nobody knows whether there is room.
+      // Waits for the creation of the next segment, because only then is it known whether there is free space.
       await run(log.seekRoom());
     }
     const covered = last;

@@ -1,4 +1,4 @@
-// A clock that moves only when nothing else can happen, and chance from a seed, for tests of one part.
+// A virtual clock that advances only when nothing else can happen, and seeded randomness, for tests of one component.
 
 import type { Clock, Random } from '../../../runtime/index.ts';
 

@@ -1,4 +1,4 @@
-// A seed's worth of trouble, then a time of peace in which everything must come together.
+// A seeded series of faults, followed by a quiet period in which the cluster must converge.
 
 import { strict as assert } from 'node:assert';
 import type { Random } from '../../../runtime/index.ts';
@@ -155,9 +155,7 @@ function makeTrouble(chaos: Chaos, replica: Replica): void {
   } else compact(cluster, replica, random.integer(6));
 }
 
-/**
- * Ends a leader's time, or lets somebody challenge it; what it had not spread may come back later.
- */
+/** Deposes a leader, or lets another replica challenge it. Entries that it had not replicated may come back later. */
 function strikeLeader(chaos: Chaos): void {
   const { cluster, random } = chaos;
   const leader = leaderOf(cluster);

@@ -133,7 +133,7 @@ export function start(cluster: Cluster, replica: Replica): void {
   replica.conf = meta?.conf ?? emptyConf;
   const full = { ...defaultRaftConfig, ...config, id: replica.id };
   replica.raft = createRaft(full, random, recover(disk), rules ?? raftRules);
-  // A log that the core does not go on from is behind the snapshot: the shell starts it anew.
+  // A log that the core does not continue from is behind the snapshot, so the shell resets it.
   if (replica.raft.status().lastIndex === meta?.index) disk.entries = [];
   replica.witness = { term: disk.hardState.term, commit: 0, leads: false };
   replica.toApply = [];
@@ -243,7 +243,7 @@ export function applyAll(cluster: Cluster, replica: Replica): boolean {
       checkDigest(cluster.checkers, entry.index, digest);
       if (entry.type !== 'config') continue;
       replica.conf = raft.applyConfChange(entry);
-      // Here, for what it commits is to be judged by this configuration, not by a later one.
+      // Checked here, because what it commits must be checked against this configuration and not a later one.
       check(cluster, replica);
     }
     raft.applied(last.index);

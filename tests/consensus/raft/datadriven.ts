@@ -13,7 +13,7 @@ export interface Stanza {
   readonly expected: string;
 }
 
-/** The folder with cases that nobody here wrote. */
+/** The folder with other projects' test cases. */
 export function casesFolder(): string {
   return process.env['SKEIN_CASES'] ?? '../shared/conformance';
 }

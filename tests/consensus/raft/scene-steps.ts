@@ -1,4 +1,4 @@
-// What scenes are told with: who does what, and which messages arrive.
+// The steps from which scenes are built: which replica does what, and which messages arrive.
 
 import type { Raft } from '../../../consensus/raft/raft.ts';
 import { deliver, drop, stabilize, turn } from './cluster.ts';
@@ -30,7 +30,7 @@ export function elect(scene: Scene, id: number): void {
   stabilize(scene.cluster);
 }
 
-/** What comes before is not told: `id` leads. */
+/** A scene that starts with `id` as the leader. The election is left out of the transcript. */
 export function ledBy(id: number, ...options: Parameters<typeof createScene>): Scene {
   const scene = createScene(...options);
   elect(scene, id);

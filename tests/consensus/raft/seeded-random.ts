@@ -1,4 +1,4 @@
-// Chance that a seed decides (mulberry32).
+// A seeded random number generator (mulberry32).
 
 import type { Random } from '../../../runtime/index.ts';
 

@@ -1,5 +1,4 @@
-// A disk that writes in order, and at a crash keeps any prefix of what it was told but had not
-// reported.
+// A disk that writes in order. After a crash it keeps an arbitrary prefix of the unacknowledged writes.
 
 import type { Random } from '../../../runtime/index.ts';
 import { blankState } from '../../../consensus/raft/initial-state.ts';
@@ -75,7 +74,7 @@ export function trimDisk(disk: SimulatedDisk, index: number): void {
 export function crashDisk(disk: SimulatedDisk, random: Random): void {
   for (let kept = random.integer(disk.queue.length + 1); kept > 0; kept--) writeOne(disk);
   const torn = disk.queue[0];
-  // A received snapshot is made durable before the log starts anew: a crash can come in between.
+  // A received snapshot is made durable before the log is reset, and a crash can come in between.
   if (torn?.snapshot !== undefined && random.float() < 0.5) disk.snapshot = torn.snapshot;
   disk.queue = [];
   if (random.float() < 0.5) disk.hardState = disk.unsynced;

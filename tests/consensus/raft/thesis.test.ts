@@ -212,7 +212,7 @@ describe('thesis 6.4, reads', () => {
     raft.tick();
     assert.ok(raft.readIndex(12, 'with-heartbeat').accepted);
     assert.deepEqual(pump(raft), []);
-    // What was under way before they were asked confirms none of them.
+    // Heartbeats that were in flight before the reads were requested confirm none of them.
     raft.step({ type: 'heartbeat-reply', from: 3, to: 1, term: 2, readRound: 0 });
     raft.tick();
     const { messages, reads } = raft.ready();

@@ -1,4 +1,4 @@
-// Scenarios, told in full: SKEIN_REGENERATE=1 writes the transcripts anew.
+// Full transcripts of Raft scenarios. SKEIN_REGENERATE=1 rewrites them.
 
 import { strict as assert } from 'node:assert';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

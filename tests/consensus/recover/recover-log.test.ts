@@ -1,4 +1,4 @@
-// A recovery is whole or not at all, wherever it is cut off.
+// Recovery is atomic, wherever it is interrupted.
 
 import assert from 'node:assert/strict';
 import { openLog } from '../../../consensus/log/open-log.ts';

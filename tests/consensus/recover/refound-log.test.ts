@@ -1,4 +1,5 @@
-// A zone begins again from a copy of its state: of one moment, whatever was written meanwhile, and whole or not at all.
+// Restoring a zone from a copy of its state: the copy is consistent despite concurrent writes, and the restore is
+// atomic.
 
 import assert from 'node:assert/strict';
 import { refoundLog } from '../../../consensus/recover/refound-log.ts';
@@ -29,8 +30,8 @@ const put = (key: string, value: string, lease = 0): Operation => ({
 });
 
 /**
- * Accounts whose sum never changes, though money moves between two of them with each write. `padding` letters beside
- * each amount decide in how many pieces the state is encoded.
+ * Accounts whose sum never changes, although each write moves money between two of them. `padding` characters next to
+ * each amount decide how many chunks the encoded state has.
  */
 function createBank(seed: number, padding: number) {
   const random = seededRandom(seed);

@@ -1,4 +1,4 @@
-// A log that is given up goes aside whole, wherever that is cut off, and its peer begins with a blank one.
+// An abandoned log is moved aside atomically, wherever that is interrupted, and its peer starts with an empty one.
 
 import assert from 'node:assert/strict';
 import { KEPT_ASIDE, markLog, setMarkedLogAside } from '../../../consensus/log/set-aside.ts';

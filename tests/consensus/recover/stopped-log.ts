@@ -57,7 +57,7 @@ function entryAt(index: number): Entry {
   };
 }
 
-/** Founded by `self`, grown to three voters, and stopped; `founded` leaves it at its one voter. */
+/** A log bootstrapped by `self`, grown to three voters, and stopped. With `founded` it stays at one voter. */
 export async function stoppedLog(seed: number, founded = false): Promise<StoppedLog> {
   const time = createVirtualTime();
   const disk = createSimulatedDisk({ clock: time.clock, random: seededRandom(seed) });

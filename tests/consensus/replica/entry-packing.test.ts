@@ -1,4 +1,4 @@
-// Entries as bytes on their way to other replicas.
+// The encoding of entries that are sent to other replicas.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';

@@ -1,4 +1,5 @@
-// Recoveries and rollbacks in the middle of crashes, loss and partitions: whoever must be is fenced, and nothing is lost.
+// Recoveries and rollbacks amid crashes, message loss and partitions: every replica that must be fenced is, and nothing
+// is lost.
 
 import assert from 'node:assert/strict';
 import { recoverLog } from '../../../consensus/recover/recover-log.ts';
@@ -52,7 +53,7 @@ const write = async (zone: SimulatedZone, random: Random, key: string): Promise<
   if (!written.ok) await write(zone, random, key);
 };
 
-/** One is put back to an older copy in a way that can be found out; the leader may be away meanwhile. */
+/** Restores one replica to an older copy of its data, in a detectable way. The leader may be down meanwhile. */
 async function rollBack(zone: SimulatedZone, random: Random, round: number): Promise<void> {
   const victim = names[random.integer(names.length)]!;
   const disk = zone.disks.get(victim)!;

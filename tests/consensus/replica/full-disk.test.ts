@@ -1,4 +1,4 @@
-// A zone whose disks fill up: nobody ends, nothing acknowledged is lost, and writes flow again once there is room.
+// A zone whose disks fill up: no peer exits, nothing acknowledged is lost, and writes resume once there is free space.
 
 import assert from 'node:assert/strict';
 import type { Store, TransactionResult } from '../../../consensus/index.ts';
@@ -129,7 +129,7 @@ describe('a zone with full disks', function () {
       },
     );
     assert.ok(zone.leader() !== undefined && leaderOf(zone).name !== full);
-    // What it could not put down itself it cannot answer, whatever the others did.
+    // A peer cannot answer a write that it could not store itself, whatever the others did.
     assert.ok(written.refusals.every((each) => !each.ok && each.error.code === 'timeout'));
     const early = written.refusals.length;
     await until(zone, () => fullDisks(zone).length === 1);

@@ -38,7 +38,7 @@ describe('a zone whose peers leave', function () {
       const written = await settled(zone, put(b.zone.store, '/after', 'v'));
       assert.ok(written.ok);
       const tookMs = zone.simulation.nowMs() - began;
-      // It hears that it is out from the next leader only.
+      // It learns of its removal only from the next leader.
       assert.ok(tookMs < 4_000, `seed ${seed}: ${tookMs} ms`);
       assert.deepEqual(b.zone.store.status().voters, ['b']);
       assert.equal(b.zone.store.view.get('/k')?.value, 'v');

@@ -1,4 +1,5 @@
-// What a judge at the leader's door decides from: all that was agreed before the write came, whoever leads since when.
+// The leader's write guard decides from everything that was committed before the write arrived, regardless of leader
+// changes.
 
 import assert from 'node:assert/strict';
 import type { Store } from '../../../consensus/index.ts';
@@ -9,7 +10,7 @@ import { put, settled, startAll, storeOf, until } from './zone-steps.ts';
 
 const right = '/right';
 
-/** Who writes in a name may do so only while the right is there. */
+/** A write on behalf of a user is allowed only while the permission exists. */
 const judge: ZoneJudge = (leader, { onBehalfOf, peer }) =>
   onBehalfOf === undefined || leader.get(right) !== undefined
     ? undefined
@@ -59,7 +60,7 @@ describe('a judge at the leader', () => {
         const asked = dies ? leader.zone.store : anyStore();
         assert.ok((await settled(zone, asked.transact(deletion))).ok);
         if (dies) {
-          // Nobody else has heard yet that it is agreed.
+          // No other replica knows yet that it is committed.
           zone.partition(new Set([leader.name]));
           zone.exit(leader.name);
         }
@@ -83,7 +84,7 @@ describe('a judge at the leader', () => {
     const store = storeOf(zone, 'a');
     const refused = await settled(zone, write(store, '/k'));
     assert.ok(!refused.ok && refused.error.code === 'invalid');
-    // Nor does the log take the next one for a repetition of what it never saw.
+    // The log must not mistake the next write for a duplicate of one that it never saw.
     assert.ok((await settled(zone, put(store, '/k', 'x'))).ok);
   });
 });

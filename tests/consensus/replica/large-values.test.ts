@@ -1,4 +1,4 @@
-// A zone under values so large that its past has to be forgotten while they are written.
+// A zone with values so large that its history must be compacted while they are written.
 
 import assert from 'node:assert/strict';
 import { keptHistoryBytes } from '../../../consensus/store/compaction.ts';

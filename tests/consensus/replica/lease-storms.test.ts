@@ -1,4 +1,4 @@
-// The promise of leases, held against true time: clocks that drift, leaders that fall, messages that are lost.
+// Checks the lease guarantee against true time, with clock drift, leader failures and message loss.
 
 import assert from 'node:assert/strict';
 import type { Store } from '../../../consensus/index.ts';
@@ -8,7 +8,7 @@ import type { Member, SimulatedZone } from './zone.ts';
 
 /** Clocks are off by this share at most; holders and leases are made for it. */
 const drift = 0.02;
-/** A holder stops so much of a term early: more than two clocks can differ. */
+/** A holder stops early by this share of the lease, which is more than two clocks can differ. */
 const safety = 0.1;
 const names = ['a', 'b', 'c', 'd', 'e'] as const;
 
@@ -38,7 +38,7 @@ interface Held {
   readonly id: number;
   readonly ttlMs: number;
   readonly key: string;
-  /** By true time: when the last question was asked that was answered with yes. */
+  /** In true time: when the last successful grant or renewal was requested. */
   askedAtMs: number;
   /** By true time: until when its holder, by the clock of its own, works. */
   worksUntilMs: number;
@@ -110,7 +110,9 @@ const patiently = <T>(
 ): Promise<T | undefined> =>
   Promise.race([answer ?? after(zone, 100, undefined), after(zone, 4_500, undefined)]);
 
-/** Partitions, crashes, stops and loss, with each peer's clock a little wrong; then a time for all to come right. */
+/**
+ * Partitions, crashes, pauses and message loss, with each peer's clock drifting slightly, followed by time to recover.
+ */
 async function storm(seed: number): Promise<readonly Held[]> {
   const zone = await founded(seed, names);
   const random = zone.simulation.random.fork('storm');

@@ -1,4 +1,4 @@
-// What a replica says of the age of its view is never too little, whatever happens to it and around it.
+// A replica never underestimates the age of its view, whatever faults occur.
 
 import assert from 'node:assert/strict';
 import type { Revision, Store } from '../../../consensus/index.ts';

@@ -1,4 +1,4 @@
-// A zone that nears what a peer can hold in memory: it grows no further, is cleared, and opens again.
+// A zone near a peer's memory limit: it stops growing, can be cleaned up, and reopens.
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The quorum is lost for good: one survivor goes on, and whoever comes back is fenced.
+// The quorum is lost permanently: the zone is recovered from one survivor, and returning replicas are fenced.
 
 import assert from 'node:assert/strict';
 import { recoverLog } from '../../../consensus/recover/recover-log.ts';

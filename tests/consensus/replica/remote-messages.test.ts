@@ -1,4 +1,5 @@
-// What an admitted peer may send to a replica: nothing as somebody else, and no nonsense that would stop it.
+// What an admitted peer may send to a replica: no messages under another identity, and no malformed ones that would
+// stop it.
 
 import type { Sender } from '../../../consensus/replica/protocol.ts';
 import assert from 'node:assert/strict';
@@ -86,7 +87,7 @@ describe('a replica and a peer that lies', () => {
   it('is not let go when another peer says that it leaves', async () => {
     const spoken = senders.get('b')!;
     const before = victim.zone.store.status().revision;
-    // Its own name at the door, and the replica of another.
+    // The sender uses its own peer name with another peer's replica id.
     assert.equal(deliver('liar', { type: 'leave', from: { ...spoken, peer: 'liar' } }), undefined);
     await pass(zone, 2_000);
     assert.equal(victim.zone.store.status().revision, before);

@@ -1,4 +1,5 @@
-// A zone of replicas, production code, over a simulated disk each and a plain lossy network of actor messages.
+// A zone of replicas (production code), each on a simulated disk, connected by a simple lossy network of actor
+// messages.
 
 import type { Proposal, StoreView } from '../../../consensus/index.ts';
 import { snapshotsProtocol } from '../../../consensus/replica/replica-protocol.ts';
@@ -47,11 +48,11 @@ export interface SimulatedZone {
   /** Messages between the two groups are lost while it lasts; undefined heals. */
   readonly partition: (cut: ReadonlySet<string> | undefined) => void;
   readonly setLoss: (share: number) => void;
-  /** Told of everything that is sent from now on. */
+  /** Sets a listener for every message sent from now on. */
   readonly setTap: (tap: (to: string, message: unknown) => void) => void;
-  /** So slow is what carries snapshots: one message after the other, beside all others. */
+  /** Sets the delay of snapshot messages, which are sent one after the other, independently of all other messages. */
   readonly setSnapshotDelayMs: (ms: number) => void;
-  /** This share of Raft's messages comes twice; what actors tell each other otherwise comes at most once. */
+  /** This share of Raft messages is duplicated. Other actor messages are delivered at most once. */
   readonly setDuplication: (share: number) => void;
   readonly leader: () => Member | undefined;
   readonly failures: string[];
@@ -62,7 +63,7 @@ export interface SimulatedZone {
   readonly lines: () => string;
 }
 
-/** Judges what is to become an entry by what the leader has applied. */
+/** A write guard: checks a proposal against the state that the leader has applied. */
 export type ZoneJudge = (leader: StoreView, proposal: Proposal) => SkeinError | undefined;
 
 export function createZone(seed: number, judge?: ZoneJudge): SimulatedZone {

@@ -1,4 +1,4 @@
-// Short ways to give commands to a state machine, and chance in the shape of transactions.
+// Shorthands for sending commands to a state machine, and generators of random transactions.
 
 import * as fc from 'fast-check';
 

@@ -1,4 +1,5 @@
-// The past is bounded by count and by bytes, forgotten in small steps, and left alone while nothing happens.
+// Compaction: history is bounded by count and by bytes, compacted in small steps, and left alone while the store is
+// idle.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// The level of a zone: what is written before it rises, and after.
+// The format level of a zone: what is written before and after it is raised.
 
 import assert from 'node:assert/strict';
 

@@ -1,4 +1,4 @@
-// The store as a list of whole pasts: slow, and too simple to be wrong.
+// A reference store that keeps a full copy of every revision: slow, but too simple to be wrong.
 
 import type {
   Compare,

@@ -1,4 +1,4 @@
-// Commands and their rules: refusals, leases, requests applied at most once, snapshots while writing.
+// State machine commands and their rules: rejections, leases, at-most-once requests, and snapshots during writes.
 
 import assert from 'node:assert/strict';
 

@@ -1,4 +1,5 @@
-// Watches: ordered, whole revisions, no gap, no repeat, resumable, and told when it is too late.
+// Watches are ordered, deliver whole revisions without gaps or repeats, can resume, and report when their revision is
+// compacted.
 
 import assert from 'node:assert/strict';
 import { toUSVString } from 'node:util';

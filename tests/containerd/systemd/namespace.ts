@@ -1,4 +1,4 @@
-// Suites under systemd as the first process of a namespace: as fast as this machine, whose kernel and control groups they share.
+// Runs suites under systemd as PID 1 of a namespace, at full speed. They share this machine's kernel and cgroups.
 
 import { spawn } from 'node:child_process';
 import {
@@ -17,7 +17,7 @@ import { missingPackages } from '../../debian-packages.ts';
 import { HANG_MS } from '../../timeouts.ts';
 
 const FIRST_PROCESS = resolve('tests/containerd/systemd/in-namespace.sh');
-/** Where this machine has a hierarchy of control groups that only names processes. */
+/** The named cgroup hierarchy, which has no controllers and only groups processes. */
 const GROUPS = '/sys/fs/cgroup/systemd';
 const packages = [
   { name: 'systemd', holds: '/lib/systemd/systemd' },
@@ -39,7 +39,7 @@ export async function namespaceTrouble(): Promise<string | undefined> {
   return missingPackages(packages);
 }
 
-/** Runs files of tests there, in a network of their own. What they change of the machine is forgotten. */
+/** Runs test files there, in their own network namespace. Their changes to the machine are discarded. */
 export async function runInNamespace(
   files: readonly string[],
 ): Promise<{ readonly isPassed: boolean; readonly output: string }> {
@@ -48,7 +48,7 @@ export async function runInNamespace(
   const said = join(place, 'said');
   writeFileSync(said, '');
   mkdirSync(group);
-  // It joins the group before it gets a view of its own, in which that is the root.
+  // The process joins the cgroup before it gets its own cgroup namespace, in which that cgroup is the root.
   const enter = `echo $$ > "${group}/cgroup.procs"; exec unshare "$@"`;
   const spaces = ['--mount', '--pid', '--uts', '--ipc', '--net', '--cgroup'];
   const system = spawn(
@@ -72,7 +72,7 @@ export async function runInNamespace(
   return { isPassed: ENDED.exec(output)?.[1] === '0', output };
 }
 
-/** A group goes once its last process is gone for good, which takes the kernel a moment after it was killed. */
+/** A cgroup can be removed once its last process is gone, which takes the kernel a moment after the kill. */
 async function removeGroup(group: string): Promise<void> {
   // Systemd may end before it has removed its own.
   for (const entry of readdirSync(group, { withFileTypes: true })) {

@@ -1,4 +1,4 @@
-// Suites on a machine where systemd makes the control groups (v2): this machine's own files, under a Linux that runs as a process.
+// Runs suites on a machine where systemd manages cgroup v2: user-mode Linux over this machine's own files.
 
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -22,15 +22,16 @@ export const otherKernelTrouble = async (): Promise<string | undefined> =>
   (await machineTrouble()) ?? missingPackages(packages) ?? umlCrash();
 
 /**
- * Runs files of tests there, one after the other; some ten seconds pass before the first. The machine has one
- * processor, some gigabytes of memory, no network but loopback, and forgets what it changed. It is ended at the limit. `say` hears all at once.
+ * Runs test files there, one after the other; the first starts after about ten seconds. The machine has one CPU, a few
+ * gigabytes of memory and only loopback, and its changes are discarded. It is stopped at the timeout. `say` receives
+ * the output as it comes.
  */
 export async function runUnderSystemd(
   files: readonly string[],
   limitMs: number,
   say: (text: string) => void = () => undefined,
 ): Promise<{ readonly isPassed: boolean; readonly output: string }> {
-  // What it built would be forgotten.
+  // Images that were built inside the machine would be discarded.
   await testImages();
   const directory = mkdtempSync(join(tmpdir(), 'skein-kernel-'));
   const root = ['rootfstype=hostfs', 'rootflags=/', 'ro', `init=${FIRST_PROCESS}`];

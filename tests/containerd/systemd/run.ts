@@ -1,4 +1,5 @@
-// `npm run test:systemd [-- FILES]`: test files where systemd makes the control groups; without any, all of the cri driver.
+// `npm run test:systemd [-- FILES]`: runs test files where systemd manages the cgroups. By default, all tests of the
+// cri driver.
 
 import { otherKernelTrouble, runUnderSystemd } from './other-kernel.ts';
 

@@ -1,4 +1,4 @@
-// Datagrams of links in virtual time: when they pass, when it is noticed that they do not, and who gets no answer.
+// Link datagrams in virtual time: when they pass, when their failure is detected, and which senders get no reply.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { createSeededRandom } from '../../../runtime/index.ts';

@@ -1,4 +1,4 @@
-// What is sealed opens once, unchanged, for the other end of the same link, and for nobody else.
+// A sealed datagram can be opened once, unmodified, and only by the other end of the same link.
 
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
 import fc from 'fast-check';
@@ -48,7 +48,7 @@ describe('a sealed datagram', () => {
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat(), (plain, pick) => {
         const sealed = sealer.seal(plain)!;
         const changed = Buffer.from(sealed);
-        // Version and session id are judged before a session is asked; each is part of what is authenticated.
+        // The version and session id are checked before the session is used. Both are part of the authenticated data.
         const bit = pick % (sealed.length * 8);
         changed[bit >> 3]! ^= 1 << (bit & 7);
         const verdict = opener.open(changed);

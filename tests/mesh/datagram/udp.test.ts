@@ -181,7 +181,8 @@ describe('peers over loopback', () => {
       const bytes = Buffer.from(random.bytes(40 + random.integer(1_000)));
       bytes[0] = 1;
       flood.send(bytes, port, '127.0.0.1');
-      // No more in a turn than a socket reads in one: what the kernel throws away for want of room moves anybody.
+      // Sends no more per turn than a socket reads in one, because datagrams that the kernel drops from a full buffer
+      // would affect any peer.
       if (i % 20 === 0) await new Promise((resolve) => setImmediate(resolve));
     }
     flood.close();

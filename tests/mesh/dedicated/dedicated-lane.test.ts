@@ -1,4 +1,4 @@
-// A lane that moves between its stream and connections of its own: nothing is lost, doubled or out of order.
+// A lane that switches between its stream and dedicated connections loses, duplicates and reorders nothing.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import fc from 'fast-check';
@@ -36,7 +36,7 @@ describe('a lane with a connection of its own', () => {
         else if (world.lanes.a.wantsWire()) world.dial();
       }
       settle(world);
-      // The last words may have been lost with a connection that nobody has ended: care finds out.
+      // The last frames may have been lost with a connection that neither side closed. `care` detects that.
       for (let round = 0; round < LONG; round++) {
         world.care();
         settle(world);

@@ -1,4 +1,5 @@
-// Two ends of a lane over a stream, a control lane and connections that break anywhere, in an order that chance decides.
+// Simulates both ends of a lane over a stream, a control lane and dedicated connections that may break anywhere, in
+// random order.
 
 import { pick } from '../../../runtime/index.ts';
 import type { Random } from '../../../runtime/index.ts';
@@ -149,7 +150,7 @@ export function simulateExpress(random: Random, limitBytes: number): SimulatedEx
   };
 }
 
-/** A numbered frame, of no kind that a link has words for. */
+/** A numbered frame, of a kind that has no meaning to the link itself. */
 export function frameOf(number: number, bytes = 5): Uint8Array {
   const frame = Buffer.alloc(bytes);
   frame[0] = 0x11;

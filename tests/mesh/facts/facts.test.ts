@@ -1,4 +1,4 @@
-// Facts: the newest wins, whatever the way and order in which they come, and nobody speaks for another.
+// Facts: the newest version wins, whatever the route and order of arrival, and no peer can speak for another.
 
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
 import fc from 'fast-check';

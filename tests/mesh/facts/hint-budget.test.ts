@@ -1,4 +1,4 @@
-// Hints are few, and nobody's hints are in the way of anybody else's.
+// Hints are rate-limited, and one peer's hints do not crowd out another's.
 
 import { equal, ok } from 'node:assert/strict';
 import { createHintBudget, ORIGINS_LIMIT } from '../../../mesh/facts/hint-budget.ts';

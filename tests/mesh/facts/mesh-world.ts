@@ -1,4 +1,4 @@
-// Meshes in virtual time that know all facts of each other, and how long until they know more.
+// Meshes in virtual time that know all of each other's facts, and a way to measure how fast new facts spread.
 
 import { pass, startWorld } from '../simulated-world.ts';
 import type { Node, World } from '../simulated-world.ts';

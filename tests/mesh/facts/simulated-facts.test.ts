@@ -1,4 +1,4 @@
-// Facts among whole meshes in virtual time: how fast, how quiet, and what a liar can do.
+// Facts among whole meshes in virtual time: speed, idle traffic, and what a lying peer can do.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { encodeGossip } from '../../../mesh/gossip-message.ts';

@@ -1,4 +1,4 @@
-// Zones that are tied in memory, for tests of what talks over ties: links can be cut and healed by name.
+// In-memory federated zones, for tests of code that uses federation links. Links can be cut and healed by zone name.
 
 import type { Duplex } from 'node:stream';
 import type { TieService, Ties, ZoneNews } from '../../../mesh/index.ts';

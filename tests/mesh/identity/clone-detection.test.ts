@@ -1,4 +1,4 @@
-// Two processes with one identity, told apart by signed words that a third peer passes on.
+// Detects two processes with one identity, from signed statements that a third peer passes on.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-// What a token proves, and that what the log keeps of it proves nothing.
+// What a join token proves, and that the data stored for it in the log proves nothing.
 
 import { equal, ok } from 'node:assert/strict';
 import { isJoinProven, proveJoin, signEd25519, tokenKey } from '../../../mesh/index.ts';

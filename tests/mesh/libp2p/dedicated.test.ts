@@ -1,4 +1,4 @@
-// The log's lane on a connection of its own, through the port of the mesh: what breaks, is refused or is forged there.
+// The Raft lane on a dedicated connection through the mesh port: broken, refused and forged connections.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { once } from 'node:events';

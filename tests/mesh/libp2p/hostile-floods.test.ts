@@ -1,4 +1,4 @@
-// Floods: whoever floods gains nothing, what it floods does not grow, and honest peers go on.
+// Floods: the attacker gains nothing, the flooded state stays bounded, and honest peers keep working.
 
 import { equal, ok } from 'node:assert/strict';
 import { createSocket } from 'node:dgram';

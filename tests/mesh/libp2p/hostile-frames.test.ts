@@ -1,4 +1,4 @@
-// Malformed and huge frames at each protocol, frames that never end, and answers to what nobody asked.
+// Malformed and huge frames on each protocol, frames that never end, and unsolicited responses.
 
 import { equal, ok } from 'node:assert/strict';
 import type { Connection, Stream } from '@libp2p/interface';

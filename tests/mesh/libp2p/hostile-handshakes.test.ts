@@ -1,4 +1,4 @@
-// Crowds at the door: connections that say nothing, or never finish; joins by the hundred, with tokens that are none.
+// Handshake floods: connections that send nothing or never finish, and hundreds of joins with invalid tokens.
 
 import { equal, ok } from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -51,7 +51,7 @@ const JOIN_MS = 20_000;
 
 const waiting = (peer: TestPeer): number => peer.transport.inside()!.gate.waiting();
 
-/** Asks in with a token that nobody gave it; resolves with how it was refused. */
+/** Tries to join with a token that was never issued, and resolves with the refusal. */
 async function askInVain(rogue: Rogue, victim: TestPeer): Promise<string> {
   const connection = await rogue.dial(victim);
   const stream = createFramedStream(await connection.newStream(JOIN_PROTOCOL));
@@ -77,7 +77,7 @@ describe('a crowd at the door', () => {
   const letsOthersIn = async (): Promise<void> => {
     const { authority, victim } = siege;
     let joined = await join(authority, victim, { name: 'late' });
-    // Whoever joins gives up after a while, as on a machine that stands still, and asks again.
+    // A joining peer may time out, for example on a stalled machine, and then retries.
     while (!joined.ok && joined.error.code === 'unavailable') {
       joined = await join(authority, victim, { name: 'late' });
     }
@@ -155,12 +155,12 @@ describe('a crowd at the door', () => {
             if (outcome.status === 'fulfilled') ok(outcome.value !== 'granted');
           }
           const heard = outcomes.filter(({ status }) => status === 'fulfilled').length;
-          // The others had no patience left when their turn came.
+          // The others timed out before their turn came.
           ok(heard > 0, 'nobody was told that they are refused');
           const lines = victim.log.lines().filter(({ message }) => message === 'join refused');
           ok(lines.length > 0 && lines.length <= 12, `${lines.length} lines`);
           await turnUntil(() => waiting(victim) === 0);
-          // Not as long as a join may take: who was refused has nothing to wait for.
+          // Shorter than the join timeout, because a refused peer has nothing to wait for.
           const heldMs = siege.nowMs() - toldMs;
           ok(heldMs < JOIN_MS / 2, `places were held for ${Math.round(heldMs)} ms`);
         });

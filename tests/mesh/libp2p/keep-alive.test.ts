@@ -1,4 +1,5 @@
-// The rules of links, without any network: who ends, who is dead, what waits, which way is taken.
+// The rules of links, without a network: which side closes, when a peer counts as dead, what is queued, and which route
+// is taken.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DIAL_REASON } from '../../../mesh/index.ts';

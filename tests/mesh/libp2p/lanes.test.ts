@@ -1,4 +1,4 @@
-// Lanes of one link: what is larger, or stuck, is in nobody's way.
+// The lanes of one link: a large or stuck transfer blocks no other lane.
 
 import { equal, ok } from 'node:assert/strict';
 import { createFrameReader, FRAME_HEADER_BYTES } from '../../../mesh/messages/framing.ts';
@@ -8,7 +8,10 @@ import { answerQuestions, beginSiege, interview, MIB } from './siege.ts';
 import type { Siege } from './siege.ts';
 import type { TestPeer } from './libp2p-peers.ts';
 
-/** What may be computed between a question over control and its answer while bulk is full both ways. */
+/**
+ * The CPU time allowed between a request on the control lane and its response, while the bulk lane is full in both
+ * directions.
+ */
 const CONTROL_LIMIT_MS = 1_500;
 
 /** In bulk, each way, while it is measured. */
@@ -66,7 +69,7 @@ describe('lanes of one link', () => {
       void (async () => {
         for await (const list of lanes.control.source) for (const chunk of list) reader.push(chunk);
       })().catch(() => undefined);
-      // Until it says no, and goes on saying no: what the stream's window takes is taken by then.
+      // Sends until the lane refuses and keeps refusing. By then the stream's window is full.
       let [bytes, refusedTurns] = [0, 0];
       while (refusedTurns < 200) {
         const isTaken = victim.transport.send(rogue.identity.peer, 'bulk', piece);
@@ -83,7 +86,7 @@ describe('lanes of one link', () => {
       await turnUntil(() => heard.includes(mark));
       ok(victim.transport.isLinked(rogue.identity.peer));
       await hangUp(connection);
-      // What waited is gone with the link, and whoever sends hears so.
+      // Queued frames are dropped with the link, and senders are notified.
       await turnUntil(() => !victim.transport.isLinked(rogue.identity.peer));
       equal(victim.transport.send(rogue.identity.peer, 'bulk', piece), false);
     });

@@ -67,7 +67,7 @@ export interface TestAuthority {
   readonly newToken: (uses?: number) => string;
   readonly redeem: (request: JoinRequest) => Promise<Result<JoinGrant>>;
   readonly revoked: Set<PeerId>;
-  /** Ends a membership, as the log does: every peer is told. */
+  /** Revokes a membership and notifies every peer, as the Raft log does. */
   readonly revoke: (peer: PeerId) => void;
   readonly onRevoked: (told: (peer: PeerId) => void) => () => void;
   readonly members: Map<PeerId, readonly string[]>;
@@ -289,7 +289,7 @@ export async function ask(
   });
 }
 
-/** Looks again until it holds: links and datagrams change without a word to anybody. */
+/** Polls until the condition holds, because links and datagram paths change without an event. */
 export async function eventually(
   condition: () => boolean | Promise<boolean>,
   what: string,

@@ -1,4 +1,4 @@
-// Links that are made when there is something to say, over libp2p on loopback, by a clock that runs twenty times as fast.
+// On-demand links over libp2p on loopback, with a clock that runs twenty times as fast.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { once } from 'node:events';
@@ -20,7 +20,10 @@ const hasty: Clock = {
   setTimer: (delayMs, run) => clock.setTimer(delayMs / pace.haste, run),
 };
 
-/** Haste is for waiting alone: a dial would have a quarter of a second, too little where others want the machine as well. */
+/**
+ * The clock runs fast only during waits. A dial would otherwise have a quarter of a second, too little on a busy
+ * machine.
+ */
 const setHaste = (haste: number): void => {
   pace = { haste, sinceMs: clock.monotonicMs(), atMs: hasty.monotonicMs() };
 };

@@ -1,4 +1,4 @@
-// Links over libp2p on loopback: on demand, through a third peer, and from one way to a better one.
+// Links over libp2p on loopback: on demand, relayed through a third peer, and switching to a better route.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { diagnose } from '../../../actors/node/health/diagnosis.ts';

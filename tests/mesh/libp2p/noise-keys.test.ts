@@ -1,4 +1,4 @@
-// Keys that are kept agree with keys that are read: noise at one end may be another's.
+// Cached Noise keys agree with freshly parsed keys, so one end may use another Noise implementation.
 
 import { deepEqual, equal, notDeepEqual } from 'node:assert/strict';
 import { defaultCrypto } from '@chainsafe/libp2p-noise/crypto';

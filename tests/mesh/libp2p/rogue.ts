@@ -1,4 +1,4 @@
-// A node that keeps no rule of ours: what tests attack real peers with.
+// A libp2p node that follows none of Skein's rules, with which tests attack real peers.
 
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux } from '@chainsafe/libp2p-yamux';
@@ -18,7 +18,7 @@ import type { TestAuthority, TestPeer } from './libp2p-peers.ts';
 export const turn = async (): Promise<void> =>
   await new Promise((resolve) => setImmediate(resolve));
 
-/** Turns until it holds: whoever waits for what never comes is ended by the test's time. */
+/** Yields to the event loop until the condition holds. If it never does, the test times out. */
 export const turnUntil = async (holds: () => boolean): Promise<void> => {
   while (!holds()) await turn();
 };

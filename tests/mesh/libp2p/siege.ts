@@ -1,4 +1,5 @@
-// A victim, its friend and a rogue: whatever the rogue does, the victim serves its friend and keeps nothing of it.
+// A victim, a friendly peer and a rogue. Whatever the rogue does, the victim keeps serving its friend and retains no
+// state from the attack.
 
 import { equal, ok } from 'node:assert/strict';
 import { setFlagsFromString } from 'node:v8';
@@ -21,7 +22,7 @@ export const MIB = 1024 * 1024;
 /** What a peer may have more in memory once a flood is over: caches, compiled code, noise of the measurement. */
 const GROWTH_LIMIT_BYTES = 24 * MIB;
 
-/** What may be computed for others between a question of an honest peer and its answer; all share one process here. */
+/** The CPU time allowed between an honest peer's request and its response. All peers share one process here. */
 const ANSWER_LIMIT_MS = 2_000;
 
 /** Lines that a flood may add to the victim's log, but for those that only a curious operator asks for. */
@@ -47,7 +48,7 @@ const usedBytes = (): number => {
   return heapUsed + arrayBuffers;
 };
 
-/** By all that this process does: other work on the machine makes it no longer. */
+/** This process's CPU time, which other work on the machine does not increase. */
 const computedMs = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
@@ -57,7 +58,9 @@ export const answerQuestions = (peer: TestPeer): void => {
   peer.system.spawn('echo', echo, undefined);
 };
 
-/** Asks without pause until told to stop; gives how many answers came, and the most that was computed before one. */
+/**
+ * Sends requests continuously until stopped. Reports the number of responses, and the most CPU time spent before one.
+ */
 export function interview(asker: TestPeer, other: TestPeer) {
   const ref = asker.system.ref<Question>(
     formatAddress({ peer: other.identity.peer, path: 'echo' }),

@@ -1,4 +1,4 @@
-// A port in front of a peer's, where a test sees what connections carry, and cuts, changes or refuses those of lanes.
+// A proxy in front of a peer's port, where a test can observe connections, and cut, corrupt or refuse those of lanes.
 
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';

@@ -1,4 +1,4 @@
-// What is remembered of where peers are, and what for how long.
+// Which peer addresses are remembered, and for how long.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import {

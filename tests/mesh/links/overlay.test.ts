@@ -1,4 +1,4 @@
-// Who keeps links to whom: bounded, alike at everybody, connected, and calm when somebody comes or goes.
+// The overlay of permanent links: bounded, the same at every peer, connected, and stable when peers join or leave.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { createOverlay, FULL_MESH_LIMIT, RINGS } from '../../../mesh/links/overlay.ts';

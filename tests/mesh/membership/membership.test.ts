@@ -44,7 +44,7 @@ function membershipOf(...peers: string[]): Membership {
   return membership;
 }
 
-/** On the word of another that nobody refutes. Returns when. */
+/** Declares the peer dead on another peer's unrefuted claim. Returns the time at which that happened. */
 function bury(membership: Membership, peer: string): number {
   membership.apply(dead(peer, 'b'), 0);
   membership.expire(LAN.hearsayMs);

@@ -1,4 +1,4 @@
-// Whole meshes in virtual time: who notices what, how fast, and who is wronged.
+// Whole meshes in virtual time: which failures are detected, how fast, and which peers are falsely suspected.
 
 import { equal, ok } from 'node:assert/strict';
 import { sees, startWorld, untilAllAlive } from '../simulated-world.ts';

@@ -1,4 +1,5 @@
-// One manifest, saved as people save it: every encoding that tells itself gives the same, the others an error that says what to do.
+// One manifest in several encodings: every self-identifying encoding gives the same result, and the others give an
+// error with a remedy.
 
 import assert from 'node:assert/strict';
 import { readYaml } from '../../../runtime/index.ts';

@@ -1,4 +1,5 @@
-// YAML is read and written as kubectl does it: held against what the Go module sigs.k8s.io/yaml made of the same texts.
+// Checks that YAML is read and written as kubectl does it, against the results of the Go module sigs.k8s.io/yaml for
+// the same texts.
 
 import assert from 'node:assert/strict';
 import { readYaml, repeatedKeys, writeYaml } from '../../../runtime/index.ts';
@@ -15,7 +16,7 @@ const answers = answersTo([...new Set([...spellings.map(asRead), ...written])]);
 /** As JSON has it: there is one zero. */
 const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value ?? null));
 
-/** Refused there and read here: nothing in them can be taken for something else. */
+/** Rejected by the Go module but accepted here, because they are unambiguous. */
 const READ_HERE = new Set([
   'v: "a\\/b"',
   '- "a\\/b"\n- z',
@@ -38,7 +39,7 @@ const READ_HERE = new Set([
   'a: |\n  x\u2028y',
 ]);
 
-/** Read there, with a part of the text left out or for a key that nobody means; refused here. */
+/** Rejected here. The Go module accepts them, but drops part of the text or produces an unintended key. */
 const REFUSED_HERE = new Set([
   ' a: 1\nb: 2',
   '"a":b',

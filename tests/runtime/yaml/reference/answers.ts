@@ -1,4 +1,4 @@
-// What the Go module said, kept in answers.json. SKEIN_REGENERATE=1 asks it anew, for which Go and its modules must be there.
+// The Go module's results, stored in answers.json. SKEIN_REGENERATE=1 regenerates them, which needs Go and its modules.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 export interface Answer {
   readonly json?: unknown;
   readonly error?: string;
-  /** What a strict reader has against a text that others accept. */
+  /** The error of a strict parser for a text that other parsers accept. */
   readonly strict?: string;
 }
 
