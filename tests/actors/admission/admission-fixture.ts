@@ -1,4 +1,4 @@
-// A gateway with webhooks that are functions, and short ways to configure webhooks and policies.
+// An API server whose webhooks are functions, and shorthands for configuring webhooks and policies.
 
 import type { WebhookQuestion } from '../../../actors/admission/webhooks/webhook-client.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

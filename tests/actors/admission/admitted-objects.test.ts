@@ -1,4 +1,4 @@
-// Webhooks and policies see what controllers and peers write, and nobody waits who need not.
+// Webhooks and policies also see the writes of controllers and peers, and no write waits needlessly.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

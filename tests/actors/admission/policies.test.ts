@@ -1,4 +1,4 @@
-// Policies in CEL refuse, warn, take notes and change objects, by their bindings and parameters.
+// CEL admission policies deny, warn, audit and mutate, according to their bindings and parameters.
 
 import assert from 'node:assert/strict';
 import { bodyOf } from '../../../actors/api/request/api-request.ts';

@@ -1,4 +1,4 @@
-// A controller whose new pods are refused in part makes the others, and says why some are missing.
+// If only some of a controller's new pods are rejected, it creates the others and reports why some are missing.
 
 import assert from 'node:assert/strict';
 import { createAdmissionChain } from '../../../actors/admission/admission.ts';

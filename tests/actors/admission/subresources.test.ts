@@ -1,4 +1,4 @@
-// Connections, evictions, bindings and tokens are no objects, and are shown to webhooks and policies all the same.
+// Connections, evictions, bindings and tokens are not stored objects, but webhooks and policies still see them.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

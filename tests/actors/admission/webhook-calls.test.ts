@@ -1,4 +1,4 @@
-// What becomes of questions to webhooks is counted for Prometheus, and told by the doctor.
+// The outcomes of webhook calls are counted for Prometheus, and reported by the doctor.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

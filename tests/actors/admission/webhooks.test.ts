@@ -1,4 +1,4 @@
-// Webhooks see what is written as Kubernetes shows it, change it in turn, and refuse it in their own words.
+// Webhooks see writes as Kubernetes presents them, mutate them in order, and reject them with their own messages.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

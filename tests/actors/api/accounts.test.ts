@@ -1,4 +1,4 @@
-// Tokens of ServiceAccounts: how they are asked for, whom they make of who shows them, when they die.
+// ServiceAccount tokens: how they are requested, which identity they give, and when they stop working.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

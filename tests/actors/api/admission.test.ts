@@ -1,4 +1,4 @@
-// Who may ask, and what there is to ask for.
+// Who may send requests to the API, and which resources it serves.
 
 import assert from 'node:assert/strict';
 import { kindDefinition, kindNames } from '../../../actors/kinds/kind-table.ts';

@@ -1,4 +1,4 @@
-// Clients get answers in the encoding that they ask for, and they say the same in each.
+// Clients get responses in the encoding that they ask for, with the same content in each.
 
 import assert from 'node:assert/strict';
 import type { ApiEvent, ApiResponse } from '../../../actors/api/request/api-request.ts';

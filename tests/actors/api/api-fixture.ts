@@ -1,4 +1,4 @@
-// A gateway over the store in memory, and short ways to ask it.
+// An API server over an in-memory store, and shorthands for requests to it.
 
 import { issueAccountToken, readAccountToken } from '../../../actors/zone/pki/account-token.ts';
 import { ownAccountKey } from '../../../actors/objects/pki/account-claims.ts';
@@ -176,7 +176,7 @@ export interface Watching {
   readonly stop: () => void;
 }
 
-/** A request as the gateway takes it. */
+/** A request in the form that the API server takes. */
 export function request(
   method: string,
   target: string,
@@ -226,7 +226,7 @@ export interface FixtureOptions {
   readonly audit?: GatewayOptions['audit'];
   readonly askWebhook?: AskWebhook;
   readonly onCall?: (call: WebhookCall) => void;
-  /** Another gateway over the same store. */
+  /** For a second API server over the same store. */
   readonly store?: MemoryStore;
   /** With the default roles and bindings, as the zone's controller writes them. */
   readonly roles?: boolean;

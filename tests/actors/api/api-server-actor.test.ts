@@ -1,4 +1,4 @@
-// The shell of the gateway: when its socket opens, changes certificate and closes.
+// The API server's actor: when its socket opens, changes its certificate and closes.
 
 import assert from 'node:assert/strict';
 import type {

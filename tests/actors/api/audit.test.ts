@@ -1,4 +1,4 @@
-// Lines that say who did what: which requests get one, what is in them, and how many there are at most.
+// Audit lines in the peer log: which requests get one, what they contain, and their rate limit.
 
 import assert from 'node:assert/strict';
 import { as, createFixture, pod, request } from './api-fixture.ts';

@@ -1,4 +1,4 @@
-// Which requests another site began, by the headers that browsers send.
+// Detects cross-site requests from the headers that browsers send.
 
 import { doesNotThrow, equal, throws } from 'node:assert/strict';
 import { refuseForeignSite } from '../../../actors/api/cross-site-requests.ts';

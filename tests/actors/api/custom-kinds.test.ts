@@ -1,4 +1,4 @@
-// Kinds that users bring, as clients see them: from the definition to the last object.
+// Custom kinds as clients see them, from the CustomResourceDefinition to the last object.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

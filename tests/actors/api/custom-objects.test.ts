@@ -1,4 +1,4 @@
-// Objects of a kind that a user brought, through the API.
+// Custom resources through the API.
 
 import assert from 'node:assert/strict';
 import type { WrittenSchema } from '../../../actors/kinds/custom/structural-schema.ts';

@@ -1,4 +1,4 @@
-// A gateway whose users may bring kinds, and a small definition.
+// An API server that accepts CustomResourceDefinitions, and a small definition.
 
 import type { WrittenSchema } from '../../../actors/kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

@@ -1,4 +1,4 @@
-// Objects about devices: written by whoever may, once every peer of the zone knows them.
+// Device objects can be written by authorised users once every peer of the zone knows their kinds.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

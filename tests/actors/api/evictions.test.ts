@@ -1,4 +1,4 @@
-// Evictions ask the disruption budget first, and no two of them take the same place in it.
+// Evictions check the disruption budget first, and no two of them use the same allowed disruption.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

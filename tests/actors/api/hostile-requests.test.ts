@@ -1,4 +1,4 @@
-// Whatever is sent, the answer is a refusal in words: never a 500, never a changed object.
+// Any hostile request gets an error with a message: never a 500, and never a changed object.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

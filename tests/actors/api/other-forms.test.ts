@@ -1,4 +1,4 @@
-// One store, two places of the API: events of core/v1 and of events.k8s.io/v1 are the same objects.
+// Events of core/v1 and of events.k8s.io/v1 are the same stored objects under two API groups.
 
 import assert from 'node:assert/strict';
 import type { ApiEvent } from '../../../actors/api/request/api-request.ts';

@@ -1,4 +1,4 @@
-// Long work lets others have their turn.
+// Long-running work yields to other requests.
 
 import assert from 'node:assert/strict';
 import { createPace } from '../../../actors/api/pace.ts';

@@ -1,4 +1,4 @@
-// Addresses and node ports of Services: one holder each, given back, taken over from the dead.
+// Cluster IPs and node ports of Services: each has one owner, is released, and is reclaimed from owners that are gone.
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';

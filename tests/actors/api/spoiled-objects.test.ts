@@ -1,4 +1,4 @@
-// Objects of every kind with something wrong in them: refused in words, or kept so that everything else still works with them.
+// Mutated objects of every kind are either rejected with a message, or stored without breaking anything else.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// Create, update, patch, delete: what is accepted, what is refused and in which words.
+// Create, update, patch and delete: what is accepted, what is rejected, and with which messages.
 
 import assert from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';

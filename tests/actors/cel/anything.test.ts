@@ -1,4 +1,4 @@
-// Whatever users write, and whatever an object holds: it is answered or refused, in bounded time.
+// Any CEL expression on any object is evaluated or rejected in bounded time.
 
 import fc from 'fast-check';
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-// Whatever stands in one field of a good object, and however it changes: it is answered, not thrown.
+// Any value in one field of a valid object, and any change to it, gives a result and never an exception.
 
 import fc from 'fast-check';
 import { kindDefinition } from '../../../actors/kinds/kind-table.ts';

@@ -1,4 +1,4 @@
-// What autoscaling/v1 cannot say is kept for it, and comes back.
+// Fields that autoscaling/v1 cannot express survive a round trip through it.
 
 import assert from 'node:assert/strict';
 import { autoscalerForm } from '../../../actors/kinds/autoscaling/autoscaler-form.ts';

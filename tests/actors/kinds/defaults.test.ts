@@ -1,4 +1,4 @@
-// What the remaining groups' objects say when their writers left it out, as Kubernetes sets it.
+// Defaults for the objects of the remaining API groups, as Kubernetes sets them.
 
 import assert from 'node:assert/strict';
 import type { Fields, TriedKind } from './manifests.ts';

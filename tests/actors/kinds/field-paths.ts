@@ -1,4 +1,4 @@
-// Every place in a manifest, and the manifest with something else there.
+// Lists every field path in a manifest, and replaces the value at a path.
 
 export type Path = readonly (string | number)[];
 

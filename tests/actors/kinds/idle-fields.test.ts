@@ -1,4 +1,4 @@
-// The table of effects is complete and true, and users are told what nobody acts on.
+// The table of field effects is complete and correct, and users are warned about fields that have no effect.
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import type { KubernetesObject } from '../../../actors/kinds/kinds.ts';
 import { schemaFields } from '../../../actors/kinds/schema/schema.ts';
 
 const common = ['apiVersion', 'kind', 'metadata', 'status'];
-/** Every definition that users' wishes can reach, and the fields in it that somebody must answer for. */
+/** Every definition that users can write, and its fields that the table must cover. */
 function reached(): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, readonly string[]>();
   const visit = (definition: string): void => {

@@ -1,4 +1,4 @@
-// One good object of each kind of the remaining groups, as a user would write it, for tests to spoil.
+// One valid object of each kind of the remaining groups, as a user would write it, for tests to mutate.
 
 import type { KindName, ObjectTypes, Stored } from '../../../actors/kinds/kinds.ts';
 import { prepareCreate } from '../../../actors/kinds/write-preparation.ts';

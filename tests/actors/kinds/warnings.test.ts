@@ -1,4 +1,4 @@
-// What writers are told of an object that is taken: Kubernetes' own words, for clients show and match them.
+// Warnings for accepted objects. They use Kubernetes' wording, because clients show and match them.
 
 import assert from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';

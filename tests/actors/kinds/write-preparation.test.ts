@@ -1,4 +1,4 @@
-// Objects are taken as Kubernetes takes them: defaults, what the server sets, and refusals with path and value.
+// Objects are accepted as in Kubernetes: defaults, server-set fields, and errors with path and value.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

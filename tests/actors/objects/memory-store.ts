@@ -18,7 +18,7 @@ import type {
   WatchEvent,
 } from '../../../consensus/index.ts';
 
-/** A store and the hands that make it misbehave. */
+/** A store, with controls that make it misbehave. */
 export interface MemoryStore extends Store {
   /** Applies at once, as if another peer had written; throws what `transact` would fail with. */
   readonly apply: (transaction: Transaction) => TransactionResult;

@@ -1,4 +1,4 @@
-// The version a peer tells of itself.
+// The version that a peer reports.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

@@ -67,7 +67,8 @@ describe('the answer of a leaf', () => {
 
   it('counts on where a counter has begun anew', async () => {
     const [found] = await answered(new MemorySource([counter]), leaf('rate', 180_000), at(180));
-    // From 30 to 90, anew to 80: 140 in the 150 seconds between the samples, drawn on to the whole range.
+    // From 30 to 90, then a reset and up to 80: 140 in the 150 seconds between the samples, extrapolated to the whole
+    // range.
     assert.ok(Math.abs(found!.values[0]! - 140 / 150) < 1e-9, String(found!.values[0]));
   });
 

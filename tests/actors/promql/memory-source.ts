@@ -1,4 +1,4 @@
-// Series in memory, for tests: the smallest store that answers questions.
+// Series in memory, for tests: the smallest store that answers queries.
 
 import { foldInto } from '../../../actors/promql/groups.ts';
 import { labelsOf, labelsKey, shownLabels, type Labels } from '../../../actors/promql/labels.ts';

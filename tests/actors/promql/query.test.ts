@@ -1,4 +1,4 @@
-// Questions in PromQL, as people ask them.
+// PromQL queries as users write them.
 
 import assert from 'node:assert/strict';
 import { labelsText } from '../../../actors/promql/labels.ts';

@@ -1,4 +1,4 @@
-// Patterns of users: Go's syntax, and no text that keeps one busy.
+// Users' regular expressions: Go's syntax, and no input that makes matching slow.
 
 import assert from 'node:assert/strict';
 import { userPattern } from '../../../actors/values/user-pattern.ts';

@@ -1,4 +1,4 @@
-// What API servers of users offer, beside what this API does: by priority, kept while they are away.
+// Discovery of extension API servers next to this API: ordered by priority, and cached while they are down.
 
 import assert from 'node:assert/strict';
 import { createExtensionCatalog } from '../../../../actors/api/aggregation/extension-catalog.ts';

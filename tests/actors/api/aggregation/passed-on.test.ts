@@ -1,4 +1,4 @@
-// An API server of a user behind this API: who it takes for whom, and what clients hear while it is away.
+// Requests proxied to an extension API server: which identity it sees, and what clients get while it is down.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// Where audit events go: a file that is put aside when it is full, and a server that may be away.
+// Audit sinks: a file that is rotated when it is full, and a server that may be down.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

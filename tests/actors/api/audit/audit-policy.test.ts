@@ -1,4 +1,4 @@
-// What a policy in Kubernetes' format means, and what it says to whoever writes it wrongly.
+// The meaning of an audit policy in Kubernetes' format, and the errors for an invalid one.
 
 import assert from 'node:assert/strict';
 import { recordingOf } from '../../../../actors/api/audit/audit-level.ts';

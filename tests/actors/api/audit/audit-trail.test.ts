@@ -1,4 +1,4 @@
-// Events of requests, as programs read them that were made for Kubernetes.
+// Audit events, in the format that tools for Kubernetes expect.
 
 import assert from 'node:assert/strict';
 import type { AuditEvent } from '../../../../actors/api/audit/audit-event.ts';

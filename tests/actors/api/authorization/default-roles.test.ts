@@ -1,4 +1,4 @@
-// What the default roles let whom do, as Kubernetes' answers are known.
+// What the default roles allow each group to do, compared with Kubernetes' known answers.
 
 import assert from 'node:assert/strict';
 import type { Attributes } from '../../../../actors/api/authorization/attributes.ts';
@@ -47,7 +47,7 @@ function deed(words: string): Attributes {
   };
 }
 
-/** Who (groups, comma), the deed, and whether Kubernetes lets them. */
+/** The groups (comma-separated), the action, and whether Kubernetes allows it. */
 const KNOWN: readonly (readonly [string, string, boolean])[] = [
   ['system:unauthenticated', 'get /version', true],
   ['system:unauthenticated', 'get /healthz', true],

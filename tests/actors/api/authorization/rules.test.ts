@@ -1,4 +1,4 @@
-// Rules of roles: which deeds they speak of, and which other rules they cover.
+// RBAC rules: which actions they match, and which other rules they cover.
 
 import assert from 'node:assert/strict';
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';

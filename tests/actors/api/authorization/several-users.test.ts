@@ -1,4 +1,4 @@
-// Several users at one gateway: what they may, what they may grant, whom they may act as, what they are told.
+// Several users at one API server: what they may do and grant, whom they may impersonate, and the errors that they get.
 
 import assert from 'node:assert/strict';
 import { createGateway } from '../../../../actors/api/api-server.ts';

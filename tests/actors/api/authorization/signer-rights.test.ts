@@ -1,4 +1,4 @@
-// To write in the name of a signer takes a right on that name, beside the right on the objects.
+// Writing in a signer's name needs a permission on that signer, in addition to the permission on the objects.
 
 import assert from 'node:assert/strict';
 import { createPodKey } from '../../../../actors/node/containers/volumes/node-pod-keys.ts';

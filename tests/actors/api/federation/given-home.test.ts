@@ -1,4 +1,4 @@
-// A zone that gives a shared namespace to another one writes it no more, not even what was under way.
+// A zone that hands over a shared namespace stops writing to it, including writes that were in flight.
 
 import assert from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';

@@ -1,4 +1,4 @@
-// Whose turn it is, whatever comes.
+// Fair assignment of API flow control seats, under any order of requests.
 
 import assert from 'node:assert/strict';
 import { createFairSeats } from '../../../../actors/api/flow/fair-seats.ts';

@@ -1,4 +1,4 @@
-// Which request belongs to which level, and how a zone changes that.
+// Which priority level a request belongs to, and how a zone's configuration changes that.
 
 import assert from 'node:assert/strict';
 import { createFlowOrder } from '../../../../actors/api/flow/flow-order.ts';

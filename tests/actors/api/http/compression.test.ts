@@ -1,4 +1,4 @@
-// Long answers come compressed to whoever takes that; short ones and watches do not.
+// Long responses are compressed for clients that accept it. Short responses and watches are not.
 
 import assert from 'node:assert/strict';
 import { gunzipSync } from 'node:zlib';

@@ -1,4 +1,4 @@
-// The gateway on a real socket of loopback, and clients of it.
+// The API server on a real loopback socket, and clients for it.
 
 import { request } from 'node:https';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';

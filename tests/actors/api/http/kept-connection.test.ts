@@ -1,4 +1,4 @@
-// One connection of HTTP/1.1 for several requests, as clients of Python, Java and Node keep it.
+// HTTP/1.1 keep-alive: several requests on one connection, as Python, Java and Node clients send them.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

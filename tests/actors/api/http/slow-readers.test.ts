@@ -1,4 +1,4 @@
-// Clients that take nothing of a long answer: so many as there is memory for, and the others hear it.
+// Clients that do not read a long response: only as many are served as fit in memory, and the others get an error.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

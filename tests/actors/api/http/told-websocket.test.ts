@@ -1,4 +1,4 @@
-// Logs and watches over a WebSocket, for clients that read no other endless answer.
+// Logs and watches over a WebSocket, for clients that cannot read other streaming responses.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
-// One address leads to the API of every zone: the name in the TLS hello says to which, and nobody between opens it.
+// One address reaches the API of every zone: the TLS server name (SNI) selects the zone, and no peer in between
+// decrypts.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

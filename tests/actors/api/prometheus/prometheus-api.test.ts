@@ -1,4 +1,4 @@
-// Questions about metrics below /prometheus, as Grafana and promtool ask them.
+// The query API below /prometheus, as Grafana and promtool use it.
 
 import assert from 'node:assert/strict';
 import { text as textOf } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-// Protobuf bodies become the plain objects that their JSON forms give, and what is malformed is refused in words.
+// Protobuf bodies decode to the same objects as their JSON forms, and malformed ones are rejected with a message.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-// The messages of exec: every stream its channel, and nothing else let in.
+// The channel protocol of exec: each stream has its channel, and nothing else is accepted.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// What a definition may say, with the words of Kubernetes for what it may not.
+// Validation of CustomResourceDefinitions, with Kubernetes' error messages.
 
 import assert from 'node:assert/strict';
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';

@@ -1,4 +1,4 @@
-// What is refused of trust bundles, of pods' requests for certificates, of signers' answers, and of volumes that want them.
+// Validation of trust bundles, pod certificate requests, signers' responses, and the volumes that use them.
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';

@@ -1,4 +1,4 @@
-// Manifests of the kinds of core/v1 as users write them, and short ways to have them taken.
+// Manifests of core/v1 kinds as users write them, and shorthands for creating and updating them.
 
 import assert from 'node:assert/strict';
 import type { KindName, ObjectTypes, Stored } from '../../../../actors/kinds/kinds.ts';

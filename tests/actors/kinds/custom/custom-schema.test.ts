@@ -1,4 +1,4 @@
-// The schema of a user's kind: what it keeps of objects, which defaults it brings, and what it refuses.
+// The schema of a custom kind: pruning, defaulting and validation.
 
 import assert from 'node:assert/strict';
 import { compileSchema } from '../../../../actors/kinds/custom/custom-schema.ts';

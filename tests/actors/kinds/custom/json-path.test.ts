@@ -1,4 +1,4 @@
-// Paths of columns.
+// JSONPath expressions of printer columns.
 
 import assert from 'node:assert/strict';
 import { parseJsonPath } from '../../../../actors/kinds/custom/json-path.ts';

@@ -1,4 +1,4 @@
-// Definitions of kinds as users bring them.
+// Sample CustomResourceDefinitions, as users write them.
 
 import type {
   CustomResourceDefinition,

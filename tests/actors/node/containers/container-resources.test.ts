@@ -1,4 +1,4 @@
-// What a manifest asks for, as control groups and the kernel's killer count it.
+// Translates a manifest's resources into cgroup settings and OOM scores.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// Pods bound to a peer become running containers, and the store hears of it.
+// Pods bound to a peer become running containers, and their status is written to the store.
 
 import assert from 'node:assert/strict';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -234,7 +234,7 @@ describe('the containers actor', () => {
     await world.pass(10_000);
     assert.deepEqual(world.pod('kept')?.status, status);
     assert.equal(world.host.running().length, 0);
-    // A controller let go of it; the API would have removed it itself.
+    // A controller removed its finalizer. The API would have deleted the pod itself.
     await world.edit('kept', (pod) => (pod.metadata!.finalizers = []));
     assert.ok(await world.until(() => world.pod('kept') === undefined));
   });

@@ -65,7 +65,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
   const host = createSimulatedContainerHost({ clock: machine.clock, random, faults });
   const store = createMemoryStore();
   const objects = createObjects(store);
-  // What the actor writes the leader judges; the test writes what others would.
+  // The actor's writes pass the leader's write guard. The test writes what other components would.
   const own = createObjects(judgedStore(store, 'node-a', judgeOf(store, machine.clock)));
   let peer = simulation.peer('peer');
   let driver = host.driver();

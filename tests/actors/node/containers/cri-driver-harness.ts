@@ -15,7 +15,7 @@ import type { DriverHarness } from './driver-compliance.ts';
 // What guards pods is a program that was bundled: it must be as new as the driver.
 import '../../../program.ts';
 
-/** The engine tells nobody here when it changes; a test that never sees it fails by its timeout. */
+/** The engine sends no change notifications here, so this polls. If the change never comes, the test times out. */
 const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
 /** The first process of a container has to ask for signals, or the kernel keeps them from it. */

@@ -1,4 +1,5 @@
-// The cri driver when its engine is killed, hangs, or cannot do what it is asked: pods go on, words say why, nothing is started twice.
+// The cri driver when its engine is killed, hangs or fails: pods keep running, errors give the reason, and nothing is
+// started twice.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

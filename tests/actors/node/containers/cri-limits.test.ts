@@ -1,4 +1,4 @@
-// What an engine does with limits, rights and groups, and what it tells of their use.
+// How an engine applies limits, privileges and groups, and how it reports usage.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

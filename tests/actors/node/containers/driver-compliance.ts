@@ -43,8 +43,8 @@ export interface DriverHarness {
 }
 
 /**
- * Real programs that are to be stopped print `ready`. A container runs a little before: a signal then meets a shell without
- * its trap, or what the engine begins each container with, which ends with 2.
+ * Real programs that will be stopped print `ready`. A container counts as running slightly earlier, when a signal would
+ * hit a shell without its trap, or the engine's own init step, which exits with 2.
  */
 export const saysReady = ({ logPath }: ContainerStatus): boolean =>
   existsSync(logPath) && readFileSync(logPath, 'utf8').includes('ready');
@@ -414,7 +414,7 @@ export function describeDriver(
       const second = valueOf(await driver.createContainer(next));
       valueOf(await harness.settle(driver.startContainer(second)));
       assert.equal((await statusOf(second)).state, 'running');
-      // A sandbox that was stopped on purpose is no news.
+      // A sandbox that was stopped on purpose causes no event.
       valueOf(await harness.settle(driver.stopPod(pod.uid)));
       await harness.until(async () => (await statusOf(second)).state === 'exited');
       assert.equal(lost.length, 1);

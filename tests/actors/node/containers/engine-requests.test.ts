@@ -1,4 +1,5 @@
-// What an engine is asked, and how its answers are taken, as CRI says: against one that answers as releases do that are not here.
+// The CRI requests sent to an engine, and the handling of its responses, against a fake of releases that are not
+// installed here.
 
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -70,7 +71,7 @@ describe('a container engine', () => {
   };
   afterEach(async () => {
     for (const driver of drivers) {
-      // With its control group, which is this machine's.
+      // Including its cgroup, which is on this machine.
       for (const { config } of valueOf(await driver.pods()))
         valueOf(await driver.removePod(config.uid));
       await driver.close();

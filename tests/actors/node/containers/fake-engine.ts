@@ -1,4 +1,5 @@
-// A container engine that only keeps books, behind a socket of its own: answers as releases of containerd do that are not on this machine.
+// A fake container engine on its own socket, which only records state. It responds like containerd releases that are
+// not installed here.
 
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -39,12 +40,12 @@ export interface FakeEngine {
   readonly asked: <Name extends CallName>(name: Name) => readonly CriCalls[Name]['request'][];
   readonly sandboxes: ReadonlyMap<string, Given<PodSandboxStatus>>;
   readonly containers: Map<string, Given<ContainerStatus>>;
-  /** Tells of an exit as containerd 1.7 does: by CRI's events to the first who listens, by its own to everybody. */
+  /** Reports an exit as containerd 1.7 does: as a CRI event to the first listener, and as its own event to all. */
   readonly tellExit: (containerId: string) => void;
   readonly close: () => void;
 }
 
-/** Long, as those of real engines: control groups are found by them. */
+/** As long as real engines' ids, because cgroups are found by them. */
 const newId = (): string => randomBytes(32).toString('hex');
 
 /** `special` answers stand in for the usual ones. */

@@ -1,4 +1,4 @@
-// Names of images, and who may pull them with what.
+// Image names, and which pods may pull them with which credentials.
 
 import assert from 'node:assert/strict';
 import type { Pod, Secret, ServiceAccount } from 'kubernetes-types/core/v1.d.ts';

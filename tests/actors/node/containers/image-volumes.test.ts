@@ -1,4 +1,4 @@
-// Images as volumes: when they are pulled, what users are told, and who mounts them.
+// Image volumes: when they are pulled, what users are told, and which containers mount them.
 
 import assert from 'node:assert/strict';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';

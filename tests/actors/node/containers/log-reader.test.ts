@@ -1,4 +1,5 @@
-// Who follows a log finds every line, whenever it is rotated between two looks; and its writers get over a rotation that failed.
+// A log follower gets every line, whenever the file is rotated between two polls. Writers recover from a failed
+// rotation.
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,4 @@
-// What a node says of itself: pressures, taints, images; once each, whoever writes over it.
+// The status that a node reports: pressures, taints and images, each listed once, whatever else overwrites it.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

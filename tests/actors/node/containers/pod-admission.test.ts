@@ -1,4 +1,4 @@
-// Which pods a node takes: those that a scheduler promised room, and those for whom there is some.
+// Which pods a node admits: those with an allocation from a scheduler, and those that fit its free capacity.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

@@ -115,7 +115,7 @@ function live(
       open.push(action);
     }
     lives.push(life);
-    // Deciding again without news asks for nothing more.
+    // Deciding again without a new event gives no further actions.
     assert.deepEqual(decide(pod, life, nowMs).actions, []);
   };
   const exit = (status: ContainerStatus, exitCode: number): void => {

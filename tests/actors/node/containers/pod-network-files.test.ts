@@ -1,4 +1,4 @@
-// How a pod knows itself and others by name: host name, /etc/hosts, resolv.conf.
+// A pod's name configuration: host name, /etc/hosts and resolv.conf.
 
 import assert from 'node:assert/strict';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// Whose turn it is in a pod, what is asked of the driver in which order, and what people hear of it.
+// The order of a pod's containers, the order of driver calls, and the Events that users see.
 
 import assert from 'node:assert/strict';
 import type { Container } from 'kubernetes-types/core/v1.d.ts';

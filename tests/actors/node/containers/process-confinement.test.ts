@@ -1,4 +1,4 @@
-// How processes of pods are held: as whom they run, with how much memory, and who says that it was not enough.
+// Confinement of pod processes: their user, their memory limit, and the reporting of out-of-memory kills.
 
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
@@ -53,7 +53,7 @@ describe('rights of a process', () => {
   });
 });
 
-/** Makes the control group that holds a test's pod, and skips the test where there are none. */
+/** Creates the cgroup for a test's pod, and skips the test if cgroups are unavailable. */
 function makeTrial(context: Context, memoryLimitBytes: number): void {
   try {
     makeGroup(TRIAL, { memoryLimitBytes });
@@ -74,7 +74,7 @@ describe('a confined process', function () {
   });
   afterEach(() => harness?.close());
 
-  /** Runs a command to its end in a pod with a control group. */
+  /** Runs a command to completion in a pod with a cgroup. */
   const run = async (
     script: string,
     changes: Partial<ContainerConfig>,

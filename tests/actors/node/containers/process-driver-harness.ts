@@ -24,7 +24,7 @@ const isLinux = process.platform === 'linux';
 /** Other tests may run on this machine, and peers, which have 127.64.0.0/10: programs of pods must find their ports free. */
 export const ownAddressRange = `127.${128 + ((process.pid >> 8) % 127)}.${process.pid & 255}.0/24`;
 
-/** Other processes tell nobody when they change; a test that never sees it fails by its timeout. */
+/** Other processes send no change notifications, so this polls. If the change never comes, the test times out. */
 const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
 const server = (

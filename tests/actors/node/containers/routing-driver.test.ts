@@ -1,4 +1,5 @@
-// Two drivers at one peer: a pod runs where its handler says, and whatever names it later finds it there.
+// Two drivers at one peer: a pod runs under the driver that its handler names, and later calls are routed to that
+// driver.
 
 import assert from 'node:assert/strict';
 import { createRoutingDriver } from '../../../../actors/node/containers/driver/routing-driver.ts';

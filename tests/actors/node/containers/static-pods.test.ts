@@ -1,4 +1,4 @@
-// Pods of a peer's own manifests: they run whatever the zone says, and the zone knows of them.
+// Static pods from a peer's own manifests: they run regardless of the zone, and are visible in the zone.
 
 import assert from 'node:assert/strict';
 import { readStaticPods } from '../../../../actors/node/containers/static/static-pod.ts';

@@ -1,4 +1,4 @@
-// What the cri driver does with control groups, where systemd makes them.
+// The cri driver's handling of cgroups when systemd manages them.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// What the doctor makes of accounts: each check, each direction, and what it must not complain of.
+// The doctor's diagnosis from peers' reports: each check, each direction, and what it must not flag.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { diagnose } from '../../../../actors/node/health/diagnosis.ts';

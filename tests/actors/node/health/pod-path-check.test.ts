@@ -1,4 +1,4 @@
-// What the doctor says of ways between pods.
+// The doctor's findings about network paths between pods.
 
 import assert from 'node:assert/strict';
 import { podWayCheck } from '../../../../actors/node/health/checks/pod-path-check.ts';

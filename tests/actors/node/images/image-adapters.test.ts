@@ -1,4 +1,4 @@
-// Registries, files and the door for the engine, when something is wrong with them.
+// Error handling in the image adapters: registries, files, and the image server for the engine.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -139,7 +139,7 @@ describe('the door for the engine', () => {
     try {
       await assert.rejects(fetch(`http://${door.address}/broken`).then((one) => one.text()));
       assert.equal((await fetch(`http://${door.address}/`)).status, 200);
-      // Two peers on one machine have two doors.
+      // Two peers on one machine have separate image servers.
       assert.equal((await fetch(`http://${other.address}/`)).status, 204);
     } finally {
       door.close();

@@ -1,4 +1,4 @@
-// Ten machines that start an image at once have it over their line once, counted in bytes at a registry.
+// Ten machines that start an image at once download it only once, counted in bytes at the registry.
 
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';

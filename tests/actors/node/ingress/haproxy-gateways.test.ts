@@ -1,4 +1,4 @@
-// What a real HAProxy does with the routes of Gateways: streams by host, shares of Services, and ports of one Gateway alone.
+// Gateway routes on a real HAProxy: streams routed by host, weighted Services, and ports that belong to one Gateway.
 
 import assert from 'node:assert/strict';
 import { connect, createServer as createTcpServer } from 'node:net';

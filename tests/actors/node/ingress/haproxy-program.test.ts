@@ -1,4 +1,4 @@
-// What is made of the words of HAProxy, and of the file with its number.
+// Parsing of HAProxy's output and of its pid file.
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

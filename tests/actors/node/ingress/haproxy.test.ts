@@ -465,7 +465,7 @@ describe('HAProxy in front of Ingresses', function () {
       });
     });
     await serve(ingress('one', leading({ 'x.org/': 'a' })));
-    // It loads all anew, which is no end.
+    // HAProxy reloads everything, which does not count as an exit.
     await serve(ingress('one', leading({ 'x.org/': 'a', 'never-seen.org/': 'missing' })));
     assert.equal(ends, 0);
     process.kill(pid(), 'SIGKILL');

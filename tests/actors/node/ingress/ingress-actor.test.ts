@@ -1,4 +1,4 @@
-// When this machine's proxy is told something, and when it is started again.
+// When this machine's ingress proxy is updated, and when it is restarted.
 
 import assert from 'node:assert/strict';
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';

@@ -1,4 +1,4 @@
-// A real HAProxy on loopback, in front of small servers that stand for pods, and the Ingresses that lead to them.
+// A real HAProxy on loopback in front of small servers that stand in for pods, and the Ingresses that route to them.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, request } from 'node:http';
@@ -171,7 +171,7 @@ function askAt(
         path: pathname + search,
         servername: hostname,
         rejectUnauthorized: false,
-        // Kept connections end when the proxy loads something, and clients connect anew.
+        // Keep-alive connections close when the proxy reloads, and clients reconnect.
         agent: false,
         headers: { host: hostname, ...(headers as Record<string, string>) },
         ...options,

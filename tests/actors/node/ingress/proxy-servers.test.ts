@@ -1,4 +1,4 @@
-// Where the proxy is told to find the pods of a Service.
+// The server addresses that the proxy gets for a Service's pods.
 
 import assert from 'node:assert/strict';
 import { serversOf } from '../../../../actors/node/ingress/proxy-servers.ts';

@@ -1,4 +1,4 @@
-// What a running proxy is told when Ingresses change.
+// The updates sent to a running proxy when Ingresses change.
 
 import assert from 'node:assert/strict';
 import type { HttpRoute } from '../../../../actors/objects/ingress/http-routes.ts';

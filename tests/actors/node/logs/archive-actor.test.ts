@@ -1,4 +1,4 @@
-// The keeper of an archive on a disk that is full: it says so once, goes on when there is room, and misses no logs.
+// The log archive's actor on a full disk: it reports that once, continues when there is space, and loses no logs.
 
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';

@@ -1,4 +1,4 @@
-// The archive of logs on a disk: every line is found once, whenever its file is rotated, packed, cut or deleted.
+// The on-disk log archive: every line is found once, whenever its file is rotated, compressed, cut or deleted.
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,4 @@
-// Which logs go first: of the workload that takes most, whether that is room or files.
+// Which logs are deleted first: those of the workload that uses the most space or files.
 
 import assert from 'node:assert/strict';
 import { beyondBudget, largestNamespaces } from '../../../../actors/node/logs/budget.ts';

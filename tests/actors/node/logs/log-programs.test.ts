@@ -1,4 +1,5 @@
-// The program that packs and searches logs: it costs nobody but who asked when it ends, and gets out of the way.
+// The log worker, which compresses and searches logs: its exit affects only the current caller, and it yields to other
+// work.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

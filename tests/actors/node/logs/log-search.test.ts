@@ -1,4 +1,4 @@
-// A search that meets a silent peer asks those that have copies of its logs, and nobody else does so.
+// A search that meets an unreachable peer queries the holders of that peer's log replicas. No other search does.
 
 import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';

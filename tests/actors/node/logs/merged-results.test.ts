@@ -1,4 +1,4 @@
-// Answers of several peers become one, in the order of time, and it says what it does not know.
+// The results of several peers are merged in time order, and the merged result reports what is missing.
 
 import assert from 'node:assert/strict';
 import type { AnswerEnd, FoundLine } from '../../../../actors/node/logs/found-line.ts';

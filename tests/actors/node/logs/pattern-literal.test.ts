@@ -1,4 +1,4 @@
-// A literal of a pattern stands in every text that the pattern finds.
+// A literal extracted from a pattern occurs in every text that the pattern matches.
 
 import assert from 'node:assert/strict';
 import { literalIn } from '../../../../actors/node/logs/pattern-literal.ts';

@@ -1,4 +1,4 @@
-// A turn of collecting: each target tells its series or is down, and what is too much is a finding.
+// One round of scraping: each target returns its series or is down, and exceeding a limit produces a finding.
 
 import assert from 'node:assert/strict';
 import { createCollector } from '../../../../actors/node/metrics/collector.ts';

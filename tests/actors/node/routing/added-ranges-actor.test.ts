@@ -1,4 +1,4 @@
-// What a machine does when a range of Services is added, and when a network of its own is in the way.
+// What a machine does when a Service range is added, and when the range conflicts with one of its own networks.
 
 import assert from 'node:assert/strict';
 import { addedRangesActor } from '../../../../actors/node/routing/added-ranges-actor.ts';

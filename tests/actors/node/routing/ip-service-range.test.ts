@@ -1,4 +1,5 @@
-// Cluster addresses on a real kernel, in a network of its own: they are local, whatever else is told what local addresses are for.
+// Cluster IPs on a real kernel, in a separate network namespace: they are local addresses, whatever other rules apply
+// to local addresses.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

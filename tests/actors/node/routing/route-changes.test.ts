@@ -1,4 +1,4 @@
-// Routes that follow one change after the other are those that a look at everything finds.
+// Incrementally updated routes equal those of a full recomputation.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

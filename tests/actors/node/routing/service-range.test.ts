@@ -1,4 +1,4 @@
-// Cluster addresses: which sockets there are, and what happens where one is taken.
+// Cluster IPs: which sockets are opened, and what happens when one is already in use.
 
 import assert from 'node:assert/strict';
 import { viewOf } from '../../objects/view-of.ts';

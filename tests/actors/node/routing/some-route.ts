@@ -1,8 +1,8 @@
-// A route for tests, of which each says what it is about.
+// A default route for tests, each of which overrides the fields that it is about.
 
 import type { Route } from '../../../../actors/node/routing/route-table.ts';
 
-/** For a zone that is tied to no other. */
+/** For a zone that is not federated. */
 export const nowhereElse = {
   zones: () => [],
   isShared: () => false,

@@ -1,4 +1,5 @@
-// Datagrams through a front: a client speaks with one pod, hears its answers, and errors end only its own stream.
+// UDP through a userspace proxy listener: a client talks to one pod and gets its replies, and errors end only that
+// client's stream.
 
 import assert from 'node:assert/strict';
 import { createSocket, Socket } from 'node:dgram';

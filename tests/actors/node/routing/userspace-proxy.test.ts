@@ -1,4 +1,4 @@
-// Where the kernel leads while a Service has no endpoint, and when fronts end.
+// Where the kernel routes while a Service has no endpoint, and when userspace proxy listeners close.
 
 import assert from 'node:assert/strict';
 import { createBalancer } from '../../../../actors/node/routing/balancer.ts';

@@ -1,4 +1,4 @@
-// How copies are shared: every part of the zones that hears itself runs all, whatever is lost, and gives up none early.
+// Replica distribution: each connected group of zones runs all replicas, whatever is lost, and gives up none early.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';

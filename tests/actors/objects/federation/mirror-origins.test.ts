@@ -1,4 +1,4 @@
-// Which version of the home's object a copy shows.
+// Which version of the home zone's object a mirror shows.
 
 import assert from 'node:assert/strict';
 import { originKey, originOf } from '../../../../actors/objects/federation/mirror-origins.ts';

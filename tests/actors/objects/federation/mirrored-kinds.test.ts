@@ -1,4 +1,4 @@
-// What other zones follow, and what each has for itself although it is of a kind that is followed.
+// Which objects other zones mirror, and which stay local to each zone although their kind is mirrored.
 
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject } from '../../../../actors/kinds/kinds.ts';

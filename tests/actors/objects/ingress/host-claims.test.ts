@@ -1,4 +1,5 @@
-// Whoever served a host and path first keeps them and the certificate; reservations; and what an upgrade keeps.
+// The first object to serve a host and path keeps them and the certificate. Also covers reservations, and what an
+// upgrade keeps.
 
 import assert from 'node:assert/strict';
 import { NO_CLAIMS } from '../../../../actors/objects/ingress/claims.ts';

@@ -1,4 +1,4 @@
-// Which request an Ingress leads where, and what its owner is told.
+// Where an Ingress routes each request, and what its owner is told.
 
 import assert from 'node:assert/strict';
 import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';

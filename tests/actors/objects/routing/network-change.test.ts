@@ -1,4 +1,4 @@
-// What users may change of the networks, and why not the rest; and what a pool for load balancers is.
+// Which network settings users may change, why the others are refused, and what a valid load balancer pool is.
 
 import assert from 'node:assert/strict';
 import { freeOfPool, isInPool } from '../../../../actors/objects/routing/address-pool.ts';

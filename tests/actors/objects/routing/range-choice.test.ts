@@ -1,4 +1,4 @@
-// The ranges of a new zone: usual ones where they are free, others where not, and a sentence for those that cannot be.
+// The address ranges of a new zone: the defaults if they are free, others if not, and an error for impossible ones.
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,4 @@
-// Bind and release keep the promise of a node: no pod twice, no more than there is.
+// Bind and release keep a node's allocations valid: no pod twice, and never more than the capacity.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// Writes are conditional on what was seen, and say what stood in their way.
+// Writes are conditional on the state that was read, and report what conflicted.
 
 import assert from 'node:assert/strict';
 import { SkeinError } from '../../../../runtime/index.ts';

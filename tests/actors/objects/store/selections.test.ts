@@ -1,4 +1,4 @@
-// What the view finds by labels, selectors and places is what a look at every object finds, whatever changed before.
+// The view's indexed lookups, such as by labels and selectors, equal a scan of every object, whatever changed before.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// How a peer chooses where its pods run, and what becomes of them when it is told otherwise.
+// How a peer chooses its container driver, and what happens to its pods when the driver changes.
 
 import assert from 'node:assert/strict';
 import { statSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// A data directory of the first release, whose cluster was founded with a clock in 1973: the authority's certificate has
-// long ended, and no client trusts the API.
+// A data directory of the first release, whose cluster was created with a clock set to 1973: the CA certificate has
+// long expired, and no client trusts the API.
 
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';

@@ -1,4 +1,4 @@
-// Which ends of earlier runs put a peer into safe mode.
+// Which exits of earlier runs put a peer into safe mode.
 
 import assert from 'node:assert/strict';
 import { nextRun, safeModeOf } from '../../../../actors/peer/safe-mode/crash-history.ts';

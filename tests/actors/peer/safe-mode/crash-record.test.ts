@@ -1,4 +1,4 @@
-// The files by which a peer tells a crash loop: damaged or unwritable, they stop nothing.
+// The files from which a peer detects a crash loop. Damaged or unwritable files stop nothing.
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// When a zone's level may rise, and who may raise it.
+// When a zone's format level may be raised, and who may raise it.
 
 import assert from 'node:assert/strict';
 import { levelKey, levelOf, NEWEST_LEVEL } from '../../../../consensus/index.ts';

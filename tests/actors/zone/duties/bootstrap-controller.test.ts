@@ -1,4 +1,5 @@
-// What each zone is given once: there from its founding on, also where an earlier release founded it, and never again.
+// The default objects that each zone gets once: at bootstrap, also if an earlier release created the zone, and never
+// again.
 
 import assert from 'node:assert/strict';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';

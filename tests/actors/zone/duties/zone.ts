@@ -1,4 +1,4 @@
-// A zone in virtual time for tests of duties: several peers, one store in memory, a mesh that says what it is told.
+// A zone in virtual time for tests of duties: several peers, one in-memory store, and a mesh that the test controls.
 
 import type { Member, MemberEvent, MemberStatus, Mesh } from '../../../../mesh/index.ts';
 import type { Lease, ProposalJudge, Store } from '../../../../consensus/index.ts';
@@ -37,7 +37,7 @@ export interface ZonePeer {
   readonly objects: ObjectStore;
   readonly mesh: TestMesh;
   readonly failures: readonly string[];
-  /** Takes a seat for each of these duties. */
+  /** Makes the peer a candidate for each of these duties. */
   readonly sit: (definitions: readonly DutyDefinition[]) => readonly ActorRef<DutyMessage>[];
   readonly cut: (isCut: boolean) => void;
 }

@@ -1,4 +1,5 @@
-// Alerts of a whole zone in virtual time: every fault is told once, whoever has the duties, and calm days tell nothing.
+// Alerts of a whole zone in virtual time: every fault is notified once, whichever peer holds the duties, and quiet days
+// cause no notification.
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';

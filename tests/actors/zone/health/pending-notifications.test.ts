@@ -1,4 +1,5 @@
-// Who is told what: together, once, again after hours, worse at once, and that it is over.
+// Alert notifications: grouped, sent once, repeated after hours, sent at once when an alert worsens, and sent when it
+// resolves.
 
 import assert from 'node:assert/strict';
 import type { Alert } from '../../../../actors/zone/health/alert.ts';

@@ -1,4 +1,4 @@
-// Which alerts a silence means, and that a machine without pods is silent by itself.
+// Which alerts a silence matches, and that a machine without pods is silenced automatically.
 
 import assert from 'node:assert/strict';
 import { silencedBy } from '../../../../actors/zone/health/silences.ts';

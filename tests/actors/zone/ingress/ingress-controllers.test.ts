@@ -1,4 +1,4 @@
-// What Ingresses are told: where they are answered, what is missing, and which certificates are due for them.
+// The status of Ingresses: their addresses, what is missing, and which certificates are due for them.
 
 import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';

@@ -1,4 +1,4 @@
-// The keys that peers show to API servers of users: of an authority of their own, and renewed in time.
+// The front-proxy certificates that peers present to extension API servers: from a separate CA, and renewed in time.
 
 import assert from 'node:assert/strict';
 import { frontProxyKeys } from '../../../../actors/zone/pki/front-proxy/front-proxy-keys.ts';

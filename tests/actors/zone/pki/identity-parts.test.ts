@@ -1,4 +1,4 @@
-// The pure parts of belonging: who is let in, who may be removed, what a refusal proves, what a list shows.
+// The pure parts of peer identity: who is admitted, who may be removed, what a refusal proves, and what a list shows.
 
 import assert from 'node:assert/strict';
 import { refuseRemoval } from '../../../../actors/zone/pki/peer-removal.ts';

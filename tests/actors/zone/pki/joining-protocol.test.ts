@@ -1,4 +1,4 @@
-// What another peer may send to the admission of this one.
+// The join protocol: which messages another peer may send to this one.
 
 import assert from 'node:assert/strict';
 import { admissionProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';

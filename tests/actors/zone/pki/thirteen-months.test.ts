@@ -7,7 +7,7 @@ import type { LongLivedZone } from './long-lived-zone.ts';
 
 const thirteenMonthsMs = 396 * DAY_MS;
 
-/** Every link breaks once a week, so that every handshake is made anew; a day later all must be there again. */
+/** Every link breaks once a week, so that every handshake is repeated. A day later all links must be back. */
 async function weeksPass(zone: LongLivedZone, durationMs: number): Promise<number | undefined> {
   const names = zone.peers.map(({ name }) => name);
   const endMs = zone.simulation.nowMs() + durationMs;

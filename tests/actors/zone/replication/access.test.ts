@@ -1,4 +1,5 @@
-// What access needs in a zone: default roles that heal, aggregated rules, and what each namespace has.
+// The controllers that access control needs: self-healing default roles, aggregated rules, and each namespace's default
+// objects.
 
 import assert from 'node:assert/strict';
 import { AUTHORITY, createCluster } from './cluster.ts';

@@ -1,4 +1,5 @@
-// The Service by which containers find the API: there where containers are, with every living peer behind it.
+// The Service through which containers find the API: it exists where containers run, with every live peer as an
+// endpoint.
 
 import assert from 'node:assert/strict';
 import { createCluster, testNode } from './cluster.ts';

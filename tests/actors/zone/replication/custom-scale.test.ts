@@ -1,4 +1,4 @@
-// Workloads of users' kinds, which say in fields of their own how many copies they want.
+// Workloads of custom kinds, which give their desired replica count in their own fields.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

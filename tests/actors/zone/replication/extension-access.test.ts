@@ -1,4 +1,4 @@
-// What an API server of a user reads before it starts: whom it may believe who asks.
+// What an extension API server reads before it starts: whom it may trust to identify the user.
 
 import assert from 'node:assert/strict';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';

@@ -1,4 +1,5 @@
-// What goes after its owner, its namespace, its hour or its node.
+// Garbage collection: objects that are deleted after their owner, their namespace, their one-hour lifetime or their
+// node.
 
 import assert from 'node:assert/strict';
 import type { Pod, Toleration } from 'kubernetes-types/core/v1.d.ts';
@@ -29,7 +30,7 @@ async function withWeb(seed: number): Promise<Cluster> {
   return cluster;
 }
 
-/** As the gateway does for a DELETE with this propagation policy. */
+/** As the API server does for a DELETE with this propagation policy. */
 const endWith = (finalizer: string) => (cluster: Cluster) =>
   cluster.change('Deployment', 'web', (deployment) => ({
     ...deployment,
@@ -221,7 +222,7 @@ describe('replication/garbage-collection', () => {
       ...object,
       metadata: { ...(object as { metadata?: object }).metadata, finalizers: [] },
     });
-    /** As the gateway does when the last finalizer of what has ended goes. */
+    /** As the API server does when the last finalizer of a deleted object is removed. */
     for (const name of ['held', 'waits']) {
       const object = view.get('Pod', 'default', name)!;
       void cluster.eye().objects.write([{ type: 'delete', kind: 'Pod', object }]);

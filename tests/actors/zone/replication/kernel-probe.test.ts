@@ -1,4 +1,4 @@
-// The probe of a silent peer's kernel. Real machines that answer or not are in tests/torture/containers.test.ts.
+// The probe of an unreachable peer's kernel. Real machines that answer or not are in tests/torture/containers.test.ts.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// What is counted one change after the other is what a look at every object of the namespace counts.
+// Incremental quota counts equal a full count of the namespace's objects.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-// Controllers within the bounds of a namespace: as many pods as it has room for, and more once it has.
+// Controllers under a namespace's quota: they create as many pods as it allows, and more once it allows more.
 
 import assert from 'node:assert/strict';
 import type { ResourceQuota } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// A Deployment of several zones, as one of them runs it: its part of the copies, and a status that is the whole.
+// A multi-zone Deployment as one zone runs it: its share of the replicas, and a status that covers all zones.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
@@ -35,7 +35,7 @@ const note = (cluster: Cluster, key: string, value: unknown) =>
     ],
   });
 
-/** The office runs four of six copies, and stands in for the other two. */
+/** The office runs four of six replicas, and is the failover target for the other two. */
 async function openOffice(seed: number, spec: Spec = {}): Promise<Cluster> {
   const cluster = await createCluster(seed, ['one', 'two']);
   await note(cluster, charterKey, charter);

@@ -1,4 +1,4 @@
-// StatefulSets: numbers and names that stay, order, updates down to a partition, revisions, claims and whom they go with.
+// StatefulSets: stable ordinals and names, ordering, partitioned updates, revisions, and claims and their retention.
 
 import assert from 'node:assert/strict';
 import { OPERATIONS_LIMIT } from '../../../../consensus/store/transaction.ts';
@@ -221,7 +221,7 @@ describe('replication/stateful-set', () => {
     const { currentReplicas, updatedReplicas, currentRevision, updateRevision } = stage.set.status!;
     assert.deepEqual([currentReplicas, updatedReplicas], [1, 2]);
     assert.notEqual(currentRevision, updateRevision);
-    // What is made anew below the partition is as it was.
+    // A pod that is recreated below the partition keeps the old revision.
     await stage.write({ type: 'delete', kind: 'Pod', object: stage.pod(0)! });
     await stage.live();
     assert.equal(imageOf(stage.pod(0)), 'v1');

@@ -1,4 +1,4 @@
-// Taints with the effect NoExecute on nodes that live: who tolerates them how long.
+// NoExecute taints on live nodes: which pods tolerate them, and for how long.
 
 import assert from 'node:assert/strict';
 import type { Taint, Toleration } from 'kubernetes-types/core/v1.d.ts';

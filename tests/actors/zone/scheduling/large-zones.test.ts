@@ -1,4 +1,4 @@
-// A zone with so many nodes that the host name is asked for node by node, and not place by place.
+// A zone with so many nodes that the host name is checked per node, and not per topology domain.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';

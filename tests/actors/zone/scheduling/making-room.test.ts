@@ -1,4 +1,4 @@
-// Important pods in a full cluster, with every controller at work: they get their room, and nobody else is disturbed.
+// High-priority pods in a full cluster with all controllers running: they get capacity, and no other pod is disturbed.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// The scheduler's queue: priority, age, rest, and what wakes.
+// The scheduler's queue: priority, age, backoff, and the events that requeue a pod.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

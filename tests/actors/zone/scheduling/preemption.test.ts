@@ -1,4 +1,4 @@
-// Who gives way to a more important pod: nobody without need, and then as few and as unimportant pods as will do.
+// Preemption victims: none without need, and otherwise as few and as low in priority as possible.
 
 import assert from 'node:assert/strict';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';

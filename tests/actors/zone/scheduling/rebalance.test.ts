@@ -1,4 +1,4 @@
-// Which running pods would be better off elsewhere, and why; and that it ends: a move is never taken back.
+// Which running pods would be better off on another node, and why. Rebalancing terminates: a move is never undone.
 
 import assert from 'node:assert/strict';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';

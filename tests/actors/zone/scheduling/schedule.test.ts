@@ -1,4 +1,4 @@
-// The decision of a batch: which filters refuse with which words, what scores prefer, what is never over-committed.
+// Scheduling a batch: which filters reject with which messages, what scores prefer, and what is never overcommitted.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

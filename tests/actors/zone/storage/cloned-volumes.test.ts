@@ -1,4 +1,4 @@
-// Replicated volumes that begin with the data of others, and snapshots: which machine copies what, and why none can.
+// Replicated volumes cloned from others, and snapshots: which machine copies what, and the reason if none can.
 
 import assert from 'node:assert/strict';
 import { bound } from '../../../../actors/objects/storage/volume-claims.ts';

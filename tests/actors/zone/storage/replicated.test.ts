@@ -1,4 +1,5 @@
-// Claims of the class `replicated` in a whole zone: controllers, scheduler, and a keeper of copies for each node, in virtual time.
+// Claims of the class `replicated` in a whole zone in virtual time: controllers, scheduler, and a replicas actor for
+// each node.
 
 import assert from 'node:assert/strict';
 import { copiesActor } from '../../../../actors/node/storage/drbd/replicas-actor.ts';

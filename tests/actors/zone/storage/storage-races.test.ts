@@ -1,4 +1,5 @@
-// Claims under rivals and deaths: however two schedulers interleave and wherever a peer dies, data is in one place.
+// Claims under races and failures: however two schedulers interleave and whenever a peer dies, the data is in one
+// place.
 
 import assert from 'node:assert/strict';
 import {

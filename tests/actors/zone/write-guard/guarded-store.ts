@@ -1,4 +1,5 @@
-// The judge of a leader before a store in memory: so every test of a room shows that what the room writes is let through.
+// A leader's write guard in front of an in-memory store, so that each feature's tests also show that the guard accepts
+// its writes.
 
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
 import { createAuthorization } from '../../../../actors/api/authorization/authorizer.ts';
@@ -26,7 +27,7 @@ export function judgeOf(
   });
 }
 
-/** The store as `peer` has it: the leader, which is another peer, judges what it writes. */
+/** The store as `peer` sees it: the write guard of the leader, which is another peer, checks its writes. */
 export const judgedStore = (
   store: Store,
   peer: string,

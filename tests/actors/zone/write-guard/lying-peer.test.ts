@@ -1,4 +1,4 @@
-// A member whose program lies to the leader, in a zone of whole peers: it writes its own, and nothing else.
+// A malicious member lies to the leader, in a zone of whole peers. It can write its own records and nothing else.
 
 import assert from 'node:assert/strict';
 import { dutiesHeldBy, dutyKey } from '../../../../actors/zone/duties/duty.ts';

@@ -1,4 +1,5 @@
-// What controllers plan is what they may write: a zone with every duty, where users keep, orphan and delete all kinds of things.
+// The write guard accepts everything that controllers plan: a zone with every duty, where users keep, orphan and delete
+// objects of all kinds.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// What the leader lets through: what the product writes, in whose name it is, and none of it changed in any way.
+// The write guard accepts Skein's own writes from their rightful writers, and rejects any altered form of them.
 
 import assert from 'node:assert/strict';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';

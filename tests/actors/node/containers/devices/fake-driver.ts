@@ -1,5 +1,5 @@
-// A small driver of devices that are not there: it publishes them, registers at a node by its socket, and describes what
-// containers get in a CDI file.
+// A small driver for fake devices: it publishes them, registers at a node through its socket, and describes in a CDI
+// file what containers get.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

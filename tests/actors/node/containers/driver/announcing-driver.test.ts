@@ -1,4 +1,4 @@
-// A pod's containers wait until others know its addresses; those of an earlier run are told as well.
+// A pod's containers wait until its addresses have been announced. Addresses from an earlier run are announced too.
 
 import assert from 'node:assert/strict';
 import { createAnnouncingDriver } from '../../../../../actors/node/containers/driver/announcing-driver.ts';

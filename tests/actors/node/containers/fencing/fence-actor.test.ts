@@ -1,4 +1,4 @@
-// The lease of a node's single writers: nothing starts without it, and every end comes before the zone can think it has.
+// The lease of a node's single writers: none starts without it, and each stops before the zone can assume that it has.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

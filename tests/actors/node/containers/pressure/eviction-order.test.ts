@@ -1,4 +1,4 @@
-// Who has to go first, why it is told, and who never goes.
+// Eviction order: which pods go first, with which message, and which are never evicted.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

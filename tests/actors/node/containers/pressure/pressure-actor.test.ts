@@ -1,4 +1,4 @@
-// A machine that runs short, step by step: what nobody needs goes before any pod, and pods go one at a time.
+// A machine under growing resource pressure: unused data is removed before any pod, and pods are evicted one at a time.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

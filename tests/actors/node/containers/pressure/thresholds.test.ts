@@ -1,4 +1,4 @@
-// When a machine is short, for how long it says so, and which images go first.
+// When a machine is under pressure, for how long it reports that, and which images are removed first.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

@@ -1,4 +1,4 @@
-// Volumes that a machine brings for its pods: once for all of them, and away again whatever happened meanwhile.
+// Volumes that a machine attaches for its pods: once for all of them, and detached again whatever happened meanwhile.
 
 import assert from 'node:assert/strict';
 import { createBroughtVolumes } from '../../../../../actors/node/containers/volumes/attached-volumes.ts';

@@ -1,4 +1,4 @@
-// Certificates in a pod's volume: those to trust, and its own from a signer.
+// Certificates in a pod's volume: trust bundles, and the pod's own certificate from a signer.
 
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';

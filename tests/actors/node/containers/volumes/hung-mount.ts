@@ -1,4 +1,4 @@
-// A file system whose server never answers: whoever looks into it waits until it is killed.
+// A file system whose server never answers: any process that accesses it blocks until it is killed.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

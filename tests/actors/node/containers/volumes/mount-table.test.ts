@@ -1,4 +1,4 @@
-// The table of mounts is read beside the peer's own thread, and once for all who ask together.
+// The mount table is read off the peer's main thread, and only once for concurrent callers.
 
 import assert from 'node:assert/strict';
 import { readMounts } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';

@@ -1,4 +1,4 @@
-// What this machine mounts for volumes, and what happens when a server never answers: it holds up nobody else.
+// The mounts that this machine makes for volumes. A server that never answers blocks no other volume.
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,4 @@
-// What pods find in their volumes on a real disk, and that nothing in a volume leads out of it.
+// What pods find in their volumes on a real disk. No path in a volume escapes it.
 
 import assert from 'node:assert/strict';
 import {

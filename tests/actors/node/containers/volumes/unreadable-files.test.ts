@@ -1,4 +1,4 @@
-// The files of a volume for a backup, on machines whose `tar` ends alike where files change and where they cannot be read.
+// Reading a volume's files for a backup, on machines whose `tar` exits alike for changed and for unreadable files.
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Logs that are sent on to a Loki: each line with its labels, and none lost while it is away.
+// Log export to Loki: each line has its labels, and none is lost while Loki is down.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// Copies of logs at another peer: whole, found by the same questions, and taken up again wherever they were left.
+// Log replicas at another peer: complete, searchable with the same queries, and resumed wherever replication stopped.
 
 import assert from 'node:assert/strict';
 import {

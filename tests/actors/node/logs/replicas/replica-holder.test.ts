@@ -1,4 +1,4 @@
-// Who keeps the copies of a peer's logs: somebody who fails by himself, and not always the same one.
+// Which peer holds a peer's log replicas: one that fails independently, and not always the same one.
 
 import assert from 'node:assert/strict';
 import { copyHolder } from '../../../../../actors/node/logs/replicas/replica-holder.ts';

@@ -1,4 +1,4 @@
-// Peers sum, count and compare their own series: the answer is the same, and may be of more series than could be sent.
+// Peers aggregate their own series: the result is the same, and may cover more series than could be sent.
 
 import assert from 'node:assert/strict';
 import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';

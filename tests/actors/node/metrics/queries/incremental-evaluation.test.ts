@@ -1,4 +1,4 @@
-// A long range with many steps is the work of many turns, and the answer is the same.
+// A long range query with many steps is evaluated over many event loop turns, with the same result.
 
 import assert from 'node:assert/strict';
 import { answerInTurns } from '../../../../../actors/node/metrics/queries/incremental-evaluation.ts';

@@ -1,4 +1,4 @@
-// What a peer collects and answers, from its objects to the answer: each namespace gets its own, and a new one starts empty.
+// Namespace isolation from scrape to query: each namespace sees its own series, and a new namespace starts empty.
 
 import assert from 'node:assert/strict';
 import { createCollector } from '../../../../../actors/node/metrics/collector.ts';

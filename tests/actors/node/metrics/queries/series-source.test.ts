@@ -1,4 +1,4 @@
-// A question about series reaches all peers that keep any; who did not answer is named.
+// A query reaches all peers that store series, and names those that did not answer.
 
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';

@@ -1,4 +1,4 @@
-// A pod is asked without redirects and without a word of who asks, and no answer is too long or too slow for this peer.
+// Scrapes follow no redirects and send no identity, and responses are limited in size and time.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

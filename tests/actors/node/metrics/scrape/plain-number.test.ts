@@ -1,4 +1,4 @@
-// What the quick way reads is exactly what the usual way reads.
+// The fast number parser gives exactly the same results as the standard one.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';

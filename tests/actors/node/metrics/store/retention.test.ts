@@ -1,4 +1,5 @@
-// Which files of series go, and when a day gets its outline: by the time that files cover, whatever clocks say.
+// Which series files are deleted, and when a day is downsampled: decided by the time that files cover, whatever clocks
+// say.
 
 import assert from 'node:assert/strict';
 import {

@@ -1,4 +1,4 @@
-// Series outlive restarts, power failures, full disks and clocks that jump; what is lost is little, and said.
+// Series survive restarts, power failures, full disks and clock jumps. Little is lost, and losses are reported.
 
 import assert from 'node:assert/strict';
 import { createPeerAnswers } from '../../../../../actors/node/metrics/queries/local-results.ts';

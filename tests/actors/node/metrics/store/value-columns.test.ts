@@ -1,4 +1,4 @@
-// Whatever numbers are packed come out again, to the last bit.
+// Compressed numbers decompress to exactly the same bits.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-// What a peer tells of itself, and when it keeps quiet.
+// What a peer publishes about itself, and when it publishes nothing.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { endpointHealthActor } from '../../../../../actors/node/metrics/telemetry/endpoint-health-actor.ts';

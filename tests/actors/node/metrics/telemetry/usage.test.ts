@@ -1,4 +1,5 @@
-// What nodes and pods use: rates from two looks, looks only as often as needed, questions only when somebody asks.
+// Resource usage of nodes and pods: rates from two samples, sampling only as often as needed, and requests only on
+// demand.
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'mocha';

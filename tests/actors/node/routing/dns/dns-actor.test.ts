@@ -1,4 +1,4 @@
-// The address for names has one holder on a machine: the next peer takes it when it is free, and says once that it waits.
+// The DNS address has one holder per machine. Another peer takes it when it is free, and logs once that it is waiting.
 
 import assert from 'node:assert/strict';
 import { encode } from 'dns-packet';

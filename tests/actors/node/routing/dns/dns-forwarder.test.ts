@@ -1,4 +1,4 @@
-// Questions for names of others: who is asked, in which order, and how many at a time.
+// Forwarding of queries for external names: which servers are asked, in which order, and how many at a time.
 
 import assert from 'node:assert/strict';
 import { encode } from 'dns-packet';

@@ -1,4 +1,4 @@
-// What is answered to whom, question by question, and to those who ask badly.
+// The DNS server's responses, query by query, including those to malformed queries.
 
 import assert from 'node:assert/strict';
 import { decode, encode } from 'dns-packet';

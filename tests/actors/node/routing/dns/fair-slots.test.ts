@@ -1,4 +1,4 @@
-// Places that clients share: nobody takes all, and what is given back can be taken again.
+// Slots that clients share: no client takes all, and released slots can be taken again.
 
 import assert from 'node:assert/strict';
 import { createFairPlaces } from '../../../../../actors/node/routing/dns/fair-slots.ts';

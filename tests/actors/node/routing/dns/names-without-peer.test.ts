@@ -1,4 +1,4 @@
-// Names while their peer is down: a pod asks, and the kernel leads its question to another machine.
+// DNS while the local peer is down: the kernel forwards a pod's query to another machine.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

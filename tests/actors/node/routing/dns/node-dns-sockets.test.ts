@@ -1,4 +1,4 @@
-// Names over real sockets, asked by ourselves and by dig, which nobody here wrote.
+// DNS over real sockets, queried by Skein's own client and by dig.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

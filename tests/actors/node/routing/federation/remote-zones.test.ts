@@ -1,4 +1,4 @@
-// Services without a pod here are answered by another zone, which is asked for nothing else.
+// A Service without local pods is served by another zone, which is used for nothing else.
 
 import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';

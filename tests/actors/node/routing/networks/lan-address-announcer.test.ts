@@ -1,4 +1,5 @@
-// An address of the LAN on a real kernel, between two network namespaces: neighbours learn where it is, and it ends by itself.
+// A LAN address on a real kernel, between two network namespaces: neighbours learn where it is, and it expires by
+// itself.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// The kept program against the real kernel, in a network of its own.
+// The long-running nft process against the real kernel, in a separate network namespace.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

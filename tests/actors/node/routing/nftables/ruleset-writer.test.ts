@@ -1,4 +1,4 @@
-// When the kernel's rules are written: together, only changes, and everything anew after a failure.
+// When nftables rules are written: in batches, only the changes, and everything again after a failure.
 
 import assert from 'node:assert/strict';
 import { packetParts } from '../../../../../actors/node/routing/nftables/rule-sections.ts';

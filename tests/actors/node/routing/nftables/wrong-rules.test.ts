@@ -1,4 +1,4 @@
-// What the kernel refuses is found and left out, so that all other rules work; against the real kernel.
+// Against the real kernel: rules that it rejects are found and left out, so that all other rules work.
 
 import assert from 'node:assert/strict';
 import { createNftPacketProgram } from '../../../../../actors/node/routing/nftables/nft-process.ts';

@@ -1,4 +1,4 @@
-// Which way to a machine is used, and when a better one is looked for.
+// Which path to a machine is used, and when a better one is sought.
 
 import assert from 'node:assert/strict';
 import { createKnownWays } from '../../../../../actors/node/routing/pod-network/known-paths.ts';

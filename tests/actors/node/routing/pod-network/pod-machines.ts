@@ -1,4 +1,4 @@
-// Machines with the network of pods and one pod each, for tests: real links, routes and rules in namespaces without a way out.
+// Test machines with the pod network and one pod each: real links, routes and rules in isolated network namespaces.
 
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

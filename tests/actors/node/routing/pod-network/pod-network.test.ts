@@ -1,4 +1,4 @@
-// Pods of several machines talk by address, over each way there is, and hear of a machine that dies.
+// Pods on several machines reach each other by address over every kind of path, and notice when a machine dies.
 
 import assert from 'node:assert/strict';
 import { missingPackages } from '../../../../debian-packages.ts';
@@ -52,8 +52,8 @@ describe('the network of pods', () => {
   };
 
   /**
-   * A client that is no pod has an address to which pods of other machines know no way, and which WireGuard refuses. So
-   * it is seen by one of the machine that it came by.
+   * A client that is not a pod has an address to which other machines' pods have no route, and which WireGuard rejects.
+   * So it appears with an address of the machine through which it came.
    */
   async function assertOutsidersAreAnswered(
     { addressesOf, print }: PodMachines,

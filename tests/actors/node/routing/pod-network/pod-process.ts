@@ -1,4 +1,4 @@
-// A pod in tests: says to whoever connects by which address it sees them, and sends all back.
+// A test pod: tells each client the address from which it sees the connection, and echoes everything.
 
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';

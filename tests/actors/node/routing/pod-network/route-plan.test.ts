@@ -1,4 +1,4 @@
-// What the kernel is told so that pods of other machines are reached by their addresses.
+// The routes that the kernel gets so that pods on other machines are reachable by their addresses.
 
 import assert from 'node:assert/strict';
 import { linkCommands } from '../../../../../actors/node/routing/pod-network/network-links.ts';

@@ -22,7 +22,7 @@ export interface PodNetworks {
   readonly close: () => Promise<void>;
 }
 
-/** Words that run a program in a namespace. */
+/** The command prefix that runs a program in a namespace. */
 const inside = (name: string): readonly string[] => ['nsenter', `--net=/run/netns/${name}`];
 
 async function runWith(input: string, words: readonly string[]): Promise<string> {

@@ -1,4 +1,4 @@
-// What reaches the kernel as policies, pods and namespaces change: always what a look at everything gives.
+// As policies, pods and namespaces change, the kernel's rules always equal those of a full recomputation.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

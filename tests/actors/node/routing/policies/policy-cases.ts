@@ -7,7 +7,7 @@
 import type { NetworkPolicy, NetworkPolicySpec } from 'kubernetes-types/networking/v1.d.ts';
 import type { ClusterNetworkPolicy } from '../../../../../actors/node/routing/policies/cluster-policy-rules.ts';
 
-/** Three namespaces with three pods each. They all serve all doors. */
+/** Three namespaces with three pods each. Every pod serves every tested port. */
 export interface Person {
   readonly namespace: string;
   readonly name: string;

@@ -1,4 +1,4 @@
-// What policies mean: everybody tries to reach everybody, at all doors.
+// The meaning of network policies: every pod tries to reach every other pod, on all tested ports.
 
 import assert from 'node:assert/strict';
 import { createPolicyJudge } from '../../../../../actors/node/routing/policies/policy-evaluator.ts';

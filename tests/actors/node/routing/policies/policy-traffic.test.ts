@@ -1,4 +1,4 @@
-// The kernel decides as the judge does: real connections between networks, for the same cases.
+// The kernel decides as the policy evaluator does: real connections between network namespaces, for the same cases.
 
 import assert from 'node:assert/strict';
 import { createKernelPolicies } from '../../../../../actors/node/routing/policies/kernel-policies.ts';

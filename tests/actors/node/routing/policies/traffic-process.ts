@@ -1,4 +1,5 @@
-// Takes connections at all doors of all pods, or makes some: the program in the networks of pod-networks.ts.
+// The program that runs in the namespaces of pod-networks.ts: it accepts connections on all ports of all pods, or makes
+// connections.
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

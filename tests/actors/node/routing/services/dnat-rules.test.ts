@@ -1,4 +1,4 @@
-// What the kernel is told of one place of a Service, and what stays when its owners come and go.
+// The DNAT rules for one frontend of a Service, and what remains as its owners come and go.
 
 import assert from 'node:assert/strict';
 import type { Endpoint, Route } from '../../../../../actors/node/routing/route-table.ts';

@@ -1,4 +1,4 @@
-// What the kernel is told of Services over several lives of who tells it, and which flows are ended.
+// The kernel's Service rules across restarts of their writer, and which conntrack entries are deleted.
 
 import assert from 'node:assert/strict';
 import type { PacketChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';

@@ -1,4 +1,4 @@
-// Which ports of this machine lead to its pods.
+// Which ports of this machine are routed to its pods.
 
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';

@@ -1,4 +1,4 @@
-// Services and slices that are left to other programs, and what a load balancer hears of pods that end.
+// Services and EndpointSlices that are left to other proxies, and what a load balancer learns about terminating pods.
 
 import assert from 'node:assert/strict';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';

@@ -1,4 +1,4 @@
-// Sends the first packet of an SCTP connection, also where the kernel has no sockets for it: it still leads its packets.
+// Sends the first packet of an SCTP association, even if the kernel has no SCTP sockets: it still routes the packets.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// A client, a machine and its pods as network namespaces, in which the machine's rules lead to the pods.
+// A client, a machine and its pods as network namespaces, in which the machine's rules route to the pods.
 //
 //   client 192.0.2.2, 192.0.2.3, 2001:db8::2 --- machine --- pods 10.244.0.2 to .4, fd00:244::2 to ::4
 //
@@ -21,7 +21,7 @@ export interface Question {
 }
 
 export interface ServiceNetworks {
-  /** Words that run a program there. */
+  /** The command prefix that runs a program there. */
   readonly inside: Readonly<Record<'client' | 'machine' | 'pods', readonly string[]>>;
   /** The address of the pod that answered each, and whom it has heard of over UDP until then. */
   readonly ask: (

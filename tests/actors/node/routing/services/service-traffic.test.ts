@@ -1,4 +1,4 @@
-// Real connections through the kernel's rules for Services, by both ways in which it can choose among pods.
+// Real connections through the kernel's Service rules, with both of its methods for choosing a pod.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -1,4 +1,4 @@
-// Addresses and ranges as people write them: the kernel refuses all rules when it does not take one of them.
+// Addresses and ranges as users write them. If the kernel rejects one of them, it rejects all rules.
 
 import assert from 'node:assert/strict';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';

@@ -1,4 +1,4 @@
-// What a node tells the zone of its storage drivers.
+// What a node publishes about its CSI drivers.
 
 import assert from 'node:assert/strict';
 import { createCsiNode } from '../../../../../actors/node/storage/csi/csi-node.ts';

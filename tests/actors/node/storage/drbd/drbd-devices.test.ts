@@ -1,4 +1,5 @@
-// Copies of a volume on two kernels: they connect, grow while they are used, are copied at one moment, and go without a trace.
+// Volume replicas on two kernels: they connect, grow while in use, are copied at one point in time, and are removed
+// without a trace.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -47,8 +48,8 @@ type Answer<T> =
   | { readonly ok: false; readonly error: Error };
 
 /**
- * Bears refusals for a while. On a busy machine a step may not be done in time, and kernels that stand still lose each other
- * for moments. Then it is asked for again, as the keeper of copies does.
+ * Tolerates errors for a while. On a busy machine a step may time out, and stalled kernels briefly disconnect. The step
+ * is then retried, as the replicas actor does.
  */
 function createPatience(): (why: string) => void {
   let sinceMs: number | undefined;

@@ -1,4 +1,4 @@
-// Programs beside the kernel's devices: those that hang, and the one that the kernel asks.
+// The helper programs of DRBD devices: those that hang, and the one that the kernel calls.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

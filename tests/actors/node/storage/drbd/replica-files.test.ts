@@ -1,4 +1,4 @@
-// Files of copies on a disk that has no room for them.
+// The files of volume replicas on a full disk.
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';

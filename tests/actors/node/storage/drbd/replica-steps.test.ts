@@ -1,4 +1,4 @@
-// Copies of a volume while machines die, lines are cut and the log is out of reach, in any order.
+// Volume replicas while machines die, links are cut and the Raft log is unreachable, in any order.
 
 import assert from 'node:assert/strict';
 import { createSeededRandom, pick } from '../../../../../runtime/index.ts';

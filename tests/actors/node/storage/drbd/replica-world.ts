@@ -1,4 +1,4 @@
-// Two machines with copies of one volume, and the zone's log, while anything may fail at any time.
+// Two machines with replicas of one volume, and the zone's Raft log, where anything may fail at any time.
 
 import type { CopyNeeds, CopyStep } from '../../../../../actors/node/storage/drbd/replica-steps.ts';
 import { nextStep } from '../../../../../actors/node/storage/drbd/replica-steps.ts';

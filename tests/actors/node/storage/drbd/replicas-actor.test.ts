@@ -1,4 +1,4 @@
-// The keeper of a machine's copies, beside peers of a later release, and on a full disk.
+// The actor for a machine's volume replicas, next to peers of a later release, and on a full disk.
 
 import assert from 'node:assert/strict';
 import { copiesActor } from '../../../../../actors/node/storage/drbd/replicas-actor.ts';

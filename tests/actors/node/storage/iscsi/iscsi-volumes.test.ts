@@ -1,4 +1,4 @@
-// Disks of iSCSI targets: who may have one, in which order it comes and goes, and what is refused before anything is done.
+// iSCSI volumes: who may use one, the order of attaching and detaching, and what is rejected up front.
 
 import assert from 'node:assert/strict';
 import type {

@@ -1,4 +1,4 @@
-// The charter of several zones: founded by the first change, taken over by who joins, changed from any zone.
+// The charter of several zones: created by the first change, adopted by zones that join, and changeable from any zone.
 
 import assert from 'node:assert/strict';
 import { charterOf, ownZone } from '../../../../../actors/objects/federation/charter.ts';

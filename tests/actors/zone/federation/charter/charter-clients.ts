@@ -1,4 +1,4 @@
-// Zones in memory, each with a log and one peer, whose desks agree on charters over ties that can be cut.
+// In-memory zones, each with a log and one peer, whose charter clients agree on charters over links that can be cut.
 
 import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import type { CharterDesk } from '../../../../../actors/objects/federation/charter.ts';

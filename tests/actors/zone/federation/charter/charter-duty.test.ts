@@ -1,4 +1,4 @@
-// What zones do by themselves: give votes, notice that a zone is lost, and take over its homes.
+// What zones do automatically: assign votes, detect a lost zone, and take over its namespaces as their home zone.
 
 import assert from 'node:assert/strict';
 import { charterKey } from '../../../../../actors/objects/federation/charter.ts';

@@ -1,4 +1,4 @@
-// Zones that are gone for good: taken out by the votes of the others, or given up by the last one that is left.
+// Permanently lost zones: removed by the votes of the others, or declared lost by the last remaining zone.
 
 import assert from 'node:assert/strict';
 import type { Charter } from '../../../../../actors/objects/federation/charter.ts';

@@ -1,4 +1,4 @@
-// Whole zones in virtual time, tied in memory: each has one peer with a desk and the charter's duty.
+// Whole zones in virtual time, federated in memory. Each has one peer with a charter client and the charter duty.
 
 import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
 import type { Charter, CharterDesk } from '../../../../../actors/objects/federation/charter.ts';

@@ -1,4 +1,5 @@
-// The duties that decide shares, note silent zones and count who serves, in a home with one other zone.
+// The duties that distribute replicas, record unreachable zones and count serving pods, in a home zone with one other
+// zone.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { answerOffers } from '../../../../../actors/zone/federation/distribution/offer-cache.ts';

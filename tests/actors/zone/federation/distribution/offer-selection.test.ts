@@ -1,4 +1,4 @@
-// Where copies go by price, order and room, and what happens when room or money ends.
+// Where replicas go by price, order and capacity, and what happens when capacity or budget runs out.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
@@ -35,7 +35,7 @@ const wish = (
   },
 });
 
-/** An office with room for 13, a large cloud that is cheap and one that is dear. */
+/** An office with capacity for 13, a large cheap cloud, and an expensive one. */
 const office = offer([[13, 0]]);
 const paris = offer([[24, 0.009]]);
 const aws = offer([[24, 0.031]]);

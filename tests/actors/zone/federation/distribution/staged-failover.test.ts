@@ -1,7 +1,7 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { nextWave } from '../../../../../actors/zone/federation/distribution/staged-failover.ts';
 
-/** Workloads of so many copies each, none of them ready. */
+/** Workloads with these numbers of replicas, none of them ready. */
 const workloads = (...copies: readonly number[]) =>
   copies.map((count, at) => ({ order: `${at}`, copies: count, ready: 0 }));
 

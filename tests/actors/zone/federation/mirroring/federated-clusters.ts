@@ -1,4 +1,4 @@
-// Zones with stores of their own, tied in memory, whose virtual times go on side by side.
+// Zones with their own stores, federated in memory, whose virtual clocks advance together.
 
 import { createCharterDesk } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { followingDuty } from '../../../../../actors/zone/federation/mirroring/mirroring-actor.ts';
@@ -44,7 +44,7 @@ export interface TiedClusters {
   readonly until: (what: string, holds: () => boolean, limitMs?: number) => Promise<void>;
 }
 
-/** No zone takes late edits here. */
+/** No zone accepts unreplicated writes here. */
 export const noLateWrites: WriteLate = () =>
   Promise.resolve(failed(new SkeinError('unavailable', 'not in this test')));
 

@@ -1,4 +1,4 @@
-// Whatever happens to links, logs, the duty and the home in between: at last every zone has what the home has.
+// Whatever happens to links, logs, the duty and the home zone, every zone eventually mirrors the home zone's objects.
 
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';

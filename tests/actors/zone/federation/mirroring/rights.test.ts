@@ -1,4 +1,4 @@
-// What the leader lets through in a zone that follows another: copies are written by the duty, and by nobody else.
+// The write guard in a zone that mirrors another: only the mirroring duty may write mirrored objects.
 
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject, ObjectTypes } from '../../../../../actors/kinds/kinds.ts';

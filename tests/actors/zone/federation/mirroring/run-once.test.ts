@@ -1,4 +1,4 @@
-// What runs once runs in one zone only, whoever writes the namespace.
+// Workloads that run once run in only one zone, whichever zone is the namespace's home zone.
 
 import assert from 'node:assert/strict';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';

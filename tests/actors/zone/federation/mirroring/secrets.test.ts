@@ -1,4 +1,4 @@
-// A Secret passes between zones open, inside the tie, and each zone seals it with keys of its own.
+// A Secret passes between zones unsealed, inside the federation link, and each zone seals it with its own keys.
 
 import assert from 'node:assert/strict';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';

@@ -1,4 +1,4 @@
-// A Placement has its namespace shared, and without one the namespace comes home.
+// A Placement spreads its namespace, and without one the namespace returns to its home zone.
 
 import assert from 'node:assert/strict';
 import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';

@@ -1,4 +1,4 @@
-// What the home of a namespace writes is the same in every zone that has the namespace.
+// The home zone's writes to a namespace are mirrored in every zone that has the namespace.
 
 import assert from 'node:assert/strict';
 import { ADOPT, PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';

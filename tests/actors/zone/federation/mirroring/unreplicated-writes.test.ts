@@ -1,4 +1,4 @@
-// What a lost home wrote last is kept when it returns, and shown to people.
+// The last writes of a lost home zone are kept when it returns, and shown to users.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import type { ConfigMap } from 'kubernetes-types/core/v1.d.ts';

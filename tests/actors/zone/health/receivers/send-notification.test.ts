@@ -1,4 +1,4 @@
-// What arrives at receivers of each type, and what is not sent to whom.
+// What receivers of each type get, and what is withheld from which.
 
 import assert from 'node:assert/strict';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';

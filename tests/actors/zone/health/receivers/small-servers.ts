@@ -1,4 +1,4 @@
-// Servers of loopback that stand for receivers, and write down what they are told.
+// Loopback servers that stand in for alert receivers, and record what they receive.
 
 import { createServer as createHttpServer } from 'node:http';
 import type { IncomingHttpHeaders, RequestListener, Server } from 'node:http';

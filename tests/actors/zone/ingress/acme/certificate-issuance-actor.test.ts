@@ -1,4 +1,5 @@
-// Certificates for Ingresses: asked for once, answered for by everybody, and asked for again after a failure.
+// Certificates for Ingresses: requested once, with challenges that every peer answers, and requested again after a
+// failure.
 
 import assert from 'node:assert/strict';
 import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts';

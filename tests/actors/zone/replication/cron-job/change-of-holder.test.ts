@@ -1,4 +1,4 @@
-// One Job for each moment, while whoever decides about CronJobs is cut off after each of its writes.
+// One Job per scheduled time, although the holder of the CronJob duty is cut off after each of its writes.
 
 import assert from 'node:assert/strict';
 import type { CronJob } from 'kubernetes-types/batch/v1.d.ts';

@@ -1,4 +1,4 @@
-// CronJobs: one Job for each moment, by the rules of Kubernetes for those that were missed or that overlap.
+// CronJobs: one Job per scheduled time, with Kubernetes' rules for missed and overlapping runs.
 
 import assert from 'node:assert/strict';
 import type { CronJob, CronJobSpec, Job } from 'kubernetes-types/batch/v1.d.ts';

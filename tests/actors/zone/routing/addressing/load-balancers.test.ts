@@ -1,4 +1,4 @@
-// Services of type LoadBalancer: the addresses of machines, or of a pool, and none where somebody else gives them.
+// LoadBalancer Services get the machines' addresses or a pool address, and none if another controller assigns them.
 
 import assert from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';

@@ -1,4 +1,4 @@
-// Each node has a range for its pods that no other has, whoever gives it, and however often machines come and go.
+// Each node has a unique pod range, whichever peer assigns it and however often machines come and go.
 
 import assert from 'node:assert/strict';
 import { heldRanges } from '../../../../../actors/objects/routing/node-ranges.ts';

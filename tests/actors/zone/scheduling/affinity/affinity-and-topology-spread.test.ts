@@ -1,4 +1,4 @@
-// What pods say about each other: which nodes their terms leave, which they prefer, and how placements change that.
+// Pod affinity and topology spread: which nodes remain, which are preferred, and how placements change that.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';

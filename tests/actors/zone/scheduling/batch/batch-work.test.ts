@@ -1,4 +1,5 @@
-// Jobs in a full cluster, with every controller at work: who runs first, who gives way, and that all get their turn.
+// Jobs in a full cluster with all controllers running: which run first, which are preempted, and that all get their
+// turn.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

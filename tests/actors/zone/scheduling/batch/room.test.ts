@@ -1,4 +1,5 @@
-// Which room Jobs get in a full cluster: who ends for whom, and what is kept for those that wait long.
+// Capacity for Jobs in a full cluster: which pods are preempted for which, and what is reserved for Jobs that wait
+// long.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';

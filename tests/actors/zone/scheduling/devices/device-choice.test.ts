@@ -1,4 +1,4 @@
-// A device goes to one pod only, whoever decides at the same time, and a waiting pod knows which claim is to blame.
+// A device goes to only one pod, even with concurrent schedulers, and a pending pod names the claim that blocks it.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
