@@ -63,7 +63,7 @@ function kill(pid: number): void {
   }
 }
 
-/** Removes a pod's cgroup, and the parents that held only that pod. */
+/** Removes a pod's cgroup, and its parent if that held only this pod. */
 function removeGroup(group: string): void {
   for (const path of [group, dirname(group)]) {
     try {

@@ -185,7 +185,7 @@ describe('Services in the kernel', function () {
       ['peer-1', /^near-/],
       ['peer-2', /^far-/],
     ] as const) {
-      // With random choice, all responses would come from there only once in a hundred times.
+      // By chance alone, all responses would come from there only once in a hundred times.
       const ask = async (): Promise<readonly string[]> => {
         const answers: string[] = [];
         while (answers.length < 12 && answers.every((one) => own.test(one))) {

@@ -5,7 +5,7 @@
 //          peer-1 --- peer-2 --- peer-3        each line a veth pair
 //             \_____________________/
 //
-// A wire is cut one way at a time: what is sent into it vanishes, as on a real network, and nobody is told.
+// A link is cut one direction at a time. Its packets are dropped silently, as on a real network.
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

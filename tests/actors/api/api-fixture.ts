@@ -143,7 +143,7 @@ const TEST_USERS = new Map(
   ].map((user) => [user.name, user]),
 );
 
-/** The header that proves to be one of the test's users. */
+/** The header that authenticates as one of the test's users. */
 export const as = (name: string): Record<string, string> => ({ authorization: `Bearer ${name}` });
 
 export interface Fixture {
@@ -312,7 +312,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
   return fixture;
 }
 
-/** Lets everything that is ready to run do so. */
+/** Lets all pending work run. */
 export { settle };
 
 export const pod = (name: string, more: JsonObject = {}): JsonObject => ({

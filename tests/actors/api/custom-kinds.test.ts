@@ -169,7 +169,7 @@ describe('a kind that a user brings', () => {
       labelled.map((one) => at(one, 'metadata', 'labels', 'of')),
       names.map(() => 'birds'),
     );
-    // Somebody's status is no reason to keep a definition.
+    // A status condition from another writer is no reason to keep a definition.
     await patch(`${names[0]}`, '/status/conditions', [{ message: 'mine' }]);
     const gone = await json('DELETE', `${DEFINITIONS}?labelSelector=of=birds`);
     const marked = (gone['items'] as JsonObject[]).filter(

@@ -62,7 +62,7 @@ const SCALARS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   'schema-or-boolean': fc.boolean(),
 };
 
-/** Of another type than is wanted; or nothing, which is a value too. */
+/** A value of the wrong type, or an empty one. */
 const wrong = fc.constantFrom<unknown>(null, {}, [], '', 0, true, [null], [[]], { a: null }, 'x');
 
 /** Levels of definitions below the one that is asked for; deeper ones are empty. */

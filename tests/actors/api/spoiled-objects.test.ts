@@ -12,7 +12,7 @@ import { createFixture } from './api-fixture.ts';
 import { collectionPath, goodObject } from './good-objects.ts';
 import { definitionArbitrary, spoiled } from './schema-arbitraries.ts';
 
-/** For each place of the API. More, by hand: SKEIN_SEEDS=1000 */
+/** Runs per API endpoint. For more, set SKEIN_SEEDS=1000. */
 const RUNS = Number(process.env['SKEIN_SEEDS'] ?? 12);
 
 const TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };

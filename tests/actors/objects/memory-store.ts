@@ -24,7 +24,7 @@ export interface MemoryStore extends Store {
   readonly apply: (transaction: Transaction) => TransactionResult;
   /** Forgets revisions below `revision`: older reads and watches are `compacted`. */
   readonly compact: (revision: number) => void;
-  /** Tells every watch how far it is, as a replica does once a second where nothing else was told. */
+  /** Sends a progress notification to every watch, as a replica does once a second to idle watches. */
   readonly tellProgress: () => void;
   /** Like a replica that got a snapshot: applies these unseen by watchers, then ends them as compacted. */
   readonly jump: (transactions: readonly Transaction[]) => void;

@@ -16,7 +16,7 @@ export const PHONE = { width: 390, height: 844 } as const;
 
 export interface OpenedPage {
   readonly page: Page;
-  /** What the page wrote to the console as errors, among them everything that its policy refused. */
+  /** The page's console errors, including everything that its content security policy blocked. */
   readonly troubles: readonly string[];
 }
 

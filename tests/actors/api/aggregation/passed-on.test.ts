@@ -216,7 +216,7 @@ describe('an API server of a user', () => {
     const whole = await json('GET', '/apis', undefined, { accept });
     const items = whole['items'] as { metadata: JsonObject; versions: JsonObject[] }[];
     const birds = items.find(({ metadata }) => metadata['name'] === 'birds.example.com');
-    // Nobody has asked it here, so that nobody knows what it offers.
+    // The server has not been queried here, so its resources are unknown.
     assert.deepEqual(birds?.versions, [{ version: 'v1', resources: [], freshness: 'Stale' }]);
     const listed = (await json('GET', SERVICES))['items'] as { metadata: { name: string } }[];
     const services = listed.map(({ metadata }) => metadata.name);

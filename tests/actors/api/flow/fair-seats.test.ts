@@ -13,7 +13,7 @@ describe('seats that flows take turns for', () => {
     for (const item of ['a5', 'a6', 'a7']) assert.equal(seats.ask('a', 1, item), 'waiting');
     assert.equal(seats.ask('b', 1, 'b1'), 'waiting');
     assert.equal(seats.ask('c', 1, 'c1'), 'waiting');
-    // Whoever holds none goes first, though others came before.
+    // A flow that holds no seat goes first, even if others arrived earlier.
     assert.deepEqual(seats.release('a', 1), ['b1']);
     assert.deepEqual(seats.release('a', 1), ['c1']);
     assert.deepEqual(seats.release('b', 1), ['a5']);

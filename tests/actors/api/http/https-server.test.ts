@@ -190,7 +190,7 @@ describe('the API over TLS', () => {
     await lines.next();
     assert.equal(https.fixture.gateway.counters().watches, 1);
     response.destroy();
-    // The server has heard of it when it answers on a connection that was made later.
+    // The server has noticed by the time it answers on a later connection.
     while (https.fixture.gateway.counters().watches > 0) await https.call({ path: '/healthz' });
   });
 

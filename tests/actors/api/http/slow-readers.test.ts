@@ -39,7 +39,7 @@ describe('slow readers of a long list', () => {
     slow[0]!.destroy();
     await once(slow[0]!, 'close');
     let whole = await list();
-    // The server hears of the one that has gone a little later.
+    // The server notices the closed client with a short delay.
     while (whole.statusCode === 429) whole = await list();
     const { items } = (await json(whole)) as { items: { data: { text: string } }[] };
     assert.equal(items.length, LARGE.count);

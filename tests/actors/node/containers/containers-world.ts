@@ -35,7 +35,7 @@ export interface World {
   readonly host: SimulatedContainerHost;
   /** What probes see: undefined is a success. */
   problem: (path: string) => string | undefined;
-  /** What the containers actor tells of its pods. */
+  /** Receives the containers actor's reports of whether a pod is serving. */
   tellServing: (uid: string, isServing: boolean) => void;
   /** What the peer's own directory of static pods holds when it boots, and from then on; undefined: it has none. */
   manifests: readonly StaticFile[] | undefined;

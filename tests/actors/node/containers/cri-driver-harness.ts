@@ -12,13 +12,13 @@ import type { Machine } from '../../../containerd/machine.ts';
 import { killSandbox } from '../../../containerd/sandbox-loss.ts';
 import { saysReady, valueOf } from './driver-compliance.ts';
 import type { DriverHarness } from './driver-compliance.ts';
-// What guards pods is a program that was bundled: it must be as new as the driver.
+// The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 
 /** The engine sends no change notifications here, so this polls. If the change never comes, the test times out. */
 const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
-/** The first process of a container has to ask for signals, or the kernel keeps them from it. */
+/** A container's first process must install signal handlers, or the kernel does not deliver signals to it. */
 const script = (text: string): readonly string[] => ['sh', '-c', text];
 
 export interface CriHarness extends DriverHarness {

@@ -149,7 +149,7 @@ describe('the cri driver with an engine in trouble', function () {
         resize((blocks - bfree) * bsize);
         return true;
       } catch {
-        // Refused: the engine has written since that look.
+        // Refused, because the engine has written since that check.
         return false;
       }
     });
@@ -236,7 +236,7 @@ interface Front {
   readonly close: () => void;
 }
 
-/** Stands before the registry of an image: `answer` says what becomes of each request, or passes it on. */
+/** A proxy in front of an image's registry. `answer` handles each request or passes it on. */
 async function startFront(
   image: string,
   answer: (asked: IncomingMessage, reply: ServerResponse, pass: Pass) => void,

@@ -30,7 +30,7 @@ export interface DriverHarness {
   readonly driver: () => ContainerDriver;
   /** Whether a program that is to be stopped has begun to take signals in its own way; see `saysReady`. */
   readonly isReady: (status: ContainerStatus) => boolean;
-  /** The peer dies without a word and starts again on the same machine: a new driver, opened. */
+  /** The peer crashes and restarts on the same machine, with a newly opened driver. */
   readonly crashPeer: () => Promise<void>;
   /** Ends a pod's sandbox behind the driver's back, and nothing else of the pod; absent where sandboxes cannot be lost. */
   readonly loseSandbox?: (uid: string) => Promise<void>;
@@ -331,7 +331,7 @@ export function describeDriver(
     it('kills a pod at its deadline although its peer is dead, and not one whose deadline was lifted', async () => {
       const doomed = await start(harness.programs.runsUntilStopped);
       valueOf(await driver.setDeadline(doomed.pod.uid, 60_000));
-      /** On a machine that stands still it may pass before it is lifted: then the next pod has a longer one. */
+      /** On a stalled machine the deadline may pass before it is lifted. The next pod then gets a longer one. */
       const spare = async (deadlineMs: number): Promise<{ id: string; deadlineMs: number }> => {
         const { pod, id } = await start(harness.programs.runsUntilStopped);
         const passesAtMs = performance.now() + deadlineMs;

@@ -369,7 +369,7 @@ describe('a container engine', () => {
 
   it('tells each of its users of an exit, also where others hear its events first', async () => {
     await begin({
-      // Whoever only looks now and then sees nothing.
+      // Polling alone shows nothing.
       ListContainers: () => ({
         containers: [...engine.containers.values()].map(({ id, labels }) => {
           return { id, labels, state: 'CONTAINER_RUNNING' };

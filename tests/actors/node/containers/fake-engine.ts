@@ -27,7 +27,7 @@ type CallName = keyof CriCalls;
 type Answers = {
   [Name in CallName]?: (
     request: CriCalls[Name]['request'],
-    /** By when the asker gives up. */
+    /** The caller's deadline. */
     deadline: Date | number,
   ) => Given<CriCalls[Name]['response']>;
 };
@@ -36,7 +36,7 @@ export interface FakeEngine {
   readonly socket: string;
   /** Where drivers may write. */
   readonly directory: string;
-  /** What it was asked to do or tell, in order, without what it answers all the time. */
+  /** The requests that the engine received, in order, without the routine ones. */
   readonly asked: <Name extends CallName>(name: Name) => readonly CriCalls[Name]['request'][];
   readonly sandboxes: ReadonlyMap<string, Given<PodSandboxStatus>>;
   readonly containers: Map<string, Given<ContainerStatus>>;

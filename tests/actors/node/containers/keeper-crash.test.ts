@@ -117,7 +117,7 @@ describe('a keeper that is killed', function () {
     it('is replaced by its fuse, and the pod goes on', async () => {
       await startWriter('exec sleep 1000', NEVER_MS);
       const before = processes();
-      // Whoever kills the fuse first gains nothing: its keeper lights another.
+      // Killing the fuse first does not help, because the keeper starts another.
       await end(fuse());
       await until(() => isAlive(fuse()));
       const burning = fuse();

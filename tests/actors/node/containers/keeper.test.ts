@@ -88,7 +88,7 @@ describe('a keeper', function () {
       valueOf(await driver.startContainer(id));
       await harness.until(async () => (await logOf(uid)) === 'once\n');
       assert.equal((await statusOf(uid))?.state, 'running');
-      // Its shell speaks before it starts the other one.
+      // Its shell prints before it starts the other process.
       await harness.until(async () => markedProcesses(`${uid}/`).length === 2);
       assert.equal(await logOf(uid), 'once\n');
     });

@@ -45,7 +45,7 @@ describe('probes by http', () => {
     };
     assert.equal(await ask('/200'), undefined);
     assert.equal(await ask('/404'), 'HTTP probe failed with statuscode: 404');
-    // A hook wants to be heard, whatever is answered.
+    // A hook only needs a response, whatever its status.
     assert.equal(await ask('/404', { isHook: true }), undefined);
     const [headers] = seen;
     assert.deepEqual([headers!.host, headers!['x-two']], ['shop.example', 'a, b']);

@@ -200,7 +200,7 @@ function live(
       const isUnsure = run.type === 'starting' && attempt === last - 1;
       assert.ok(attempt === last || isUnsure, `${name} keeps its count`);
     }
-    // What was asked for and not answered is asked again; so is the end, and with it the hook before it.
+    // Unanswered actions are requested again. That includes the stop, and with it the preStop hook.
     for (const action of open.splice(0)) {
       if (action.type === 'start') counts.delete(`${action.name}_${action.attempt}`);
     }

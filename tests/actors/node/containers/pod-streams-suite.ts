@@ -100,7 +100,7 @@ function isRunning(command: readonly string[]): boolean {
   });
 }
 
-/** Of an engine nobody can ask to end a command: it goes when it reads or writes what is closed. */
+/** An engine has no call to end a command. The command exits when it reads or writes a closed stream. */
 export function describePodStreams(
   via: 'on this peer' | 'through another peer',
   pods: 'processes' | 'containers',
@@ -451,7 +451,7 @@ export function describePodStreams(
         const connection = await streams.connect(target, port);
         if (!connection.ok) return connection.error.code;
         connection.value.end('hello');
-        // An engine tells on the connection that nobody listened.
+        // An engine reports on the connection itself that nothing was listening.
         return text(connection.value).catch(() => 'unavailable');
       };
       await harness.until(async () => (await said(8080)) !== 'unavailable');

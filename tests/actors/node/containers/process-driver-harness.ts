@@ -11,7 +11,7 @@ import { createRingLogger, createSystemClock } from '../../../../runtime/index.t
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { saysReady, valueOf } from './driver-compliance.ts';
 import type { DriverHarness } from './driver-compliance.ts';
-// What guards pods is a program that was bundled: it must be as new as the driver.
+// The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 
 export interface ProcessHarness extends DriverHarness {
@@ -70,7 +70,7 @@ export async function makeProcessHarness(
       driver = await make();
     },
     until: async (holds) => {
-      // Events come from other processes: every one of them is a reason to look again, as is the next turn.
+      // Events come from other processes, so the condition is checked again after each of them and on each turn.
       while (!(await holds())) await nextLook();
     },
     settle: (call) => call,

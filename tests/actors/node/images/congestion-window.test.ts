@@ -3,7 +3,7 @@ import { createYieldingWindow } from '../../../../actors/node/images/congestion-
 
 const PIECE_MS = 10;
 
-/** A line that takes a piece each 10 ms, and 5 ms to the other side; answers what waits in its queue in the end. */
+/** A link that carries one chunk every 10 ms, with 5 ms of latency. Returns its final queue. */
 function queueAfter(seconds: number): number {
   const window = createYieldingWindow();
   const sent: number[] = [];

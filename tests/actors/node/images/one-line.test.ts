@@ -85,7 +85,7 @@ describe('an image for ten machines', () => {
     rmSync(directory, { recursive: true });
   });
 
-  /** As an engine does: the manifest first, then all that it names at once. */
+  /** Pulls as an engine does: the manifest first, then all of its blobs at once. */
   const pull = async (desk: PullDesk): Promise<void> => {
     const place = { registry: 'registry.test', repository: 'app', mirrors: [url] };
     const wish = { digest: digestOf(manifest), place, isRegistryAway: false };

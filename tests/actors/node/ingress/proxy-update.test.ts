@@ -6,7 +6,7 @@ import { siteOf } from '../../../../actors/node/ingress/proxy-site.ts';
 import type { ProxySite } from '../../../../actors/node/ingress/proxy-site.ts';
 import { updateOf } from '../../../../actors/node/ingress/proxy-update.ts';
 
-/** Each path of x.org leads to a Service, which has one pod. */
+/** Each path of x.org routes to a Service, which has one pod. */
 function siteWith(paths: Readonly<Record<string, string>>): ProxySite {
   const routes = Object.entries(paths).map(([path, service]): HttpRoute => ({
     owner: { kind: 'Ingress', namespace: 'default', name: 'one' },

@@ -5,7 +5,7 @@ import { createPrivateKey, webcrypto } from 'node:crypto';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import type { Issued, TestAuthority } from '../../api/certificates.ts';
 
-/** Node takes a key of so few bits, and the proxy does not. */
+/** Node accepts such a short key, and the proxy does not. */
 export async function weakCertificate(authority: TestAuthority): Promise<Issued> {
   const algorithm = {
     name: 'RSASSA-PKCS1-v1_5',

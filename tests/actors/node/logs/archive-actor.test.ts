@@ -12,7 +12,7 @@ import {
 } from '../../../../runtime/index.ts';
 
 const MINUTE_MS = 60_000;
-/** Enough to be packed at once. */
+/** Enough to be compressed at once. */
 const MUCH_BYTES = 20 * 1024 ** 2;
 const FULL = 'no space left on device';
 

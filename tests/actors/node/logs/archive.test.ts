@@ -129,7 +129,7 @@ describe('the archive of logs', () => {
       const { lines, end } = search({ limit: 1_000, ...(untilMs && { untilMs }) }, live);
       for (const { text } of lines) found.add(text);
       if (!end.isCut) break;
-      // As those who merge do: of the oldest moment, the next page has all lines.
+      // As the merging callers do: the next page has all lines of the oldest timestamp.
       untilMs = lines.find(({ atMs }) => atMs !== lines[0]!.atMs)!.atMs;
     }
     assert.deepEqual(
@@ -145,13 +145,13 @@ describe('the archive of logs', () => {
     const kept = join(directory, 'kept');
     copyFileSync(join(places.inbox, name!), kept);
     pack();
-    // The packed file was complete, and the other not yet deleted.
+    // The compressed file was complete, and the original not yet deleted.
     copyFileSync(kept, join(places.inbox, name!));
     assert.deepEqual(texts(), ['one', 'two']);
     pack();
     assert.deepEqual(readdirSync(places.inbox), []);
     assert.deepEqual(texts(), ['one', 'two']);
-    // The packed file was not complete.
+    // The compressed file was not complete.
     rmSync(places.packed, { recursive: true });
     mkdirSync(places.packed);
     writeFileSync(join(places.packed, `.${name}.part`), 'half');

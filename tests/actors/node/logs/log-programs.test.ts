@@ -202,14 +202,14 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(await found(), ['a line']);
     const [first] = programs();
     process.kill(first!, 'SIGKILL');
-    // Its end may be noticed before the question, or by it.
+    // Its exit may be noticed before the query, or by the query.
     await found().catch(({ code }: { code: string }) => assert.equal(code, 'unavailable'));
     for await (const part of archive.search(QUESTION, [])) {
       assert.equal((part as FoundLine).text, 'a line');
       break;
     }
     assert.deepEqual(await found(), ['a line']);
-    // Questions that come together wait for each other.
+    // Concurrent queries wait for each other.
     const all = await Promise.all([found(), found(), found(), found()]);
     assert.deepEqual(all.flat(), ['a line', 'a line', 'a line', 'a line']);
     assert.ok(programs().length <= 2);

@@ -35,7 +35,7 @@ const lineOf = (text: string, atMs: number): FoundLine => ({
   text,
 });
 
-/** Peers a, b and c with a line each, named like their nodes in capital letters. `b` has a copy of the logs of others. */
+/** Peers a, b and c with one line each, named like their nodes in capitals. `b` holds replicas of the others' logs. */
 function peersWith(copied: Readonly<Record<string, string>>, dead: readonly string[]) {
   const peers = ['a', 'b', 'c'];
   const handlers = new Map<string, (from: string, header: unknown, stream: Duplex) => void>();

@@ -96,7 +96,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   }),
 );
 
-/** Every Service leads to a pod on each node, of which one is suspected: most changes after these matter. */
+/** Every Service routes to a pod on each node, and one node is suspect, so that most later changes have an effect. */
 const beginning: readonly Step[] = [
   ...services.flatMap((name) => [
     write('Service', name, {
@@ -121,7 +121,7 @@ const beginning: readonly Step[] = [
   { type: 'member', node: 'n2', isAlive: false, unready: [] },
 ];
 
-/** A peer's routing over a store in memory. `routes` are those that a connection at its fronts is led by. */
+/** A peer's routing over an in-memory store. `routes` are those that connections to its proxy listeners use. */
 function scene() {
   const simulation = createSimulation(1);
   const { clock, random, dispatcher } = simulation.peer('a');

@@ -98,7 +98,7 @@ it('closes a front only after the rules that lead elsewhere', async () => {
 it('refuses connections to a Service that no pod can answer for', async () => {
   const { put, events, settle } = scene(nowhereElse);
   await settle();
-  // Nobody listens at the Service's own port. The front on loopback is there for people.
+  // Nothing listens on the Service's own port. The listener on loopback is for users.
   assert.deepEqual(events, ['opened 127.70.0.1', 'told 10.96.0.9:80']);
   events.length = 0;
   put('EndpointSlice', slice);

@@ -12,7 +12,7 @@ const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) =>
 const silent: Absence = { state: 'silent', covered: 1 };
 const drained: Absence = { state: 'drained', covered: 1 };
 
-/** Shares over the first zones, whose stand-ins need not even add up. */
+/** Replica shares over the first zones, whose failover shares need not even add up. */
 const sharings = fc
   .record({
     zones: fc.integer({ min: 1, max: ZONES.length }),
@@ -38,7 +38,7 @@ const sharings = fc
 /** To which part of a broken network each zone belongs. */
 const partings = fc.array(fc.nat({ max: 2 }), { minLength: 5, maxLength: 5 });
 
-/** What a zone's log says while those of other parts are silent. */
+/** What a zone's log says while the zones in other partitions are unreachable. */
 const seenFrom = (self: string, parts: readonly number[], others: Absences = new Map()): Absences =>
   new Map([
     ...others,

@@ -23,7 +23,7 @@ interface Working {
   readonly createRevision: number;
 }
 
-/** A duty whose work only says that it lives. */
+/** A duty whose work only reports that it is running. */
 function witness(peer: string, working: Set<Working>): DutyDefinition {
   return {
     name: 'test',

@@ -95,7 +95,7 @@ export function createZone(
     );
   };
   let leader: string | undefined;
-  /** Of those duties that peers have seats for. */
+  /** The write guard for the duties that have candidates. */
   let judge: ProposalJudge | undefined;
   const seated = new Map<string, DutyDefinition>();
 
@@ -109,14 +109,14 @@ export function createZone(
       const mayAsk = !isCut && simulated.status() === 'running';
       return mayAsk ? ask() : failed(new SkeinError('unavailable', `${name} is cut off`));
     };
-    // Tests write in no name what clients would; the leader writes as itself.
+    // Tests write as clients would, but on nobody's behalf. The leader writes as itself.
     const isJudged = (behalf: string | undefined): boolean => behalf?.includes('duty') === true;
     const judged = judgedStore(memory, name, (proposal) => judge?.(proposal), isJudged);
     const store: Store = {
       ...memory,
       transact: async (transaction, options) =>
         reach(async () => {
-          // As the log does it: what is too large would be asked for ever.
+          // As the log does: a transaction that is too large would otherwise be retried forever.
           const refusal = refusalOf(transaction);
           if (refusal !== undefined) {
             failures.push(refusal.message);

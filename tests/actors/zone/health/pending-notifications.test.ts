@@ -34,7 +34,7 @@ const lost = alert('p3', {
   sinceMs: 100 * SECOND,
 });
 
-/** A receiver, alerts that come and go, and what it hears at each moment. */
+/** A receiver, alerts that come and go, and the notifications that it gets at each moment. */
 function ear(severity: Alert['severity'] = 'warning') {
   const firing = new Map<string, Alert>();
   const told = new Map<string, Told>();

@@ -81,7 +81,7 @@ export interface LongLivedOptions {
   readonly learners: readonly PeerId[];
   /** All peers start so long after their certificates were signed. */
   readonly offForMs?: number;
-  /** What each peer's list says of any other. */
+  /** The membership status that each peer's list gives for any other. */
   readonly standing: (store: Store, peer: PeerId, certifiedAtMs: number) => Standing;
 }
 
@@ -247,7 +247,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
   };
 }
 
-/** Signatures that were judged before need no second look: dials of months repeat them a million times. */
+/** Caches signature checks, because months of dials repeat them a million times. */
 function remembered(verify: typeof verifyEd25519): typeof verifyEd25519 {
   const known = new Map<string, boolean>();
   return (publicKey, bytes, signature) => {

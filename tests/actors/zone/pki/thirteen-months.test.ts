@@ -26,7 +26,7 @@ describe('thirteen months', () => {
   const usual = { voters: ['a', 'b', 'c'], learners: ['d'] };
 
   it('pass without a restart, all links alive at all times, by certificates alone', async () => {
-    // Nobody looks at the list: only a certificate that holds lets a peer in.
+    // The member list is not consulted: only a valid certificate admits a peer.
     const zone = await createLongLivedZone({ ...usual, standing: () => 'unknown' });
     const stops = zone.peers.map((peer) => peer.renew());
     assert.equal(await weeksPass(zone, thirteenMonthsMs + 60 * DAY_MS), undefined);

@@ -20,7 +20,7 @@ import { startKubelet } from './fake-kubelet.ts';
 export const AUTHORITY = 'authority in PEM';
 
 export interface Cluster extends Zone {
-  /** Any peer that lives: its view is what the test looks at. */
+  /** Any live peer. The test reads its view. */
   readonly eye: () => ZonePeer;
   readonly create: <K extends KindId>(kind: K, object: ObjectTypes[K]) => Promise<void>;
   /** Reads, changes and writes as a client would, until it is not overtaken. */

@@ -94,7 +94,7 @@ describe('important pods in a full cluster', () => {
       const waiting = cluster.pods().filter((pod) => isPodActive(pod) && !pod.spec?.nodeName);
       const running = cluster.pods().filter((pod) => isPodActive(pod) && pod.spec?.nodeName);
       const lowest = Math.min(...running.map(({ spec }) => spec!.priority!));
-      // Nobody waits for whom a single less important pod would have made room.
+      // No pod stays pending if preempting a single lower-priority pod would have freed enough capacity.
       const sizeOf = (pod: Pod): number =>
         parseInt(pod.spec!.containers[0]!.resources!.requests!['cpu']!, 10);
       for (const pod of waiting) {

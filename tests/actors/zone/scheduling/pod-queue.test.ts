@@ -83,7 +83,7 @@ describe('scheduling/pod-queue', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const queue = createPodQueue();
-        /** When each may be tried, or will be without any change; and how often it was in vain. */
+        /** When each pod may be tried, or will be without any change, and how often it has failed. */
         const all = new Map<
           string,
           { priority: number; notBeforeMs: number; dueMs: number; failures: number }

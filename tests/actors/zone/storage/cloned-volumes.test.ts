@@ -34,7 +34,10 @@ const write = async (
   await cluster.until('the log has it', () => isDone);
 };
 
-/** The claim `data` has a volume with data on the first two machines, of which only the second copies files at once. */
+/**
+ * The claim `data` has a volume with data on the first two machines. Only the second can copy files at one point in
+ * time.
+ */
 async function createCopied(seed: number, canClone = true): Promise<StorageCluster> {
   const cluster = await createStorageCluster(seed, NODES);
   for (const name of NODES) {

@@ -134,7 +134,7 @@ describe('volumes of storage drivers in a zone', () => {
     await cluster.create('PersistentVolumeClaim', claimOf('data'));
     await cluster.create('PersistentVolume', volumeFor('data'));
     const first = claimingPod('first', 'data');
-    // The first peer leads, and is where the test looks.
+    // The first peer leads, and the test reads its view.
     first.spec!.nodeSelector = { 'kubernetes.io/hostname': 'three' };
     await cluster.create('Pod', first);
     await cluster.until('it is attached', () => attachments(cluster).length === 1);

@@ -57,7 +57,7 @@ describe('storage under races', () => {
         }),
       });
       for (const peer of cluster.peers) {
-        // A lock of its own, and its own name for what it writes: both are in office at once.
+        // The rival has its own lock and writes under its own name, so both schedulers are active at once.
         const rival = { type: 'duty', duty: 'rival' } as const;
         const { view, write } = peer.objects;
         const objects: Objects = { view, write: (writes, also) => write(writes, also, rival) };

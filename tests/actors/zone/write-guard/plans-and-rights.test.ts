@@ -63,7 +63,7 @@ async function furnish(cluster: StorageCluster): Promise<void> {
   }
 }
 
-/** As the API writes it; nobody minds when a controller was faster. */
+/** Writes as the API does, and ignores conflicts with a faster controller. */
 async function write(
   { eye, run }: StorageCluster,
   { kind, object }: KindAndObject,

@@ -157,7 +157,7 @@ const bob = (verb: string, resource: string, more: Partial<Deed> = {}): Behalf =
   deed: { verb, group: '', resource, subresource: '', namespace: 'default', name: '', ...more },
 });
 
-/** One write of each sort that the product makes, by who makes it. */
+/** One valid write of each kind that Skein makes, by writer. */
 async function lawful({ transactionOf, found, fence, create, memory, objects }: World) {
   const [node, a, waiting] = [found('Node', 'n1'), found('Pod', 'a'), found('Pod', 'waiting')];
   const running = { ...a, status: { phase: 'Running' as const } };

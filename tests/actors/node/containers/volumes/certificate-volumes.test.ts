@@ -38,7 +38,7 @@ const OWN = {
   },
 } as VolumeProjection;
 
-/** Keys and files are made by the machine, so by no clock of ours: every turn is a reason to look again. */
+/** Keys and files are created in real time, so the condition is checked again on every turn. */
 async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise(setImmediate);
 }

@@ -104,7 +104,7 @@ describe('containers/volumes/volume-mounts', () => {
       const access = { group: 4_242, trustsRoot: false, isShared: false };
       const inner = join(path, 'inner');
       symlinkSync(inner, join(directory, 'link'));
-      // More than this process has threads for files: if one of them waited, nothing below would come to an end.
+      // More than this process has threads for file I/O: if these calls blocked them, nothing below would finish.
       const tried = await Promise.all([
         ...Array.from({ length: 6 }, (_, i) => disk.openClaim(`pod-${i}`, claim, access)),
         disk.subPath(path, 'inner', { podUid: 'pod-1', name: 'main-0' }),

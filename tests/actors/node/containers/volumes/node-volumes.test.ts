@@ -138,7 +138,7 @@ describe('containers/volumes/node-volumes', () => {
     valueOf(await volumes.prepare(pod));
     return valueOf(await volumes.mountsOf(pod, pod.spec!.containers[0]!, sandbox));
   };
-  /** Files are written by the machine's disk, so by no clock of ours: every turn is a reason to look again. */
+  /** Files are written in real time, so the condition is checked again on every turn. */
   const until = async (holds: () => boolean): Promise<void> => {
     while (!holds()) await new Promise(setImmediate);
   };

@@ -1,4 +1,4 @@
-// What files a volume holds, decided from the store alone.
+// The files of a volume, derived from the store alone.
 
 import assert from 'node:assert/strict';
 import type { PodSpec, Volume } from 'kubernetes-types/core/v1.d.ts';

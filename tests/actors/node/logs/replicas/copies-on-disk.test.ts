@@ -211,7 +211,7 @@ describe('copies of logs at another peer', () => {
     assert.deepEqual(first![0], ['one word']);
     assert.ok(first![1] > 0 && first![1] <= BATCH_BYTES && second![1] > first![1]);
     assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
-    // What is long enough can be packed, although its file still grows.
+    // A part that is long enough can be compressed although its file still grows.
     assert.equal(readdirSync(copyPlaces(away, SOURCE).inbox).length, 2);
     await copyAll(await open(holder()));
     assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
@@ -247,7 +247,7 @@ describe('copies of logs at another peer', () => {
     assert.ok(readdirSync(packed).length <= 1);
     packArchive({ type: 'pack', directory: away, budgetBytes: 0, living: [] });
     assert.deepEqual(readdirSync(packed), []);
-    // Its machine was not heard of for long.
+    // Its machine has been unreachable for a long time.
     utimesSync(about, 1, 1);
     packArchive({ type: 'pack', directory: away, budgetBytes, living: [] });
     assert.equal(existsSync(place), false);

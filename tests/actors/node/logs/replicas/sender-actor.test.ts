@@ -18,7 +18,7 @@ import type { ActorRef, Address } from '../../../../../runtime/index.ts';
 
 const SECOND_MS = 1_000;
 
-/** A peer whose only log is as long as `written`, and others that may keep copies of it. */
+/** A peer whose only log has the length `written`, and other peers that may hold replicas of it. */
 function world(others: readonly string[]) {
   const simulation = createSimulation(1);
   const { clock, random, dispatcher } = simulation.peer('a');

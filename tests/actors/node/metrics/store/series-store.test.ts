@@ -126,7 +126,7 @@ describe('the store of series', () => {
     let row = 0;
     const write = async (hours: number): Promise<void> => {
       for (const end = row + (hours * HOUR_MS) / PERIOD_MS; row < end; row++) {
-        // Numbers that do not pack well.
+        // Numbers that do not compress well.
         const text = Array.from({ length: 5 }, (_, at) => `noise{n="${at}"} ${Math.sin(row + at)}`);
         await run(
           add(store, START_MS + row * PERIOD_MS, { text: `${text.join('\n')}\nrow ${row}` }),

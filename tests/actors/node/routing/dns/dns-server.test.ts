@@ -116,7 +116,7 @@ describe('names of the cluster', () => {
     it(`${type} of ${name}: ${expected}`, async () => {
       const { said, authority } = await ask(name, type);
       assert.equal(said, expected);
-      // Whoever says that there is nothing says on whose authority.
+      // A negative response names its authority.
       const isEmpty = /^(NOERROR|NXDOMAIN)$/.test(expected);
       const zone = /[^.]+\.arpa$/.exec(name)?.[0] ?? 'cluster.local';
       assert.equal(authority, isEmpty ? `SOA ${zone}` : '');

@@ -122,7 +122,7 @@ describe('a pod whose peer is down', () => {
     const settled = await rules.settled();
     assert.ok(settled.ok, settled.ok ? '' : settled.error.message);
 
-    // One attempt: a question that is lost is a failure.
+    // One attempt, so a lost query is a failure.
     const ask = (...way: readonly string[]): Promise<string> =>
       inside(
         within,

@@ -92,14 +92,14 @@ function zone(
   };
   return {
     dead,
-    /** This zone was told how many pods serve in another. */
+    /** Informs this zone of how many pods serve in another. */
     hear: (from: string, key: string, ready: number): void => {
       const [namespace, name] = key.split('/') as [string, string];
       const counts = { generation: 1, replicas: ready, updated: ready, ready, available: ready };
       put(countsKey(from, { resource: 'services', namespace, name }), JSON.stringify(counts));
     },
     zonesFor: (key: string) => elsewhere.zones(routeTo(key)),
-    /** What a client hears that says `hello` to the front of a Service. */
+    /** What a client receives when it sends `hello` to a Service's proxy listener. */
     ask: async (key: string): Promise<string> => {
       const [client, front] = connectedPair();
       client.write('hello');
@@ -189,7 +189,7 @@ describe('a connection from another zone', () => {
   const refused = '\u0000';
   const passage = { to: 'service', namespace: 'shop', service: 'web', port: 'http' };
 
-  /** What a peer of `from` hears that asks paris for this. */
+  /** What a peer of `from` receives when it sends this request to paris. */
   const heard = async (from: string, header: unknown): Promise<string> => {
     const tied = createTiedZones(names);
     zone('paris', tied.of('paris'), {

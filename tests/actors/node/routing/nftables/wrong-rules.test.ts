@@ -11,7 +11,7 @@ import { createRingLogger, createSystemClock } from '../../../../../runtime/inde
 import type { RingLogger } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 
-/** Two elements of one Service's port: the place, and its endpoint. */
+/** The two elements for one Service port: its frontend, and its endpoint. */
 const service = (place: number, port: number | string): readonly PacketChange[] => {
   const [address, of] = [`10.96.1.${place}`, `default/web-${place}:80`];
   const key = `${address} . tcp . ${port}`;

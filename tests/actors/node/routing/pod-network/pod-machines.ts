@@ -30,7 +30,7 @@ export interface PodMachines {
   readonly talk: (from: number, to: string, bytes?: number) => Promise<string>;
   /** The same, but the connection goes on; `ended` resolves with the error's code. */
   readonly keepTalking: (from: number, to: string) => Promise<{ readonly ended: Promise<string> }>;
-  /** What the peers of the others say of this one's. */
+  /** Sets this machine's membership status as the other peers see it. */
   readonly say: (machine: number, status: MemberStatus) => void;
   /** New settings of the zone, which the machines hear of one after the other. */
   readonly set: (change: Partial<ZoneNetwork>) => void;
@@ -93,7 +93,7 @@ export async function startPodMachines(options: PodMachinesOptions): Promise<Pod
     const network = { ...FIRST_NETWORK, pods: meant(['10.244.0.0/16', 'fd00::/48']), trustsLan };
     const hosts = await Promise.all(
       networks.map(async ({ inside }, own) => {
-        // As some distributions have it. Packets of pods may come by another link than answers leave by.
+        // As on some distributions. Pod packets may arrive on a different link than the replies leave on.
         const strict = `for each in all eth0; do echo ${isPlain ? 0 : 1} > /proc/sys/net/ipv4/conf/$each/rp_filter; done`;
         await run(inside[0]!, [...inside.slice(1), 'sh', '-c', strict]);
         if (lanMtu !== undefined) {
@@ -192,7 +192,7 @@ async function joinPod(place: MachineNetwork, space: string, configuration: stri
   await adding;
 }
 
-/** Looks until it holds; a test that never sees it fails by its timeout. */
+/** Polls until the condition holds. If it never does, the test times out. */
 export async function untilSeen<T>(
   look: () => Promise<T>,
   holds: (seen: T) => boolean,

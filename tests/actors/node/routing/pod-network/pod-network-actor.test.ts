@@ -87,7 +87,7 @@ describe('pods on a machine', () => {
     assert.match((await trouble({ view: viewOf([]) })) ?? '', /no range for its pods yet/);
   });
 
-  /** The keeper of the network of machine `a`, which knows `b`. */
+  /** The pod network actor of machine `a`, which knows `b`. */
   function keeper(member: (peer: string) => Member | undefined) {
     const simulation = createSimulation('pods');
     const { clock, random, dispatcher } = simulation.peer('a');
@@ -205,7 +205,7 @@ describe('pods on a machine', () => {
           routes.push(...commands.filter((command) => command.startsWith('ip route replace 10.')));
           return Promise.resolve(ok(undefined));
         },
-        // What the machine has of the peer's last life.
+        // What the peer's previous run left on the machine.
         ask: (command) =>
           Promise.resolve(
             ok(

@@ -108,7 +108,7 @@ describe('the network of pods', () => {
 
   it('needs no frames on a trusted LAN that takes the addresses of pods', async () => {
     const two = await start({ count: 2, trustsLan: true, isPlain: true });
-    // Before, there is a route to one address, by which the way is tried.
+    // Before that, there is a route to one address, which is used to probe the path.
     const routes = await Promise.all(
       [0, 1].map((machine) => untilWay(two, machine, '/24 via 10.90.0.')),
     );

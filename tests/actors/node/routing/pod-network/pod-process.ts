@@ -40,7 +40,7 @@ function talk({ host, bytes, isKept }: PodOrder): void {
     clearTimeout(late);
     answer(seen);
     if (!isKept) return void socket.end();
-    // Whoever is silent hears of no end.
+    // A connection that sends nothing would not notice that it is broken.
     sending = setInterval(() => socket.write('x'), 50);
   });
   socket.on('error', (error: NodeJS.ErrnoException) => answer(error.code ?? error.message));

@@ -106,7 +106,7 @@ function scene() {
     cluster,
     actor,
     kernel,
-    /** What was told since the last time. */
+    /** The updates sent since the last call. */
     news: () => {
       const news = told;
       told = [];
@@ -117,7 +117,7 @@ function scene() {
       writing = [];
     },
     settle: () => simulation.run({ untilMs: simulation.nowMs() + 100 }),
-    /** The next change throws, and the actor starts anew. */
+    /** The next change throws, and the actor restarts. */
     breakOnce: () => void (isBroken = true),
     expected: () => {
       const fresh = createKernel();
@@ -347,7 +347,7 @@ describe("the kernel's rules for pods", () => {
     const isClosed = ([name, elements]: readonly unknown[]): boolean =>
       name === 'to-pod' && JSON.stringify(elements).includes('10.244.1.99');
     assert.ok(on.kernel.shown().sets.some(isClosed));
-    // A bug that starts the keeper of policies anew keeps nobody waiting.
+    // A bug that restarts the policies actor keeps no pod waiting.
     on.breakOnce();
     on.cluster.drop('NetworkPolicy', cases[1]!.policies[0]!);
     await on.settle();

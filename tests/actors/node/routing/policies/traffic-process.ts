@@ -27,7 +27,7 @@ const tryTcp = ({ from: localAddress, to: host, port }: Attempt): Promise<Outcom
     socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
   });
 
-/** The kernel remembers answered questions for a while, so no two have the same port. */
+/** Conntrack remembers answered UDP requests for a while, so each uses a new port. */
 let udpPort = 20_000;
 
 /** A connected socket hears of refusals. */

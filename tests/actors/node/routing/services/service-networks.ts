@@ -42,7 +42,7 @@ for (const pod of process.argv.slice(1)) {
 }
 process.on('disconnect', () => process.exit());`;
 
-/** One socket for all questions over UDP to the same place, so that they are one flow. */
+/** All UDP requests to one frontend use one socket, so that they are one flow. */
 const ASK = `
 const sockets = new Map();
 const ask = ({ protocol, to, port, from, isVain }) => new Promise((resolve) => {

@@ -182,7 +182,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       assert.deepEqual(await podsFor({ ...question, to: SERVICES.ip6 }, 1), ['fd00:244::2']);
     });
 
-    // Nobody is led elsewhere who has to stay with a pod.
+    // A client with session affinity is not routed to another pod.
     if (choosing !== 'clients') {
       it('are led to another endpoint when one refuses them, where that is wanted', async () => {
         const closed = [

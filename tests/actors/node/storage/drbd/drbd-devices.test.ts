@@ -65,7 +65,7 @@ function openMachine(network: KernelNetwork, directory: string, number: number):
   const place = join(directory, `kernel-${number}`);
   const data = join(directory, `machine-${number}`);
   mkdirSync(data);
-  // Only these copy files at one moment.
+  // Only these file systems can copy a file at one point in time.
   execFileSync('mkfs.btrfs', ['-q', join(place, 'disk')]);
   const words = [process.execPath, PROGRAM, `--data=${data}`, address, place];
   const [program, ...rest] = [...inside, ...words];

@@ -126,7 +126,7 @@ export function createCopyWorld(
     if (heard !== undefined) propose(peer, heard);
     if (step.type === 'mount') judge();
   };
-  /** Looks at log and device, and does what was decided at an earlier turn. */
+  /** Reads the log and the device, and carries out the step that an earlier turn decided. */
   const work = (peer: Peer): void => {
     const { machine } = peer;
     if (!machine.isOn || (peer.asked !== undefined && random.integer(8) > 0)) return;
@@ -158,7 +158,7 @@ export function createCopyWorld(
 
   const moveTo = (user: Name): void => {
     for (const peer of peers) {
-      // A machine that the zone does not reach hears nothing of it, and its pod goes on.
+      // A machine that the zone cannot reach learns nothing of this, and its pod keeps running.
       if (!peer.machine.isOn || !peer.reachesLog) continue;
       peer.wish = peer.machine.name === user ? 'here' : 'away';
     }

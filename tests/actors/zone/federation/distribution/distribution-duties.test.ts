@@ -25,7 +25,7 @@ const charter: Charter = {
   namespaces: { default: { home: 'paris', term: 1 } },
 };
 
-/** Paris, which hears the office or not. */
+/** Paris, which may or may not reach the office. */
 async function openParis(seed: number) {
   const cluster = await createCluster(seed, ['one', 'two']);
   const office = { isHeard: true, sinceMs: 0 };

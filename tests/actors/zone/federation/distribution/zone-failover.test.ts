@@ -29,7 +29,7 @@ function createWatch() {
       sinceMs = nowMs;
       look();
     },
-    /** Looks whenever it was asked to. */
+    /** Advances time, and checks whenever the watch asked for a check. */
     pass: (ms: number) => {
       const endMs = nowMs + ms;
       for (;;) {

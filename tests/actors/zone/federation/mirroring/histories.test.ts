@@ -101,7 +101,7 @@ async function live(seed: number): Promise<void> {
       memory.compact(memory.view.revision());
     },
     () => {
-      // Nobody hears whether the next write was done.
+      // The outcome of the next write is unknown to its writer.
       const late = new SkeinError('timeout', 'the leader has changed');
       zones.at(follower()).zone.memory.failNext(late, random.integer(2) === 0);
     },

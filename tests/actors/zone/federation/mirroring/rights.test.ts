@@ -30,7 +30,7 @@ const admin = (verb: string, resource: string, group = ''): Behalf => ({
   deed: { verb, group, resource, subresource: '', namespace: 'shop', name: '' },
 });
 
-/** The office, which follows paris in `shop`. */
+/** The office, which mirrors `shop` from paris. */
 async function openOffice() {
   const memory = createMemoryStore();
   const put = (key: string, value: string) => ({ type: 'put', key, value }) as const;

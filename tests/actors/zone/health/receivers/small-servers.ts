@@ -57,7 +57,7 @@ export async function webEar(
   return { address: await listening(server), heard, close: () => void server.close() };
 }
 
-/** A mail server that takes every letter. `heard` has each line that it was sent. */
+/** A mail server that accepts every message. `heard` has each line that it was sent. */
 export async function mailEar(identity?: Issued): Promise<Ear<string>> {
   const heard: string[] = [];
   const talk = (socket: Socket): void => {

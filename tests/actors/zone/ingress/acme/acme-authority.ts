@@ -21,7 +21,7 @@ export interface TestAcme {
 interface Order {
   readonly hosts: readonly string[];
   readonly account: string;
-  /** Hosts that were checked, and whether they are whose who asks. */
+  /** The hosts that were validated, and whether the requester controls them. */
   readonly checked: Map<string, boolean>;
   certificate?: string;
 }

@@ -38,7 +38,7 @@ describe('the duty for certificates', () => {
         accounts.push(key);
         const answered = await answer([{ token: 'token', answer: `for ${hosts.join()}` }]);
         assert.ok(answered.ok);
-        // Whoever is asked has it by now.
+        // Every peer has the challenge response by now.
         assert.deepEqual(challengeAnswers(other!.objects.view), {
           '/.well-known/acme-challenge/token': 'for shop.org',
         });

@@ -30,13 +30,13 @@ export interface JobWorld {
   readonly step: () => Promise<boolean>;
   /** Lets time pass, then settles. */
   readonly pass: (seconds: number) => Promise<void>;
-  /** When the controller wants to look again, in seconds from now. */
+  /** When the controller wants to reconcile again, in seconds from now. */
   readonly looksAgainIn: () => number | undefined;
   readonly change: (edit: (job: Job) => Job) => Promise<void>;
   readonly changePod: (pod: Pod, edit: (pod: Pod) => Pod) => Promise<void>;
   /** The pod ends on its node with this exit code, and the controller settles. */
   readonly end: (pod: Pod, exitCode: number, status?: PodStatus) => Promise<void>;
-  /** The nodes let go of the pods that are being deleted. */
+  /** The nodes finish the pods that are being deleted. */
   readonly sweep: () => Promise<void>;
   /** `REASON MESSAGE` of each Event so far. */
   readonly events: readonly string[];

@@ -91,7 +91,7 @@ describe('scheduling/company/census', () => {
               namespace: change.namespace,
               ...(change.isEnding && { deletionTimestamp: '2026-01-01T00:00:00Z' }),
             };
-            // What a pod says about others cannot change.
+            // A pod's affinity cannot change.
             const spec = change.pod === 'a' ? anti('web') : change.pod === 'b' ? anti('db') : {};
             put('Pod', {
               ...pod,
