@@ -1,4 +1,4 @@
-// Objects of every kind with something wrong in them: refused in words, or kept so that everything else still works with them.
+// Mutated objects of every kind are either rejected with a message, or stored without breaking anything else.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
@@ -12,7 +12,7 @@ import { createFixture } from './api-fixture.ts';
 import { collectionPath, goodObject } from './good-objects.ts';
 import { definitionArbitrary, spoiled } from './schema-arbitraries.ts';
 
-/** For each place of the API. More, by hand: SKEIN_SEEDS=1000 */
+/** Runs per API endpoint. For more, set SKEIN_SEEDS=1000. */
 const RUNS = Number(process.env['SKEIN_SEEDS'] ?? 12);
 
 const TABLE = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };

@@ -1,4 +1,4 @@
-// Clients that take nothing of a long answer: so many as there is memory for, and the others hear it.
+// Clients that do not read a long response: only as many are served as fit in memory, and the others get an error.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -39,7 +39,7 @@ describe('slow readers of a long list', () => {
     slow[0]!.destroy();
     await once(slow[0]!, 'close');
     let whole = await list();
-    // The server hears of the one that has gone a little later.
+    // The server notices the closed client with a short delay.
     while (whole.statusCode === 429) whole = await list();
     const { items } = (await json(whole)) as { items: { data: { text: string } }[] };
     assert.equal(items.length, LARGE.count);

@@ -30,7 +30,7 @@ export interface DriverHarness {
   readonly driver: () => ContainerDriver;
   /** Whether a program that is to be stopped has begun to take signals in its own way; see `saysReady`. */
   readonly isReady: (status: ContainerStatus) => boolean;
-  /** The peer dies without a word and starts again on the same machine: a new driver, opened. */
+  /** The peer crashes and restarts on the same machine, with a newly opened driver. */
   readonly crashPeer: () => Promise<void>;
   /** Ends a pod's sandbox behind the driver's back, and nothing else of the pod; absent where sandboxes cannot be lost. */
   readonly loseSandbox?: (uid: string) => Promise<void>;
@@ -43,8 +43,8 @@ export interface DriverHarness {
 }
 
 /**
- * Real programs that are to be stopped print `ready`. A container runs a little before: a signal then meets a shell without
- * its trap, or what the engine begins each container with, which ends with 2.
+ * Real programs that will be stopped print `ready`. A container counts as running slightly earlier, when a signal would
+ * hit a shell without its trap, or the engine's own init step, which exits with 2.
  */
 export const saysReady = ({ logPath }: ContainerStatus): boolean =>
   existsSync(logPath) && readFileSync(logPath, 'utf8').includes('ready');
@@ -331,7 +331,7 @@ export function describeDriver(
     it('kills a pod at its deadline although its peer is dead, and not one whose deadline was lifted', async () => {
       const doomed = await start(harness.programs.runsUntilStopped);
       valueOf(await driver.setDeadline(doomed.pod.uid, 60_000));
-      /** On a machine that stands still it may pass before it is lifted: then the next pod has a longer one. */
+      /** On a stalled machine the deadline may pass before it is lifted. The next pod then gets a longer one. */
       const spare = async (deadlineMs: number): Promise<{ id: string; deadlineMs: number }> => {
         const { pod, id } = await start(harness.programs.runsUntilStopped);
         const passesAtMs = performance.now() + deadlineMs;
@@ -414,7 +414,7 @@ export function describeDriver(
       const second = valueOf(await driver.createContainer(next));
       valueOf(await harness.settle(driver.startContainer(second)));
       assert.equal((await statusOf(second)).state, 'running');
-      // A sandbox that was stopped on purpose is no news.
+      // A sandbox that was stopped on purpose causes no event.
       valueOf(await harness.settle(driver.stopPod(pod.uid)));
       await harness.until(async () => (await statusOf(second)).state === 'exited');
       assert.equal(lost.length, 1);

@@ -115,7 +115,7 @@ function live(
       open.push(action);
     }
     lives.push(life);
-    // Deciding again without news asks for nothing more.
+    // Deciding again without a new event gives no further actions.
     assert.deepEqual(decide(pod, life, nowMs).actions, []);
   };
   const exit = (status: ContainerStatus, exitCode: number): void => {
@@ -200,7 +200,7 @@ function live(
       const isUnsure = run.type === 'starting' && attempt === last - 1;
       assert.ok(attempt === last || isUnsure, `${name} keeps its count`);
     }
-    // What was asked for and not answered is asked again; so is the end, and with it the hook before it.
+    // Unanswered actions are requested again. That includes the stop, and with it the preStop hook.
     for (const action of open.splice(0)) {
       if (action.type === 'start') counts.delete(`${action.name}_${action.attempt}`);
     }

@@ -11,7 +11,7 @@ import { createRingLogger, createSystemClock } from '../../../../runtime/index.t
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { saysReady, valueOf } from './driver-compliance.ts';
 import type { DriverHarness } from './driver-compliance.ts';
-// What guards pods is a program that was bundled: it must be as new as the driver.
+// The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 
 export interface ProcessHarness extends DriverHarness {
@@ -24,7 +24,7 @@ const isLinux = process.platform === 'linux';
 /** Other tests may run on this machine, and peers, which have 127.64.0.0/10: programs of pods must find their ports free. */
 export const ownAddressRange = `127.${128 + ((process.pid >> 8) % 127)}.${process.pid & 255}.0/24`;
 
-/** Other processes tell nobody when they change; a test that never sees it fails by its timeout. */
+/** Other processes send no change notifications, so this polls. If the change never comes, the test times out. */
 const nextLook = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
 const server = (
@@ -70,7 +70,7 @@ export async function makeProcessHarness(
       driver = await make();
     },
     until: async (holds) => {
-      // Events come from other processes: every one of them is a reason to look again, as is the next turn.
+      // Events come from other processes, so the condition is checked again after each of them and on each turn.
       while (!(await holds())) await nextLook();
     },
     settle: (call) => call,

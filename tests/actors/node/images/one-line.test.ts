@@ -1,4 +1,4 @@
-// Ten machines that start an image at once have it over their line once, counted in bytes at a registry.
+// Ten machines that start an image at once download it only once, counted in bytes at the registry.
 
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
@@ -85,7 +85,7 @@ describe('an image for ten machines', () => {
     rmSync(directory, { recursive: true });
   });
 
-  /** As an engine does: the manifest first, then all that it names at once. */
+  /** Pulls as an engine does: the manifest first, then all of its blobs at once. */
   const pull = async (desk: PullServer): Promise<void> => {
     const place = { registry: 'registry.test', repository: 'app', mirrors: [url] };
     const wish = { digest: digestOf(manifest), place, isRegistryAway: false };

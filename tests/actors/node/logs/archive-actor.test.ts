@@ -1,4 +1,4 @@
-// The keeper of an archive on a disk that is full: it says so once, goes on when there is room, and misses no logs.
+// The log archive's actor on a full disk: it reports that once, continues when there is space, and loses no logs.
 
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
@@ -12,7 +12,7 @@ import {
 } from '../../../../runtime/index.ts';
 
 const MINUTE_MS = 60_000;
-/** Enough to be packed at once. */
+/** Enough to be compressed at once. */
 const MUCH_BYTES = 20 * 1024 ** 2;
 const FULL = 'no space left on device';
 

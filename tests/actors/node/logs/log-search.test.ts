@@ -1,4 +1,4 @@
-// A search that meets a silent peer asks those that have copies of its logs, and nobody else does so.
+// A search that meets an unreachable peer queries the holders of that peer's log replicas. No other search does.
 
 import assert from 'node:assert/strict';
 import type { Duplex } from 'node:stream';
@@ -35,7 +35,7 @@ const lineOf = (text: string, atMs: number): FoundLine => ({
   text,
 });
 
-/** Peers a, b and c with a line each, named like their nodes in capital letters. `b` has a copy of the logs of others. */
+/** Peers a, b and c with one line each, named like their nodes in capitals. `b` holds replicas of the others' logs. */
 function peersWith(copied: Readonly<Record<string, string>>, dead: readonly string[]) {
   const peers = ['a', 'b', 'c'];
   const handlers = new Map<string, (from: string, header: unknown, stream: Duplex) => void>();

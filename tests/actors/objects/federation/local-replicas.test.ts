@@ -1,4 +1,4 @@
-// How copies are shared: every part of the zones that hears itself runs all, whatever is lost, and gives up none early.
+// Replica distribution: each connected group of zones runs all replicas, whatever is lost, and gives up none early.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import * as fc from 'fast-check';
@@ -15,7 +15,7 @@ const sum = (numbers: Iterable<number>): number => [...numbers].reduce((a, b) =>
 const silent: Absence = { state: 'silent', covered: 1 };
 const drained: Absence = { state: 'drained', covered: 1 };
 
-/** Shares over the first zones, whose stand-ins need not even add up. */
+/** Replica shares over the first zones, whose failover shares need not even add up. */
 const sharings = fc
   .record({
     zones: fc.integer({ min: 1, max: ZONES.length }),
@@ -41,7 +41,7 @@ const sharings = fc
 /** To which part of a broken network each zone belongs. */
 const partings = fc.array(fc.nat({ max: 2 }), { minLength: 5, maxLength: 5 });
 
-/** What a zone's log says while those of other parts are silent. */
+/** What a zone's log says while the zones in other partitions are unreachable. */
 const seenFrom = (self: string, parts: readonly number[], others: Absences = new Map()): Absences =>
   new Map([
     ...others,

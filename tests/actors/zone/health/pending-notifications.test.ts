@@ -1,4 +1,5 @@
-// Who is told what: together, once, again after hours, worse at once, and that it is over.
+// Alert notifications: grouped, sent once, repeated after hours, sent at once when an alert worsens, and sent when it
+// resolves.
 
 import assert from 'node:assert/strict';
 import type { Alert } from '../../../../actors/zone/health/alert.ts';
@@ -33,7 +34,7 @@ const lost = alert('p3', {
   sinceMs: 100 * SECOND,
 });
 
-/** A receiver, alerts that come and go, and what it hears at each moment. */
+/** A receiver, alerts that come and go, and the notifications that it gets at each moment. */
 function ear(severity: Alert['severity'] = 'warning') {
   const firing = new Map<string, Alert>();
   const told = new Map<string, AlertDelivery>();

@@ -7,7 +7,7 @@ import type { LongLivedZone } from './long-lived-zone.ts';
 
 const thirteenMonthsMs = 396 * DAY_MS;
 
-/** Every link breaks once a week, so that every handshake is made anew; a day later all must be there again. */
+/** Every link breaks once a week, so that every handshake is repeated. A day later all links must be back. */
 async function weeksPass(zone: LongLivedZone, durationMs: number): Promise<number | undefined> {
   const names = zone.peers.map(({ name }) => name);
   const endMs = zone.simulation.nowMs() + durationMs;
@@ -26,7 +26,7 @@ describe('thirteen months', () => {
   const usual = { voters: ['a', 'b', 'c'], learners: ['d'] };
 
   it('pass without a restart, all links alive at all times, by certificates alone', async () => {
-    // Nobody looks at the list: only a certificate that holds lets a peer in.
+    // The member list is not consulted: only a valid certificate admits a peer.
     const zone = await createLongLivedZone({ ...usual, standing: () => 'unknown' });
     const stops = zone.peers.map((peer) => peer.renew());
     assert.equal(await weeksPass(zone, thirteenMonthsMs + 60 * DAY_MS), undefined);

@@ -1,4 +1,4 @@
-// The scheduler's queue: priority, age, rest, and what wakes.
+// The scheduler's queue: priority, age, backoff, and the events that requeue a pod.
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
@@ -86,7 +86,7 @@ describe('scheduling/pod-queue', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const queue = createPodQueue();
-        /** When each may be tried, or will be without any change; and how often it was in vain. */
+        /** When each pod may be tried, or will be without any change, and how often it has failed. */
         const all = new Map<
           string,
           { priority: number; notBeforeMs: number; dueMs: number; failures: number }

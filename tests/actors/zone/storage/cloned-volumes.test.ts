@@ -1,4 +1,4 @@
-// Replicated volumes that begin with the data of others, and snapshots: which machine copies what, and why none can.
+// Replicated volumes cloned from others, and snapshots: which machine copies what, and the reason if none can.
 
 import assert from 'node:assert/strict';
 import { bound } from '../../../../actors/objects/storage/volume-claims.ts';
@@ -38,7 +38,10 @@ const write = async (
   await cluster.until('the log has it', () => isDone);
 };
 
-/** The claim `data` has a volume with data on the first two machines, of which only the second copies files at once. */
+/**
+ * The claim `data` has a volume with data on the first two machines. Only the second can copy files at one point in
+ * time.
+ */
 async function createCopied(seed: number, canClone = true): Promise<StorageCluster> {
   const cluster = await createStorageCluster(seed, NODES);
   for (const name of NODES) {

@@ -1,4 +1,5 @@
-// Claims under rivals and deaths: however two schedulers interleave and wherever a peer dies, data is in one place.
+// Claims under races and failures: however two schedulers interleave and whenever a peer dies, the data is in one
+// place.
 
 import assert from 'node:assert/strict';
 import {
@@ -56,7 +57,7 @@ describe('storage under races', () => {
         }),
       });
       for (const peer of cluster.peers) {
-        // A lock of its own, and its own name for what it writes: both are in office at once.
+        // The rival has its own lock and writes under its own name, so both schedulers are active at once.
         const rival = { type: 'duty', duty: 'rival' } as const;
         const { view, write } = peer.objects;
         const objects: Objects = { view, write: (writes, also) => write(writes, also, rival) };

@@ -1,4 +1,5 @@
-// What controllers plan is what they may write: a zone with every duty, where users keep, orphan and delete all kinds of things.
+// The write guard accepts everything that controllers plan: a zone with every duty, where users keep, orphan and delete
+// objects of all kinds.
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -62,7 +63,7 @@ async function furnish(cluster: StorageCluster): Promise<void> {
   }
 }
 
-/** As the API writes it; nobody minds when a controller was faster. */
+/** Writes as the API does, and ignores conflicts with a faster controller. */
 async function write(
   { eye, run }: StorageCluster,
   { kind, object }: KindAndObject,

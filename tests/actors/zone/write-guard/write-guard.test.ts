@@ -1,4 +1,4 @@
-// What the leader lets through: what the product writes, in whose name it is, and none of it changed in any way.
+// The write guard accepts Skein's own writes from their rightful writers, and rejects any altered form of them.
 
 import assert from 'node:assert/strict';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -157,7 +157,7 @@ const bob = (verb: string, resource: string, more: Partial<UserAction> = {}): Be
   deed: { verb, group: '', resource, subresource: '', namespace: 'default', name: '', ...more },
 });
 
-/** One write of each sort that the product makes, by who makes it. */
+/** One valid write of each kind that Skein makes, by writer. */
 async function lawful({ transactionOf, found, fence, create, memory, objects }: World) {
   const [node, a, waiting] = [found('Node', 'n1'), found('Pod', 'a'), found('Pod', 'waiting')];
   const running = { ...a, status: { phase: 'Running' as const } };

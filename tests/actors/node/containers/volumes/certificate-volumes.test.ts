@@ -1,4 +1,4 @@
-// Certificates in a pod's volume: those to trust, and its own from a signer.
+// Certificates in a pod's volume: trust bundles, and the pod's own certificate from a signer.
 
 import assert from 'node:assert/strict';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
@@ -38,7 +38,7 @@ const OWN = {
   },
 } as VolumeProjection;
 
-/** Keys and files are made by the machine, so by no clock of ours: every turn is a reason to look again. */
+/** Keys and files are created in real time, so the condition is checked again on every turn. */
 async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise(setImmediate);
 }

@@ -1,4 +1,4 @@
-// What is answered to whom, question by question, and to those who ask badly.
+// The DNS server's responses, query by query, including those to malformed queries.
 
 import assert from 'node:assert/strict';
 import { decode, encode } from 'dns-packet';
@@ -116,7 +116,7 @@ describe('names of the cluster', () => {
     it(`${type} of ${name}: ${expected}`, async () => {
       const { said, authority } = await ask(name, type);
       assert.equal(said, expected);
-      // Whoever says that there is nothing says on whose authority.
+      // A negative response names its authority.
       const isEmpty = /^(NOERROR|NXDOMAIN)$/.test(expected);
       const zone = /[^.]+\.arpa$/.exec(name)?.[0] ?? 'cluster.local';
       assert.equal(authority, isEmpty ? `SOA ${zone}` : '');

@@ -1,4 +1,4 @@
-// Names while their peer is down: a pod asks, and the kernel leads its question to another machine.
+// DNS while the local peer is down: the kernel forwards a pod's query to another machine.
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
@@ -125,7 +125,7 @@ describe('a pod whose peer is down', () => {
     const settled = await rules.settled();
     assert.ok(settled.ok, settled.ok ? '' : settled.error.message);
 
-    // One attempt: a question that is lost is a failure.
+    // One attempt, so a lost query is a failure.
     const ask = (...way: readonly string[]): Promise<string> =>
       inside(
         within,

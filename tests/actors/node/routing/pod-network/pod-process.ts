@@ -1,4 +1,4 @@
-// A pod in tests: says to whoever connects by which address it sees them, and sends all back.
+// A test pod: tells each client the address from which it sees the connection, and echoes everything.
 
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
@@ -40,7 +40,7 @@ function talk({ host, bytes, isKept }: PodOrder): void {
     clearTimeout(late);
     answer(seen);
     if (!isKept) return void socket.end();
-    // Whoever is silent hears of no end.
+    // A connection that sends nothing would not notice that it is broken.
     sending = setInterval(() => socket.write('x'), 50);
   });
   socket.on('error', (error: NodeJS.ErrnoException) => answer(error.code ?? error.message));

@@ -1,4 +1,5 @@
-// Takes connections at all doors of all pods, or makes some: the program in the networks of pod-networks.ts.
+// The program that runs in the namespaces of pod-networks.ts: it accepts connections on all ports of all pods, or makes
+// connections.
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -26,7 +27,7 @@ const tryTcp = ({ from: localAddress, to: host, port }: Attempt): Promise<Outcom
     socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
   });
 
-/** The kernel remembers answered questions for a while, so no two have the same port. */
+/** Conntrack remembers answered UDP requests for a while, so each uses a new port. */
 let udpPort = 20_000;
 
 /** A connected socket hears of refusals. */

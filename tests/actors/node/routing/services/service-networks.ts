@@ -1,4 +1,4 @@
-// A client, a machine and its pods as network namespaces, in which the machine's rules lead to the pods.
+// A client, a machine and its pods as network namespaces, in which the machine's rules route to the pods.
 //
 //   client 192.0.2.2, 192.0.2.3, 2001:db8::2 --- machine --- pods 10.244.0.2 to .4, fd00:244::2 to ::4
 //
@@ -21,7 +21,7 @@ export interface Question {
 }
 
 export interface ServiceNetworks {
-  /** Words that run a program there. */
+  /** The command prefix that runs a program there. */
   readonly inside: Readonly<Record<'client' | 'machine' | 'pods', readonly string[]>>;
   /** The address of the pod that answered each, and whom it has heard of over UDP until then. */
   readonly ask: (
@@ -42,7 +42,7 @@ for (const pod of process.argv.slice(1)) {
 }
 process.on('disconnect', () => process.exit());`;
 
-/** One socket for all questions over UDP to the same place, so that they are one flow. */
+/** All UDP requests to one frontend use one socket, so that they are one flow. */
 const ASK = `
 const sockets = new Map();
 const ask = ({ protocol, to, port, from, isVain }) => new Promise((resolve) => {

@@ -1,4 +1,4 @@
-// Real connections through the kernel's rules for Services, by both ways in which it can choose among pods.
+// Real connections through the kernel's Service rules, with both of its methods for choosing a pod.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -182,7 +182,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       assert.deepEqual(await podsFor({ ...question, to: SERVICES.ip6 }, 1), ['fd00:244::2']);
     });
 
-    // Nobody is led elsewhere who has to stay with a pod.
+    // A client with session affinity is not routed to another pod.
     if (choosing !== 'clients') {
       it('are led to another endpoint when one refuses them, where that is wanted', async () => {
         const closed = [

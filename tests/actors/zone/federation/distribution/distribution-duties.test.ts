@@ -1,4 +1,5 @@
-// The duties that decide shares, note silent zones and count who serves, in a home with one other zone.
+// The duties that distribute replicas, record unreachable zones and count serving pods, in a home zone with one other
+// zone.
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { answerOffers } from '../../../../../actors/zone/federation/distribution/offer-cache.ts';
@@ -24,7 +25,7 @@ const charter: Charter = {
   namespaces: { default: { home: 'paris', term: 1 } },
 };
 
-/** Paris, which hears the office or not. */
+/** Paris, which may or may not reach the office. */
 async function openParis(seed: number) {
   const cluster = await createCluster(seed, ['one', 'two']);
   const office = { isHeard: true, sinceMs: 0 };

@@ -1,4 +1,4 @@
-// Whatever happens to links, logs, the duty and the home in between: at last every zone has what the home has.
+// Whatever happens to links, logs, the duty and the home zone, every zone eventually mirrors the home zone's objects.
 
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject } from '../../../../../actors/kinds/kinds.ts';
@@ -101,7 +101,7 @@ async function live(seed: number): Promise<void> {
       memory.compact(memory.view.revision());
     },
     () => {
-      // Nobody hears whether the next write was done.
+      // The outcome of the next write is unknown to its writer.
       const late = new SkeinError('timeout', 'the leader has changed');
       zones.at(follower()).zone.memory.failNext(late, random.integer(2) === 0);
     },

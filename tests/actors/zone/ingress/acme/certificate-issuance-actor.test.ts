@@ -1,4 +1,5 @@
-// Certificates for Ingresses: asked for once, answered for by everybody, and asked for again after a failure.
+// Certificates for Ingresses: requested once, with challenges that every peer answers, and requested again after a
+// failure.
 
 import assert from 'node:assert/strict';
 import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts';
@@ -37,7 +38,7 @@ describe('the duty for certificates', () => {
         accounts.push(key);
         const answered = await answer([{ token: 'token', answer: `for ${hosts.join()}` }]);
         assert.ok(answered.ok);
-        // Whoever is asked has it by now.
+        // Every peer has the challenge response by now.
         assert.deepEqual(challengeResponses(other!.objects.view), {
           '/.well-known/acme-challenge/token': 'for shop.org',
         });
