@@ -4,7 +4,7 @@ import { ok } from '../../../runtime/index.ts';
 import { backups } from '../backup/backup-resource.ts';
 import type { BackupSource } from '../backup/backup-source.ts';
 import { zoneResources } from '../federation/resources.ts';
-import { leaveZone } from '../leaving.ts';
+import type { leaveZone } from '../leaving.ts';
 import type { OpenedParts, PeerParts } from '../peer-parts.ts';
 import type { HostAdmission } from '../pki/joining.ts';
 import { skeinResources } from '../resources/skein-resources.ts';

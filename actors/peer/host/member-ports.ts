@@ -8,7 +8,7 @@ import { federationPorts, zoneCertificate } from '../federation/federating.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import type { Peer } from '../peer.ts';
 import type { HostAdmission } from '../pki/joining.ts';
-import { watchForClone } from './clone-watch.ts';
+import type { watchForClone } from './clone-watch.ts';
 import { machinePorts } from './host-adapters.ts';
 import { machineApi } from './host-api.ts';
 import { claimAddress } from './host-machine.ts';
