@@ -19,6 +19,7 @@ import { isMirror, isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import {
   caughtUp,
+  handlePodGone,
   leave,
   handlePodLeft,
   orphanEnded,
@@ -370,17 +371,6 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
       ref.tell({ type: 'happened', event: { type: 'awaited-changed' } });
     }
   }
-}
-
-/** The pod was force-deleted or is bound elsewhere, so it must no longer run here. */
-function handlePodGone(state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing): void {
-  const entry = state.pods.get(uid);
-  if (entry === undefined)
-    return pod.spec?.nodeName === state.nodeName ? releaseAllocation(state, ctx) : undefined;
-  if (entry.isGone) return;
-  entry.isGone = true;
-  if (hasEnded(entry)) return ctx.self.tell({ type: 'leave', uid });
-  entry.ref.tell({ type: 'happened', event: { type: 'end', graceMs: graceMsOf(pod) } });
 }
 
 /** The pod fails here but stays in the store, and its controller replaces it. */

@@ -3,14 +3,32 @@
 import { ok } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
+import { graceMsOf } from './pod/pod-state.ts';
 import { releaseAllocation } from './containers-allocation.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, Doing } from './containers-state.ts';
 
 const ORPHAN_RETRY_MS = 30_000;
+
+/** The pod was force-deleted or is bound elsewhere, so it must no longer run here. */
+export function handlePodGone(
+  state: ContainersState,
+  pod: Stored<'Pod'>,
+  uid: string,
+  ctx: Doing,
+): void {
+  const entry = state.pods.get(uid);
+  if (entry === undefined)
+    return pod.spec?.nodeName === state.nodeName ? releaseAllocation(state, ctx) : undefined;
+  if (entry.isGone) return;
+  entry.isGone = true;
+  if (hasEnded(entry)) return ctx.self.tell({ type: 'leave', uid });
+  entry.ref.tell({ type: 'happened', event: { type: 'end', graceMs: graceMsOf(pod) } });
+}
 
 export function leaveIfEnded(state: ContainersState, uid: string, ctx: Doing): void {
   const entry = state.pods.get(uid);

@@ -6,7 +6,6 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -18,6 +17,7 @@ import type {
   MachineReplicas,
 } from './replica-devices.ts';
 import {
+  claimMachine,
   listReplicaFiles,
   freeLoops,
   inOrder,
@@ -384,19 +384,4 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
       }
     },
   };
-}
-
-/**
- * DRBD devices and ports are machine-wide, so only one peer on a machine may manage them. The lock is released when the
- * process exits.
- */
-function claimMachine(): Promise<boolean> {
-  const claim = createServer((socket) => socket.destroy());
-  return new Promise((resolve) => {
-    claim.once('error', () => resolve(false));
-    claim.listen('\0skein-copies', () => {
-      claim.unref();
-      resolve(true);
-    });
-  });
 }

@@ -2,6 +2,7 @@
 
 import { readdirSync, statSync } from 'node:fs';
 import { readFile, rm, statfs } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -107,3 +108,18 @@ export async function mountedAmong(volumes: readonly string[]): Promise<readonly
 
 export const isMounted = async (volume: string): Promise<boolean> =>
   (await mountedAmong([volume])).length > 0;
+
+/**
+ * DRBD devices and ports are machine-wide, so only one peer on a machine may manage them. The lock is released when the
+ * process exits.
+ */
+export function claimMachine(): Promise<boolean> {
+  const claim = createServer((socket) => socket.destroy());
+  return new Promise((resolve) => {
+    claim.once('error', () => resolve(false));
+    claim.listen('\0skein-copies', () => {
+      claim.unref();
+      resolve(true);
+    });
+  });
+}
