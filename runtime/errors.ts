@@ -50,6 +50,12 @@ export type Result<T> =
 export const ok = <T>(value: T): Result<T> => ({ ok: true, value });
 export const failed = (error: SkeinError): Result<never> => ({ ok: false, error });
 
+/** The value of a Result, for code that reports failures by throwing. */
+export function unwrap<T>(result: Result<T>): T {
+  if (result.ok) return result.value;
+  throw result.error;
+}
+
 /** Recognises a Result by its fields; no other value has `ok` beside a value or an error. */
 export const isResult = (value: unknown): value is Result<unknown> => {
   if (typeof value !== 'object' || value === null || !('ok' in value)) return false;

@@ -9,6 +9,10 @@ export const adapters: readonly string[] = [
   'runtime/package-files.ts',
   'runtime/system-clock.ts',
   'runtime/system-random.ts',
+  // Files, HTTP requests and programs, for other adapters.
+  'runtime/atomic-file.ts',
+  'runtime/http-client.ts',
+  'runtime/run-program.ts',
   // Keys and files of the mesh.
   'mesh/datagram/datagram-cipher.ts',
   'mesh/datagram/udp-datagram-socket.ts',
@@ -82,7 +86,6 @@ export const adapters: readonly string[] = [
   // Volume replicas, which back kernel block devices.
   'actors/node/storage/drbd/replica-files.ts',
   'actors/node/storage/drbd/drbd-devices.ts',
-  'actors/node/storage/drbd/limited-program.ts',
   // Storage drivers, reached through their sockets, and the directories that they share with a node.
   'actors/node/storage/iscsi/iscsi-records.ts',
   'actors/node/storage/iscsi/iscsi-sessions.ts',

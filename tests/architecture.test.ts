@@ -86,6 +86,9 @@ const impure: readonly (readonly [RegExp, string])[] = [
   [/\bset(Timeout|Interval|Immediate)\(/, 'sets a timer: take a Clock'],
   [/\bprocess\.(?!exitCode)/, 'reads the process: take what it needs as a value'],
   [/\bconsole\./, 'prints: take a Logger'],
+  [/\b(runProgram|captureProgram)\(/, 'runs a program'],
+  [/\b(replaceFile|writeFileAtomic(Sync)?)\(/, 'writes a file'],
+  [/\bsendHttpRequest\(/, 'sends an HTTP request'],
 ];
 
 /** Node's modules that only compute. */

@@ -3,9 +3,9 @@
 //   FILE.part --complete, synced, read back with the passphrase--> FILE
 
 import { createWriteStream, existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
@@ -60,16 +60,17 @@ async function fetchTo(
   signal: AbortSignal,
   passphrase: string,
 ): Promise<void> {
-  const draft = `${path}.part`;
   const body = { apiVersion: 'skein.dev/v1', kind: 'Backup', spec: { lock } };
   try {
     const answer = await client.stream({ method: 'POST', path: BACKUPS_PATH, body }, signal);
-    await pipeline(answer, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
-    const { checkBackup } = await load();
-    await checkBackup(draft, passphrase);
-    await rename(draft, path);
+    await replaceFile(path, async (temporary) => {
+      await pipeline(answer, createWriteStream(temporary, { mode: 0o600, flush: true }), {
+        signal,
+      });
+      const { checkBackup } = await load();
+      await checkBackup(temporary, passphrase);
+    });
   } catch (error) {
-    await rm(draft, { force: true });
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ECONNRESET' && code !== 'ERR_STREAM_PREMATURE_CLOSE') throw asFailure(error);
     throw unreachablePeer(

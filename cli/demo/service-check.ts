@@ -1,7 +1,8 @@
 // Checks that the example answers at every peer and from every pod.
 
-import { get } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { sendHttpRequest } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Frontend, PeerStatus } from '../commands/status.ts';
 import { STATUS_PATH } from '../commands/status.ts';
@@ -12,17 +13,9 @@ const POLL_INTERVAL_MS = 100;
 const RESPONSE_TIMEOUT_MS = 2_000;
 
 /** Returns the body of one answer. */
-export function ask(address: string, limitMs = RESPONSE_TIMEOUT_MS): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const request = get(`http://${address}/`, { agent: false, timeout: limitMs }, (response) => {
-      response.setEncoding('utf8');
-      let body = '';
-      response.on('data', (chunk: string) => (body += chunk));
-      response.on('end', () => resolve(body));
-    });
-    request.on('timeout', () => request.destroy(new Error(`no answer in ${limitMs} ms`)));
-    request.on('error', reject);
-  });
+export async function ask(address: string, timeoutMs = RESPONSE_TIMEOUT_MS): Promise<string> {
+  const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) };
+  return text(await sendHttpRequest(new URL(`http://${address}/`), options));
 }
 
 export interface CheckOptions {

@@ -1,7 +1,8 @@
 // What `skein install` has done to this machine, for later installations and for `skein uninstall --purge`.
 
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { writeFileAtomicSync } from '../../runtime/index.ts';
 import { refused } from '../shell/failure.ts';
 
 export const CONFIGURATION_DIRECTORY = '/etc/skein';
@@ -27,6 +28,6 @@ export function readRecord(): InstallationRecord {
 
 export function updateRecord(change: Partial<InstallationRecord>): void {
   mkdirSync(CONFIGURATION_DIRECTORY, { recursive: true });
-  writeFileSync(`${RECORD}.new`, `${JSON.stringify({ ...readRecord(), ...change })}\n`);
-  renameSync(`${RECORD}.new`, RECORD);
+  const text = `${JSON.stringify({ ...readRecord(), ...change })}\n`;
+  writeFileAtomicSync(RECORD, text, { mode: 0o644 });
 }

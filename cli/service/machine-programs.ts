@@ -1,9 +1,8 @@
 // Finds the programs of this machine, and asks them for their version.
 
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runProgram } from '../../runtime/index.ts';
 
 const SYSTEM_DIRECTORIES = [
   '/usr/local/sbin',
@@ -24,9 +23,6 @@ export const findProgram = (name: string): string | undefined =>
 
 /** The first version number that the program prints for this flag; undefined if it prints none. */
 export async function versionOf(path: string, flag: string): Promise<string | undefined> {
-  const printed = await promisify(execFile)(path, [flag], { timeout: VERSION_TIMEOUT_MS }).then(
-    ({ stdout }) => stdout,
-    () => '',
-  );
-  return /\d+\.\d+(\.\d+)?/.exec(printed)?.[0];
+  const output = await runProgram(path, [flag], { timeoutMs: VERSION_TIMEOUT_MS });
+  return output.ok ? /\d+\.\d+(\.\d+)?/.exec(output.value)?.[0] : undefined;
 }

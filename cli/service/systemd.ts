@@ -1,9 +1,9 @@
 // The service manager of this machine: systemd, through its own programs.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
+import { runProgram, unwrap } from '../../runtime/index.ts';
 import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
@@ -27,14 +27,10 @@ export function assertServices(verb: string, { isRoot }: Terminal): void {
 }
 
 /** Runs `systemctl`. Throws its error output if it fails. */
-export async function systemctl(...words: readonly string[]): Promise<string> {
-  try {
-    return (await promisify(execFile)('systemctl', [...words])).stdout;
-  } catch (error) {
-    const { stderr, message } = error as { stderr?: string; message: string };
-    const why = stderr?.trim() || message;
-    throw refused(`\`systemctl ${words.join(' ')}\` refused: ${why}`);
-  }
+export async function systemctl(...args: readonly string[]): Promise<string> {
+  const output = await runProgram('systemctl', args);
+  if (output.ok) return output.value;
+  throw refused(`\`systemctl ${args.join(' ')}\` failed: ${output.error.message}`);
 }
 
 /** The text of the peer's unit; undefined if Skein is no service here. */
@@ -63,9 +59,9 @@ export type StartOutcome =
 /** Starts the stopped service and follows its log until it is ready or has failed, or for `timeoutMs`. */
 export async function startAndListen(timeoutMs: number): Promise<StartOutcome> {
   // Lines of an earlier run have older cursors.
-  const journalctl = (...words: readonly string[]) => promisify(execFile)('journalctl', words);
+  const journalctl = (...args: readonly string[]) => runProgram('journalctl', args).then(unwrap);
   await journalctl('--sync');
-  const { stdout } = await journalctl('--show-cursor', '--lines=0', '--quiet');
+  const stdout = await journalctl('--show-cursor', '--lines=0', '--quiet');
   const cursor = /^-- cursor: (.+)$/m.exec(stdout)?.[1];
   const since = cursor === undefined ? '--lines=0' : `--after-cursor=${cursor}`;
   const flags = [`--unit=${UNIT}`, '--output=cat', '--quiet', since, '--follow'];

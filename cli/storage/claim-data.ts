@@ -4,9 +4,10 @@
 //   cluster.backup.volumes/NAMESPACE.CLAIM
 
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
@@ -100,9 +101,8 @@ async function fetchTo(
   const { client } = await session();
   const { sealVolume, checkVolume } = await load();
   const signal = terminal.interrupted;
-  const draft = `${file}.part`;
   const body = bodyOf(request);
-  try {
+  await replaceFile(file, async (draft) => {
     // A frozen copy is complete before the answer begins.
     const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
     const files = await client.stream(asked, signal);
@@ -113,10 +113,7 @@ async function fetchTo(
     const sealed = sealVolume(seal, { namespace, claim: name }, files);
     await pipeline(sealed, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
     await checkVolume(draft, passphrase);
-    await rename(draft, file);
-  } finally {
-    await rm(draft, { force: true });
-  }
+  });
 }
 
 /** Whether the backup has the data of this claim. */

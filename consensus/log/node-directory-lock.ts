@@ -5,12 +5,10 @@
 // is never used again, so anybody may remove the file of a process that has ended. Processes in different pid
 // namespaces do not see each other.
 
-import { execFile } from 'node:child_process';
 import { readdir, readFile, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 
-import { SkeinError } from '../../runtime/index.ts';
+import { runProgram, SkeinError, unwrap } from '../../runtime/index.ts';
 
 const lockName = /^lock\.(\d+)\.([0-9a-z-]+)$/;
 
@@ -79,17 +77,13 @@ async function linuxStartOf(pid: number): Promise<string | undefined> {
 }
 
 async function posixStartOf(pid: number): Promise<string | undefined> {
-  try {
-    const { stdout } = await promisify(execFile)('ps', ['-p', String(pid), '-o', 'lstart='], {
-      env: { ...process.env, LC_ALL: 'C', TZ: 'UTC' },
-    });
-    const started = Date.parse(`${stdout.trim()} UTC`);
-    return Number.isNaN(started) ? undefined : String(started);
-  } catch (error) {
-    // ps exits 1 when there is no such process.
-    if (codeOf(error) === 1) return undefined;
-    throw error;
-  }
+  const output = await runProgram('ps', ['-p', String(pid), '-o', 'lstart='], {
+    env: { TZ: 'UTC' },
+  });
+  // ps exits 1 when there is no such process.
+  if (!output.ok && output.error.details['exitCode'] === 1) return undefined;
+  const started = Date.parse(`${unwrap(output).trim()} UTC`);
+  return Number.isNaN(started) ? undefined : String(started);
 }
 
 function codeOf(error: unknown): unknown {

@@ -1,9 +1,9 @@
 // Reads and writes small files that only their owner may read, replaced atomically.
 
 import { randomBytes } from 'node:crypto';
-import { mkdir, open, rename, unlink } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { SkeinError } from '../../runtime/index.ts';
+import { replaceFile, SkeinError } from '../../runtime/index.ts';
 
 /**
  * Written to a temporary file, synced and renamed, so that a reader sees either the old or the new text. Rejects with
@@ -15,16 +15,9 @@ export async function writePrivateFile(path: string, text: string): Promise<void
   const draft = `${path}.${randomBytes(4).toString('hex')}`;
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    const file = await open(draft, 'wx', 0o600);
-    try {
-      await file.writeFile(text);
-      await file.sync();
-    } finally {
-      await file.close();
-    }
-    await rename(draft, path);
+    const options = { flag: 'wx', mode: 0o600, flush: true };
+    await replaceFile(path, () => writeFile(draft, text, options), draft);
   } catch (error) {
-    await unlink(draft).catch(() => undefined);
     const reason = error instanceof Error ? error.message : String(error);
     const sentence = `cannot write ${path}: ${reason}; check that its directory is writable and not full`;
     throw new SkeinError('unavailable', sentence, { path }, error);

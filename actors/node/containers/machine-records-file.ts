@@ -1,8 +1,8 @@
 // Adapter: stores this machine's records of prepared devices or attached volumes in a file.
 
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, writeFileAtomic } from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
 import type { MachineRecords } from './machine-records.ts';
 
@@ -55,15 +55,8 @@ export const createMachineRecordsFile = <T>(
   write: async (records) => {
     try {
       await mkdir(dirname(path), { recursive: true });
-      const next = `${path}.next`;
-      const file = await open(next, 'w', 0o600);
-      try {
-        await file.writeFile(JSON.stringify({ version: VERSION, [name]: records }));
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await rename(next, path);
+      const text = JSON.stringify({ version: VERSION, [name]: records });
+      await writeFileAtomic(path, text, { flush: true });
       return ok(undefined);
     } catch (error) {
       return failed(asSkeinError(error));

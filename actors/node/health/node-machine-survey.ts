@@ -1,14 +1,12 @@
 // Surveys the machine that this peer runs on: an adapter over node:fs and node:net.
 
-import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { open, statfs, unlink } from 'node:fs/promises';
 import { connect } from 'node:net';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { promisify } from 'node:util';
-import { createSingleFlight } from '../../../runtime/index.ts';
+import { createSingleFlight, runProgram } from '../../../runtime/index.ts';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import { baseChains, blockingChain, closedPorts, refusesForwarding } from './firewall-rules.ts';
 import type { MachineSurvey } from './machine-survey.ts';
@@ -19,7 +17,6 @@ const CGROUPS = '/sys/fs/cgroup';
 const CONNECT_TIMEOUT_MS = 500;
 /** The timeout for each program that the survey runs. */
 const PROGRAM_TIMEOUT_MS = 900;
-const PROGRAM_LIMIT_BYTES = 16 << 20;
 const SYNCS = 5;
 /** No more syncs are measured after this total time. */
 const SYNCS_MS = 500;
@@ -64,13 +61,9 @@ export async function surveyMachine(
 }
 
 /** The output of a program; undefined if it is missing or fails. */
-async function outputOf(program: string, ...words: readonly string[]): Promise<string | undefined> {
-  try {
-    const limits = { timeout: PROGRAM_TIMEOUT_MS, maxBuffer: PROGRAM_LIMIT_BYTES };
-    return (await promisify(execFile)(program, [...words], limits)).stdout;
-  } catch {
-    return undefined;
-  }
+async function outputOf(program: string, ...args: readonly string[]): Promise<string | undefined> {
+  const output = await runProgram(program, args, { timeoutMs: PROGRAM_TIMEOUT_MS });
+  return output.ok ? output.value : undefined;
 }
 
 async function freeBytesOf(directory: string): Promise<number | undefined> {

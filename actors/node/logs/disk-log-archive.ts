@@ -5,13 +5,12 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
   statSync,
   watch,
-  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { writeFileAtomicSync } from '../../../runtime/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
 import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
 import { countInbox } from '../../objects/logs/inbox-space.ts';
@@ -118,9 +117,7 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       const text = JSON.stringify(before === undefined ? record : mergeRecords(before, record));
       if (text === JSON.stringify(before)) return;
       // Synchronous, because the same record may be written again before this write is done.
-      const part = `${path}.part`;
-      writeFileSync(part, text, { mode: 0o600 });
-      renameSync(part, path);
+      writeFileAtomicSync(path, text);
     },
     forget: async (uid) => rmSync(join(places.pods, `${uid}.json`), { force: true }),
     addEvent: async ({ uid }, text, atMs) => {

@@ -1,14 +1,18 @@
 // Makes the cluster addresses of Services local, with iproute2 and iptables; this lasts until the machine restarts.
 
-import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { promisify } from 'node:util';
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  ok,
+  runProgram,
+  SkeinError,
+  unwrap,
+} from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { networkInRange, usedText } from '../../objects/routing/range-choice.ts';
 import { networksInUse } from './networks/machine-networks.ts';
 
-const run = promisify(execFile);
 const PROGRAM_TIMEOUT_MS = 5_000;
 const OUTPUT_LIMIT = 200;
 
@@ -40,27 +44,23 @@ export async function openServiceRange(range: string): Promise<Result<void>> {
   const route = routeTo(range);
   try {
     if (range.includes(':')) writeFileSync(NONLOCAL_BIND, '1');
-    await run('ip', [...route], { timeout: PROGRAM_TIMEOUT_MS });
+    unwrap(await runProgram('ip', route, { timeoutMs: PROGRAM_TIMEOUT_MS }));
     await Promise.all(['PREROUTING', 'OUTPUT'].map((chain) => guard(range, chain)));
     return ok(undefined);
   } catch (error) {
-    const { code, stderr = '', message } = error as Error & { code?: unknown; stderr?: string };
-    if (code === 'ENOENT' && message.startsWith('spawn')) {
-      return refuse('there is no program ip: install iproute2');
-    }
-    const [said = ''] = (stderr === '' ? message : stderr).split('\n', 1);
-    return refuse(`ip ${route.join(' ')}: ${said.slice(0, OUTPUT_LIMIT)}`);
+    const { code, message } = asSkeinError(error);
+    if (code === 'not-found') return refuse('there is no program ip: install iproute2');
+    return refuse(`ip ${route.join(' ')}: ${message.slice(0, OUTPUT_LIMIT)}`);
   }
 }
 
 /** Returns the output; undefined when it fails. Without the program, there are no rules to consider. */
-const iptables = (range: string, ...words: readonly string[]): Promise<string | undefined> =>
-  run(range.includes(':') ? 'ip6tables' : 'iptables', ['-w', '-t', 'nat', ...words], {
-    timeout: PROGRAM_TIMEOUT_MS,
-  }).then(
-    ({ stdout }) => stdout,
-    () => undefined,
-  );
+async function iptables(range: string, ...args: readonly string[]): Promise<string | undefined> {
+  const program = range.includes(':') ? 'ip6tables' : 'iptables';
+  const options = { timeoutMs: PROGRAM_TIMEOUT_MS };
+  const output = await runProgram(program, ['-w', '-t', 'nat', ...args], options);
+  return output.ok ? output.value : undefined;
+}
 
 async function guard(range: string, chain: string): Promise<void> {
   const rule = guardOf(range);

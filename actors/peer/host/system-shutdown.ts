@@ -1,14 +1,12 @@
-// Asks systemd whether the machine is shutting down: an adapter over node:child_process.
+// Asks systemd whether the machine is shutting down.
 
-import { execFile } from 'node:child_process';
+import { captureProgram } from '../../../runtime/index.ts';
 
 const TIMEOUT_MS = 2_000;
 
 /** False on a machine without systemd. */
-export const isShuttingDown = (): Promise<boolean> =>
-  new Promise((resolve) => {
-    // The command fails in every state but `running`, so only its output counts.
-    execFile('systemctl', ['is-system-running'], { timeout: TIMEOUT_MS }, (_error, stdout) =>
-      resolve(stdout.trim() === 'stopping'),
-    );
-  });
+export async function isShuttingDown(): Promise<boolean> {
+  // The command fails in every state but `running`, so only its output counts.
+  const exit = await captureProgram('systemctl', ['is-system-running'], { timeoutMs: TIMEOUT_MS });
+  return exit.ok && exit.value.stdout.toString().trim() === 'stopping';
+}

@@ -139,7 +139,7 @@ describe('a webhook s server', () => {
       /^unavailable: .*certificate/,
     );
     assert.match(refused(await ask(byUrl('/never', { timeoutMs: 50 }))), /^timeout: /);
-    assert.match(refused(await ask(byUrl('/long'))), /^too-large: .*3145728 bytes/);
+    assert.match(refused(await ask(byUrl('/long'))), /^too-large: .*3 MiB/);
     const moved = await ask(byUrl('/moved'));
     assert.ok(moved.ok && moved.value.status === 302);
     const service = { namespace: 'default', name: 'gone' };

@@ -2,9 +2,8 @@
 //
 //   waiting --400 events, or a second--> sent --refused or no answer--> sent again, five times at most
 
-import { request as askHttp } from 'node:http';
-import { request as askHttps } from 'node:https';
-import { asSkeinError, trusting, wait } from '../../../../runtime/index.ts';
+import { finished } from 'node:stream/promises';
+import { sendHttpRequest, trusting, wait, withHttpTimeout } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';
 import type { AuditEvent } from '../audit-event.ts';
 import { AUDIT_VERSION } from '../audit-policy.ts';
@@ -38,11 +37,11 @@ export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Log
       items,
     });
     for (let tried = 1; ; tried++) {
-      const refused = await post(access, text).catch(
-        (error: unknown) => asSkeinError(error).message,
+      const sent = await withHttpTimeout(clock, RESPONSE_TIMEOUT_MS, (signal) =>
+        post(access, text, signal),
       );
-      if (refused === undefined) return;
-      if (tried === TRIES_LIMIT) return lose(items.length, refused);
+      if (sent.ok) return;
+      if (tried === TRIES_LIMIT) return lose(items.length, sent.error.message);
       await wait(clock, RETRY_MS * 2 ** tried);
     }
   };
@@ -73,34 +72,26 @@ export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Log
   };
 }
 
-/** Resolves with the reason when the server refuses. */
-const post = ({ server, headers, ...tls }: WebhookAccess, text: string) =>
-  new Promise<string | undefined>((resolve, reject) => {
-    const ask = server.startsWith('https:') ? askHttps : askHttp;
-    const asked = ask(
-      server,
-      {
-        ...tls,
-        ...trusting(tls.ca),
-        method: 'POST',
-        headers: {
-          ...headers,
-          'content-type': 'application/json',
-          'content-length': Buffer.byteLength(text),
-        },
-        timeout: RESPONSE_TIMEOUT_MS,
-      },
-      (answer) => {
-        const { statusCode = 0 } = answer;
-        answer.resume().once('error', reject);
-        answer.once('end', () =>
-          resolve(statusCode >= 200 && statusCode < 300 ? undefined : `it answered ${statusCode}`),
-        );
-      },
-    );
-    asked.once('timeout', () =>
-      asked.destroy(new Error(`no answer within ${RESPONSE_TIMEOUT_MS / 1_000} s`)),
-    );
-    asked.once('error', reject);
-    asked.end(text);
+/** Throws unless the server accepts the batch. */
+async function post(
+  { server, headers, ...tls }: WebhookAccess,
+  body: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const response = await sendHttpRequest(new URL(server), {
+    ...tls,
+    ...trusting(tls.ca),
+    method: 'POST',
+    headers: {
+      ...headers,
+      'content-type': 'application/json',
+      'content-length': Buffer.byteLength(body),
+    },
+    body,
+    signal,
   });
+  await finished(response.resume());
+  const { statusCode = 0 } = response;
+  if (statusCode < 200 || statusCode >= 300)
+    throw new Error(`the server responded with status ${statusCode}`);
+}

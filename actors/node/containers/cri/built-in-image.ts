@@ -1,9 +1,15 @@
 // Builds the built-in image from this machine's own `sh` and `sleep`, and imports it into containerd.
 
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { promisify } from 'node:util';
-import { asSkeinError, createSingleFlight, failed, SkeinError } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  captureProgram,
+  createSingleFlight,
+  failed,
+  runProgram,
+  SkeinError,
+  unwrap,
+} from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { fullImageName } from '../../../kinds/values/image-reference.ts';
 import type { ContainerdClient } from './containerd-client.ts';
@@ -14,7 +20,7 @@ export const BUILT_IN_USER = 65_535;
 const PROGRAMS = ['/bin/sh', '/bin/sleep'];
 /** Does what `pause` does: waits, reaps orphans, and ends on a signal. */
 const PAUSE = 'trap "exit 0" INT TERM; while :; do sleep 86400 & wait; done';
-const RUN_OPTIONS = { timeout: 10_000, maxBuffer: 64 << 20, encoding: 'buffer' } as const;
+const RUN_OPTIONS = { timeoutMs: 10_000 };
 /** Protects the blobs from containerd's garbage collector until an image refers to them. */
 const LEASE_MS = 600_000;
 const MEDIA_TYPE = 'application/vnd.oci.image';
@@ -26,17 +32,19 @@ export type ImportBuiltInImage = (name: string) => Promise<Result<void>>;
 export const isBuiltInImage = (info: Readonly<Record<string, string>>): boolean =>
   Object.values(info).some((text) => text.includes('while :; do sleep 86400'));
 
-const run = promisify(execFile);
-
 /** The programs with their shared libraries, as a tar archive. */
 async function packLayer(): Promise<Buffer> {
   // `ldd` fails for a static program, which needs no library.
   const listings = await Promise.all(
-    PROGRAMS.map((path) => run('ldd', [path], RUN_OPTIONS).then(({ stdout }) => stdout, String)),
+    PROGRAMS.map((path) => runProgram('ldd', [path], RUN_OPTIONS)),
   );
-  const libraries = listings.join('\n').match(/\/\S+(?= \(0x)/g) ?? [];
+  const libraries = listings.flatMap(
+    (listing) => (listing.ok && listing.value.match(/\/\S+(?= \(0x)/g)) || [],
+  );
   const paths = [...new Set([...PROGRAMS, ...libraries])].map((path) => path.slice(1));
-  return (await run('tar', ['-chf', '-', '-C', '/', ...paths], RUN_OPTIONS)).stdout;
+  const tar = unwrap(await captureProgram('tar', ['-chf', '-', '-C', '/', ...paths], RUN_OPTIONS));
+  if (tar.exitCode !== 0) throw new SkeinError('unavailable', tar.stderr.trim());
+  return tar.stdout;
 }
 
 const descriptorOf = (type: string, data: Buffer) => ({

@@ -1,10 +1,10 @@
 // Writes the CNI configuration for this machine's container engine, unless it already has one from elsewhere.
 
 import { existsSync, readdirSync } from 'node:fs';
-import { mkdir, readlink, rename, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readlink, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, writeFileAtomic } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { reserveAddresses } from './address-reservations.ts';
 import { createCriClient } from './cri-client.ts';
@@ -69,8 +69,7 @@ export function createEngineNetwork(socket: string): EngineNetwork {
         const path = join(directory, OWN_FILE);
         await linkPlugins(programs);
         await mkdir(directory, { recursive: true });
-        await writeFile(`${path}.new`, configuration);
-        await rename(`${path}.new`, path);
+        await writeFileAtomic(path, configuration, { mode: 0o644 });
         return untilApplied(client);
       }),
     reserveAddresses: (directory) =>

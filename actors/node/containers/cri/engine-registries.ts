@@ -1,9 +1,8 @@
 // Reads containerd's registry configuration: mirrors and credentials in its config file, and hosts.toml files.
 
-import { execFile } from 'node:child_process';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { runProgram, unwrap } from '../../../../runtime/index.ts';
 import type { ContainerdClient } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';
 import {
@@ -23,10 +22,9 @@ export async function dumpConfig(pid: number): Promise<RegistryConfig> {
   if (basename(argv0) !== 'containerd') throw new Error(`process ${pid} is not containerd`);
   const file = /(?:^|\0)--?c(?:onfig)?[=\0]([^\0]+)/.exec(flags.join('\0'))?.[1];
   const config = file === undefined ? [] : ['--config', resolve(`/proc/${pid}/cwd`, file)];
-  const options = { argv0, timeout: DUMP_TIMEOUT_MS };
-  const run = promisify(execFile);
-  const { stdout } = await run(`/proc/${pid}/exe`, [...config, 'config', 'dump'], options);
-  return parseConfigDump(stdout);
+  const options = { argv0, timeoutMs: DUMP_TIMEOUT_MS };
+  const dump = await runProgram(`/proc/${pid}/exe`, [...config, 'config', 'dump'], options);
+  return parseConfigDump(unwrap(dump));
 }
 
 /** containerd reads these files at each pull, so they are not cached. */

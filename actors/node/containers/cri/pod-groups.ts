@@ -1,8 +1,6 @@
 // Finds the cgroups that an engine created for pods: by path (cgroupfs), or as systemd slices.
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { createSingleFlight, ok } from '../../../../runtime/index.ts';
+import { createSingleFlight, ok, runProgram } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import {
   cpuWeightOf,
@@ -14,7 +12,6 @@ import {
 import { PODS_CGROUP, systemdPathOf, systemdSliceOf } from '../manifest/pod-cgroup.ts';
 import type { CriClient } from './cri-client.ts';
 
-const run = promisify(execFile);
 const SYSTEMD_TIMEOUT_MS = 10_000;
 /** As long as the creation of a pod may take. */
 const NAME_TIMEOUT_MS = 120_000;
@@ -101,6 +98,6 @@ async function usesSystemd(
 }
 
 /** A peer in a container may have no access to systemd. Then groups keep their default weight, and empty ones stay. */
-async function systemctl(...words: readonly string[]): Promise<void> {
-  await run('systemctl', words, { timeout: SYSTEMD_TIMEOUT_MS }).catch(() => undefined);
+async function systemctl(...args: readonly string[]): Promise<void> {
+  await runProgram('systemctl', args, { timeoutMs: SYSTEMD_TIMEOUT_MS });
 }

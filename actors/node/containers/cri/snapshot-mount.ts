@@ -1,9 +1,7 @@
 // Mounts a snapshot as containerd describes it, by mount(8). Linux, as root.
 
-import { execFile } from 'node:child_process';
 import { dirname, relative } from 'node:path';
-import { promisify } from 'node:util';
-import { SkeinError } from '../../../../runtime/index.ts';
+import { runProgram, SkeinError, unwrap } from '../../../../runtime/index.ts';
 
 /** The kernel takes one page of options, and silently truncates the rest. */
 const OPTIONS_BYTES = 4_000;
@@ -48,6 +46,6 @@ export async function mountSnapshot(
 ): Promise<void> {
   const { words, cwd } = mountArguments(mounts);
   // The new mount API allows only 256 bytes per option.
-  const env = { ...process.env, LIBMOUNT_FORCE_MOUNT2: 'always' };
-  await promisify(execFile)('mount', [...words, target], { cwd, env });
+  const env = { LIBMOUNT_FORCE_MOUNT2: 'always' };
+  unwrap(await runProgram('mount', [...words, target], { cwd, env }));
 }

@@ -1,11 +1,10 @@
 // Enforces the memory reservation: limits the cgroup of all pods, and protects the peer's service from reclaim.
 
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { totalmem } from 'node:os';
 import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
+import { runProgram, unwrap } from '../../../../runtime/index.ts';
 import {
   SERVICE_UNIT,
   serviceGroup,
@@ -36,9 +35,9 @@ const thisMachine: CgroupHost = {
   totalBytes: totalmem,
   serviceGroup,
   setProperty: (unit, assignment) =>
-    promisify(execFile)('systemctl', ['set-property', '--runtime', unit, assignment], {
-      timeout: SYSTEMD_TIMEOUT_MS,
-    }),
+    runProgram('systemctl', ['set-property', '--runtime', unit, assignment], {
+      timeoutMs: SYSTEMD_TIMEOUT_MS,
+    }).then(unwrap),
 };
 
 const V1 = {

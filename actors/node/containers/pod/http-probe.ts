@@ -1,8 +1,7 @@
 // Sends the HTTP request of a probe. Follows redirects on the same host, and evaluates the last answer.
 
-import { request as httpRequest } from 'node:http';
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { sendHttpRequest } from '../../../../runtime/index.ts';
 import { bracketed } from './prober.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import type { ProbeTarget } from './prober.ts';
@@ -44,7 +43,9 @@ async function follow(target: HttpTarget, signal: AbortSignal): Promise<ProbeOut
   const headers = headersOf(target);
   let url = urlOf(target);
   for (let asked = 1; ; asked++) {
-    const answer = await sendRequest(url, headers, signal);
+    // A pod's certificate need not be valid for its address, and a probe only checks that the pod responds.
+    const options = { signal, headers, agent: false, rejectUnauthorized: false };
+    const answer = await sendHttpRequest(url, options);
     const { statusCode = 0 } = answer;
     const next = REDIRECTS.includes(statusCode) ? redirectUrlOf(answer, url) : undefined;
     if (next?.hostname !== url.hostname) return evaluateResponse(answer, isHook);
@@ -85,25 +86,6 @@ async function bodyOf(answer: IncomingMessage): Promise<string> {
     if (body.length >= QUOTE_BYTES) break;
   }
   return body.slice(0, QUOTE_BYTES);
-}
-
-function sendRequest(
-  url: URL,
-  headers: Readonly<Record<string, string | string[]>>,
-  signal: AbortSignal,
-): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const options = { signal, agent: false, headers };
-    // Certificates are not verified: a pod's certificate need not be valid for its address, and a probe only checks
-    // that it answers.
-    const request: ClientRequest =
-      url.protocol === 'https:'
-        ? httpsRequest(url, { ...options, rejectUnauthorized: false })
-        : httpRequest(url, options);
-    request.on('error', reject);
-    request.on('response', resolve);
-    request.end();
-  });
 }
 
 /**

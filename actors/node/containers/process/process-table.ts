@@ -1,8 +1,7 @@
 // Reads this machine's processes, grouped by session: what they use and where they listen.
 
-import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { promisify } from 'node:util';
+import { runProgram, unwrap } from '../../../../runtime/index.ts';
 import { statFields } from '../keeper/process-identity.ts';
 
 /** One process, with the use of those children that it has waited for. */
@@ -49,8 +48,7 @@ function linuxProcesses(): readonly ProcessUsage[] {
 }
 
 async function psProcesses(): Promise<readonly ProcessUsage[]> {
-  const { stdout } = await promisify(execFile)('ps', ['-axo', 'pid=,pgid=,rss=,time=']);
-  return stdout
+  return unwrap(await runProgram('ps', ['-axo', 'pid=,pgid=,rss=,time=']))
     .trim()
     .split('\n')
     .map((line) => {

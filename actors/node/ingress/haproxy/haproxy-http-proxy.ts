@@ -3,19 +3,15 @@
 //   site --updateOf--> commands -----------------------------------> files for the next start
 //                 └--> files --checked--> started, or reloaded by the master process
 
-import {
-  chmod,
-  chown,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  rmdir,
-  writeFile,
-} from 'node:fs/promises';
+import { chmod, chown, mkdir, readdir, readFile, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  ok,
+  SkeinError,
+  writeFileAtomic,
+} from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { wait } from '../../../../runtime/index.ts';
 import type { HttpProxy } from '../http-proxy.ts';
@@ -82,10 +78,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   };
 
   /** Only root and this peer may read the files, because they include private keys. */
-  const put = async (name: string, text: string): Promise<void> => {
-    await writeFile(at(`${name}.part`), text, { mode: 0o600 });
-    await rename(at(`${name}.part`), at(name));
-  };
+  const put = (name: string, text: string): Promise<void> => writeFileAtomic(at(name), text);
 
   const prepare = async (): Promise<void> => {
     await mkdir(directory, { recursive: true, mode: 0o700 });

@@ -3,8 +3,8 @@
 //   https://user:password@loki.example.org
 //   X-Scope-OrgID: team-a                        further lines are headers
 
-import { readFile, rename, writeFile } from 'node:fs/promises';
-import { SkeinError } from '../../../../runtime/index.ts';
+import { readFile } from 'node:fs/promises';
+import { SkeinError, writeFileAtomic } from '../../../../runtime/index.ts';
 import type { Logger } from '../../../../runtime/index.ts';
 import { heldFiles } from '../replicas/replica-protocol.ts';
 import type { LogTarget } from './log-target.ts';
@@ -52,10 +52,7 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
         return { upToMs: 0, growing: {}, whole: [] };
       }
     },
-    writeCursor: async (now) => {
-      await writeFile(`${cursor}.part`, JSON.stringify(now), { mode: 0o600 });
-      await rename(`${cursor}.part`, cursor);
-    },
+    writeCursor: (next) => writeFileAtomic(cursor, JSON.stringify(next)),
   };
 }
 

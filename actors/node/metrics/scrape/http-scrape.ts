@@ -1,9 +1,15 @@
 // Adapter: scrapes a pod over HTTP, at its own address, without following redirects and without credentials.
 
-import { request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { request as httpsRequest } from 'node:https';
-import { abortWithin, asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import {
+  abortWithin,
+  asSkeinError,
+  failed,
+  ok,
+  readHttpResponse,
+  sendHttpRequest,
+  SkeinError,
+} from '../../../../runtime/index.ts';
 import { RESPONSE_LIMIT_BYTES, SCRAPE_TIMEOUT_MS } from './scrape-target.ts';
 import type { Scrape, ScrapeAddress } from './scrape-target.ts';
 
@@ -20,7 +26,7 @@ const TAIL_BYTES = 4_096;
 export const scrapeByHttp: Scrape = async (address, signal) => {
   const deadline = abortWithin(signal, SCRAPE_TIMEOUT_MS);
   try {
-    return ok(await bodyOf(await ask(address, deadline)));
+    return ok(await bodyOf(await send(address, deadline)));
   } catch (error) {
     if (!deadline.aborted || signal.aborted) return failed(asSkeinError(error));
     const why = `it has not answered within ${SCRAPE_TIMEOUT_MS / 1_000} s`;
@@ -28,21 +34,20 @@ export const scrapeByHttp: Scrape = async (address, signal) => {
   }
 };
 
-function ask(
+const send = (
   { host, port, path, isTls }: ScrapeAddress,
   signal: AbortSignal,
-): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const options = { host, port, path, signal, agent: false, headers: HEADERS };
+): Promise<IncomingMessage> =>
+  sendHttpRequest(new URL(isTls ? 'https://pod' : 'http://pod'), {
+    hostname: host,
+    port,
+    path,
+    signal,
+    agent: false,
+    headers: HEADERS,
     // A pod's certificate need not be valid for its address.
-    const request = isTls
-      ? httpsRequest({ ...options, rejectUnauthorized: false })
-      : httpRequest(options);
-    request.on('error', reject);
-    request.on('response', resolve);
-    request.end();
+    rejectUnauthorized: false,
   });
-}
 
 async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
   const { statusCode = 0, headers } = answer;
@@ -55,24 +60,11 @@ async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
     answer.destroy();
     throw new SkeinError('unavailable', 'its answer is compressed, although that was not accepted');
   }
-  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
-  let body = Buffer.alloc(0);
-  let bytes = 0;
-  for await (const chunk of answer as AsyncIterable<Buffer>) {
-    const at = bytes;
-    bytes += chunk.length;
-    if (bytes > RESPONSE_LIMIT_BYTES) {
-      const most = RESPONSE_LIMIT_BYTES / 1024 ** 2;
-      throw new SkeinError('too-large', `its answer is longer than ${most} MiB`);
-    }
-    if (bytes > body.length)
-      body = Buffer.concat([body], Math.min(2 * bytes, RESPONSE_LIMIT_BYTES));
-    chunk.copy(body, at);
-  }
+  const { body } = await readHttpResponse(answer, RESPONSE_LIMIT_BYTES);
   const isOpenMetrics = headers['content-type']?.includes('openmetrics') === true;
-  const tail = body.toString('utf8', Math.max(0, bytes - TAIL_BYTES), bytes);
+  const tail = body.subarray(-TAIL_BYTES).toString();
   if (isOpenMetrics && !tail.trimEnd().endsWith('# EOF')) {
     throw new SkeinError('unavailable', 'its answer was cut short');
   }
-  return body.subarray(0, bytes);
+  return body;
 }

@@ -1,10 +1,8 @@
 // Adapter: claims load balancer addresses on the LAN with iproute2, and has the kernel announce them by ARP or NDP.
 
-import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
-import { promisify } from 'node:util';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, runProgram, SkeinError } from '../../../../runtime/index.ts';
 import type { Random, Result } from '../../../../runtime/index.ts';
 import type { AddressAnnouncer } from '../../../objects/routing/address-announcer.ts';
 import { linkFor, neighbourIn } from './lan-links.ts';
@@ -43,15 +41,13 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
   /** Serialised, since each call briefly changes a sysctl of the link. */
   let last: Promise<unknown> = Promise.resolve();
 
-  const run = (program: string, words: readonly string[]): Promise<Result<void>> =>
-    promisify(execFile)(program, words, { timeout: PROGRAM_TIMEOUT_MS }).then(
-      () => ok(undefined),
-      (error: Error & { readonly code?: unknown; readonly stderr?: string }) => {
-        const { code, stderr = '', message } = error;
-        if (code === 'ENOENT') return refuse('there is no program ip: install iproute2');
-        return refuse((stderr === '' ? message : stderr).trim().slice(0, OUTPUT_LIMIT));
-      },
-    );
+  const run = async (program: string, args: readonly string[]): Promise<Result<void>> => {
+    const result = await runProgram(program, args, { timeoutMs: PROGRAM_TIMEOUT_MS });
+    if (result.ok) return ok(undefined);
+    const { code, message } = result.error;
+    if (code === 'not-found') return refuse('there is no program ip: install iproute2');
+    return refuse(message.slice(0, OUTPUT_LIMIT));
+  };
 
   const addAndTell = (address: string, link: string): Promise<Result<void>> => {
     const words = [link, `${address}/128`, String(lifetimes.get(address))];

@@ -1,9 +1,8 @@
 // Adapter over /proc/net and iptables: the networks that this machine uses and the addresses that it is connected to.
 
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { promisify } from 'node:util';
+import { runProgram } from '../../../../runtime/index.ts';
 import { isPodLink } from '../../../objects/routing/range-choice.ts';
 import type { UsedNetwork } from '../../../objects/routing/range-choice.ts';
 import {
@@ -51,13 +50,11 @@ const ownAddresses = (): readonly UsedNetwork[] =>
 /** The Services of a Kubernetes node on this machine, past or present, whose addresses kube-proxy redirects. */
 async function proxiedAddresses(): Promise<readonly UsedNetwork[]> {
   if (process.getuid?.() !== 0) return [];
-  const words = ['-w', '-t', 'nat', '-S', 'KUBE-SERVICES'];
-  const rules = await promisify(execFile)('iptables', words, { timeout: PROGRAM_TIMEOUT_MS }).then(
-    ({ stdout }) => stdout,
-    // Without the program, or without that chain, there are none.
-    () => '',
-  );
-  return [...rules.matchAll(/ -d (\S+)/g)].map(([, network]) => ({
+  const args = ['-w', '-t', 'nat', '-S', 'KUBE-SERVICES'];
+  const rules = await runProgram('iptables', args, { timeoutMs: PROGRAM_TIMEOUT_MS });
+  // Without the program, or without that chain, there are none.
+  if (!rules.ok) return [];
+  return [...rules.value.matchAll(/ -d (\S+)/g)].map(([, network]) => ({
     network: network!,
     at: 'kube-proxy',
   }));

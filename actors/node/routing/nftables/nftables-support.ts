@@ -1,9 +1,8 @@
 // Adapter: tests this machine's nftables support before the peer relies on it.
 
-import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, runProgram, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createShellNetworkLinks } from '../pod-network/shell-network-links.ts';
 import { createPersistentShell } from '../services/persistent-shell.ts';
@@ -44,25 +43,17 @@ async function firstSupportedMode(
 }
 
 /** A dry run: the kernel validates the rules too, then discards them. */
-const check = (tables: string): Promise<Result<void>> =>
-  new Promise((resolve) => {
-    const refuse = (why: string): void => resolve(failed(new SkeinError('unavailable', why)));
-    const child = execFile(
-      'nft',
-      ['-c', '-f', '-'],
-      { timeout: CHECK_TIMEOUT_MS },
-      (error, _, said) => {
-        if (error === null) resolve(ok(undefined));
-        else if (error.code === 'ENOENT') refuse('there is no program nft: install nftables');
-        else {
-          const why = (said === '' ? error.message : said).slice(0, OUTPUT_LIMIT);
-          refuse(`nft or the kernel does not know the rules, update them: ${why}`);
-        }
-      },
-    );
-    child.stdin!.on('error', () => undefined);
-    child.stdin!.end(tables);
-  });
+async function check(tables: string): Promise<Result<void>> {
+  const options = { timeoutMs: CHECK_TIMEOUT_MS, input: tables };
+  const result = await runProgram('nft', ['-c', '-f', '-'], options);
+  if (result.ok) return ok(undefined);
+  const { code, message } = result.error;
+  const why =
+    code === 'not-found'
+      ? 'there is no program nft: install nftables'
+      : `nft or the kernel does not support the rules, so upgrade them: ${message.slice(0, OUTPUT_LIMIT)}`;
+  return failed(new SkeinError('unavailable', why));
+}
 
 const hold = (): Promise<Result<() => void>> =>
   new Promise((resolve) => {

@@ -1,12 +1,20 @@
 // An HTTPS client for servers in the cluster: connects by Service through the mesh, without DNS or cluster IPs.
 
-import { request as askHttp } from 'node:http';
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
-import { asSkeinError, failed, ok, SkeinError, trusting } from '../../../../runtime/index.ts';
-import type { Clock, Random, Result } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  readHttpResponse,
+  sendHttpRequest,
+  SkeinError,
+  trusting,
+  unwrap,
+  withHttpTimeout,
+} from '../../../../runtime/index.ts';
+import type { Clock, HttpResponse, Random, Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { PodStreams } from '../../containers/pod-streams.ts';
 import { watchCertificate } from './certificate-validity.ts';
@@ -53,14 +61,10 @@ export interface ServiceRequest {
   readonly answerLimitBytes: number;
 }
 
-export interface ServiceResponse {
-  readonly status: number;
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  readonly body: Buffer;
-}
+export type ServiceResponse = HttpResponse;
 
 /** Errors: unavailable (with the reason), timeout, too-large. Redirects are not followed. */
-export type CallService = (question: ServiceRequest) => Promise<Result<ServiceResponse>>;
+export type CallService = (request: ServiceRequest) => Promise<Result<ServiceResponse>>;
 
 export interface ServiceClientOptions {
   readonly view: Pick<ObjectView, 'get' | 'listSelected'>;
@@ -72,69 +76,42 @@ export interface ServiceClientOptions {
 
 export const createServiceClient =
   ({ view, streams, clock, random, sawCertificate }: ServiceClientOptions): CallService =>
-  async (question) => {
-    const backend = chooseBackend(view, question.service, random);
+  async (request) => {
+    const backend = chooseBackend(view, request.service, random);
     if ('reason' in backend) {
       return failed(new SkeinError('unavailable', backend.message, { reason: backend.reason }));
     }
-    const { timeoutMs } = question;
-    let plain: Duplex | undefined;
-    let isOver = false;
-    const answered = async (): Promise<Result<ServiceResponse>> => {
-      const dialled = await streams.connect(backend.target, backend.port);
-      if (!dialled.ok) return dialled;
-      plain = dialled.value;
-      if (isOver) plain.destroy();
-      return exchange(plain, question, sawCertificate).then(ok, (error: unknown) => {
+    return withHttpTimeout(clock, request.timeoutMs, async (signal) => {
+      const plain = unwrap(await streams.connect(backend.target, backend.port));
+      try {
+        signal.throwIfAborted();
+        return await exchange(plain, request, signal, sawCertificate);
+      } catch (error) {
         const { message, code } = asSkeinError(error);
-        return failed(new SkeinError(code === 'too-large' ? code : 'unavailable', message));
-      });
-    };
-    return new Promise((resolve) => {
-      const timer = clock.setTimer(timeoutMs, () => {
-        isOver = true;
-        resolve(failed(new SkeinError('timeout', `no answer within ${timeoutMs / 1_000} s`)));
-        plain?.destroy();
-      });
-      void answered().then((answer) => {
-        timer.cancel();
-        plain?.destroy();
-        resolve(answer);
-      });
+        throw new SkeinError(code === 'too-large' ? code : 'unavailable', message);
+      } finally {
+        plain.destroy();
+      }
     });
   };
 
-const exchange = (
+async function exchange(
   plain: Duplex,
   { service, tls, method = 'GET', path, headers, body, answerLimitBytes }: ServiceRequest,
+  signal: AbortSignal,
   sawCertificate: CertificateObserver | undefined,
-): Promise<ServiceResponse> =>
-  new Promise((resolve, reject) => {
-    const connection = startTls(plain, tls);
-    watchCertificate(connection, `${tls.servername}:${service.port}`, sawCertificate);
-    const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
-    const asked = askHttp({
-      createConnection: () => connection,
-      method,
-      path,
-      headers: { host: tls.servername, connection: 'close', ...headers, ...length },
-    });
-    asked.once('error', reject);
-    asked.once('response', (answer) => {
-      const chunks: Buffer[] = [];
-      let size = 0;
-      answer.on('data', (chunk: Buffer) => {
-        chunks.push(chunk);
-        size += chunk.length;
-        if (size <= answerLimitBytes) return;
-        reject(new SkeinError('too-large', `the answer is longer than ${answerLimitBytes} bytes`));
-        asked.destroy();
-      });
-      answer.once('error', reject);
-      answer.once('end', () => {
-        const { statusCode: status = 0, headers: told } = answer;
-        resolve({ status, headers: told, body: Buffer.concat(chunks) });
-      });
-    });
-    asked.end(body);
+): Promise<ServiceResponse> {
+  const connection = startTls(plain, tls);
+  watchCertificate(connection, `${tls.servername}:${service.port}`, sawCertificate);
+  const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
+  // The scheme is http because the connection already has TLS.
+  const response = await sendHttpRequest(new URL('http://service'), {
+    createConnection: () => connection,
+    method,
+    path,
+    headers: { host: tls.servername, connection: 'close', ...headers, ...length },
+    body,
+    signal,
   });
+  return readHttpResponse(response, answerLimitBytes);
+}

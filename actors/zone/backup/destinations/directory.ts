@@ -1,9 +1,10 @@
 // Stores backups in a directory of this machine, which may be a network mount.
 
 import { createWriteStream, existsSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '../../../../runtime/index.ts';
 import { volumeFolder } from '../backup-file.ts';
 import type { BackupDestination } from '../backup-destination.ts';
 
@@ -18,16 +19,12 @@ export function directoryDestination(directory: string, signal: AbortSignal): Ba
   return {
     write: async (name, bytes) => {
       await assertThere();
-      const draft = draftOf(name);
-      try {
-        await mkdir(dirname(draft), { recursive: true, mode: 0o700 });
-        const file = createWriteStream(draft, { mode: 0o600, flush: true });
-        await pipeline(bytes, file, { signal });
-        await rename(draft, join(directory, name));
-      } catch (error) {
-        await rm(draft, { force: true });
-        throw error;
-      }
+      await replaceFile(join(directory, name), async (temporary) => {
+        await mkdir(dirname(temporary), { recursive: true, mode: 0o700 });
+        await pipeline(bytes, createWriteStream(temporary, { mode: 0o600, flush: true }), {
+          signal,
+        });
+      });
     },
     list: async (folder = '') => {
       await assertThere();

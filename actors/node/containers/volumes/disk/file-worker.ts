@@ -42,10 +42,11 @@ export function createFileWorker(
     if (left.has(mount)) throw timeoutError(mount);
     let [hasEnded, isLeft] = [false, false];
     const words = [packageProgram(PROGRAM), JSON.stringify(task)];
-    const done = await run(patienceMs, process.execPath, words, () => {
+    const onExit = (): void => {
       hasEnded = true;
       if (isLeft) count(mount, -1);
-    });
+    };
+    const done = await run(patienceMs, process.execPath, words, { onExit });
     if (done.ok) return done.value;
     if (done.error.code !== 'timeout') throw failureIn(done.error);
     if (!hasEnded) {

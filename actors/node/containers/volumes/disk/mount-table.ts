@@ -1,12 +1,9 @@
 // Reads the mount table, and makes this peer's mounts for pods: tmpfs and bind mounts. Linux, as root.
 
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { sep } from 'node:path';
-import { promisify } from 'node:util';
+import { runProgram, unwrap } from '../../../../../runtime/index.ts';
 import { runWithin } from './limited-program.ts';
-
-const run = promisify(execFile);
 
 /** Whether mounting may work; in a container without the right to mount it still fails. */
 export const mayMount = (): boolean => process.platform === 'linux' && process.getuid?.() === 0;
@@ -63,7 +60,7 @@ export async function mountMemory(path: string, bytes: number | undefined): Prom
     'nodev',
     ...(bytes === undefined ? [] : [`size=${bytes}`]),
   ];
-  await run('mount', ['-t', 'tmpfs', '-o', options.join(), 'skein', path]);
+  unwrap(await runProgram('mount', ['-t', 'tmpfs', '-o', options.join(), 'skein', path]));
 }
 
 /**
@@ -71,7 +68,7 @@ export async function mountMemory(path: string, bytes: number | undefined): Prom
  * links again.
  */
 export async function bindMount(source: string, target: string): Promise<void> {
-  await run('mount', ['--no-canonicalize', '--bind', source, target]);
+  unwrap(await runProgram('mount', ['--no-canonicalize', '--bind', source, target]));
 }
 
 /** A path may lead into a volume whose server does not answer. */

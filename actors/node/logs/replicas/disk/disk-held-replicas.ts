@@ -4,9 +4,9 @@
 //   new bytes --> growing --complete, or long enough--> inbox --> compressed with the rest of the inbox
 
 import { statSync } from 'node:fs';
-import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SkeinError } from '../../../../../runtime/index.ts';
+import { SkeinError, writeFileAtomic } from '../../../../../runtime/index.ts';
 import { logReplicaPaths } from '../../archive-paths.ts';
 import type { LogReplicaPaths } from '../../archive-paths.ts';
 import {
@@ -136,8 +136,6 @@ async function rememberPods(
   pods: ReplicationBatch['pods'],
 ): Promise<void> {
   for (const pod of pods) {
-    const path = join(places.pods, `${pod.uid}.json`);
-    await writeFile(`${path}.part`, JSON.stringify(pod), { mode: 0o600 });
-    await rename(`${path}.part`, path);
+    await writeFileAtomic(join(places.pods, `${pod.uid}.json`), JSON.stringify(pod));
   }
 }

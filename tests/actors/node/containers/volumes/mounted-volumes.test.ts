@@ -152,8 +152,8 @@ describe('containers/volumes/volume-mounts', () => {
     const wanted = { id: 'a', type: 'none', source, options: ['bind'] };
     const path = valueOf(await mounts.mount(wanted));
     const ends: (() => void)[] = [];
-    const workIn = createFileWorker(directory, 1, (_limitMs, _program, _words, ended) => {
-      ends.push(ended!);
+    const workIn = createFileWorker(directory, 1, (_limitMs, _program, _args, options) => {
+      ends.push(options!.onExit!);
       return Promise.resolve(failed(new SkeinError('timeout', 'nothing came')));
     });
     const look = () => workIn({ type: 'host-path', path, wanted: 'Directory' });

@@ -18,9 +18,12 @@ describe('programs for copies', () => {
       const done = await runLimited(words[0], words.slice(1), limitMs);
       return done.ok ? done.value : done.error.message;
     };
-    assert.equal(await why(1, 'sleep', '600'), 'sleep 600: no end after 0.001 s');
+    assert.equal(await why(1, 'sleep', '600'), 'sleep 600: sleep timed out after 0.001 s');
     assert.equal(await why(HANG_MS, 'sh', '-c', 'echo no disk >&2; exit 3'), 'sh -c: no disk');
-    assert.match(await why(HANG_MS, 'no-such-program', 'x'), /^no-such-program x: .*ENOENT/);
+    assert.match(
+      await why(HANG_MS, 'no-such-program', 'x'),
+      /^no-such-program x: .* is not installed/,
+    );
     assert.equal(await why(HANG_MS, 'echo', 'done'), 'done\n');
   });
 

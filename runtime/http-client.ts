@@ -1,0 +1,78 @@
+// The HTTP client for requests that `fetch` cannot make: with their own TLS options or over a given connection.
+
+import { request as httpRequest } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import type { RequestOptions } from 'node:https';
+import type { Socket } from 'node:net';
+import type { Clock } from './clock.ts';
+import { asSkeinError, failed, ok, SkeinError } from './errors.ts';
+import type { Result } from './errors.ts';
+
+const MIB = 1024 ** 2;
+
+export interface HttpRequest extends RequestOptions {
+  readonly body?: string | undefined;
+  readonly onSocket?: (socket: Socket) => void;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  readonly body: Buffer;
+}
+
+/** Resolves when the response headers have arrived. Follows no redirect. Options override the parts of `url`. */
+export function sendHttpRequest(
+  url: URL,
+  { body, onSocket, ...options }: HttpRequest,
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const request = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options);
+    if (onSocket !== undefined) request.once('socket', onSocket);
+    request.on('error', reject).once('response', resolve).end(body);
+  });
+}
+
+/** Reads the whole body. Throws too-large. */
+export async function readHttpResponse(
+  response: IncomingMessage,
+  limitBytes: number,
+): Promise<HttpResponse> {
+  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
+  let body = Buffer.alloc(0);
+  let bytes = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    const at = bytes;
+    bytes += chunk.length;
+    if (bytes > limitBytes) {
+      const limit = limitBytes % MIB === 0 ? `${limitBytes / MIB} MiB` : `${limitBytes} bytes`;
+      throw new SkeinError('too-large', `the response is longer than ${limit}`);
+    }
+    if (bytes > body.length) body = Buffer.concat([body], Math.min(2 * bytes, limitBytes));
+    chunk.copy(body, at);
+  }
+  const { statusCode: status = 0, headers } = response;
+  return { status, headers, body: body.subarray(0, bytes) };
+}
+
+/** Runs an exchange, and aborts it at the timeout. Errors: timeout, and whatever the exchange throws. */
+export function withHttpTimeout<T>(
+  clock: Clock,
+  timeoutMs: number,
+  exchange: (signal: AbortSignal) => Promise<T>,
+): Promise<Result<T>> {
+  const abort = new AbortController();
+  return new Promise((resolve) => {
+    const timer = clock.setTimer(timeoutMs, () => {
+      resolve(failed(new SkeinError('timeout', `no response within ${timeoutMs / 1_000} s`)));
+      abort.abort();
+    });
+    void exchange(abort.signal)
+      .then(ok, (error: unknown) => failed(asSkeinError(error)))
+      .then((result) => {
+        timer.cancel();
+        resolve(result);
+      });
+  });
+}
