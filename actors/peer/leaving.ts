@@ -72,7 +72,7 @@ export async function leaveZone(
 ): Promise<Result<void>> {
   const { voters, learners, witnesses } = store.status();
   if (voters.length === 0) {
-    const sentence = 'this peer does not know its zone yet: ask again once it is Ready';
+    const sentence = 'this peer has not synced with its zone yet: try again once it is Ready';
     return failed(new SkeinError('unavailable', sentence));
   }
   if (voters.length + learners.length <= 1) {
@@ -90,7 +90,7 @@ export async function leaveZone(
   }
   if (!full.some((peer) => mesh.member(peer)?.status === 'alive')) {
     const names = full.map((peer) => mesh.member(peer)?.facts.name ?? peer).join(', ');
-    const sentence = `no other peer that runs pods is alive, of ${names}: bring one back before this one leaves`;
+    const sentence = `none of the other peers that run pods is alive (${names}): bring one back before this one leaves`;
     return failed(new SkeinError('unavailable', sentence));
   }
   // If the Node were registered after its removal, it would stay forever.
@@ -98,7 +98,7 @@ export async function leaveZone(
   const isLate = wait(clock, REGISTRATION_TIMEOUT_MS).then(() => false);
   if (!(await Promise.race([isKnown, isLate]))) {
     const sentence =
-      'the zone has not taken in the Node of this peer yet: ask again once it is Ready';
+      'the Node of this peer is not registered yet: try again once it is Ready';
     return failed(new SkeinError('unavailable', sentence));
   }
   const cordoned = await cordon(objects, name);
@@ -109,7 +109,7 @@ export async function leaveZone(
     soleReplicaRefusal(objects.view.list('PersistentVolume'), name) ??
     soleSnapshotRefusal(store.view, name);
   if (why !== undefined) {
-    return failed(new SkeinError('unavailable', `${why}: ask again then, or delete it`));
+    return failed(new SkeinError('unavailable', `${why}: try again then, or delete the data`));
   }
   // Otherwise their DRBD devices would keep running without a peer. A disk that hangs does not block leaving.
   await Promise.race([work?.leaveCopies(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);
@@ -148,8 +148,8 @@ async function drain(
       const reasons = pods.flatMap(({ metadata }) => held.get(metadata?.uid ?? '') ?? []);
       const sentence =
         reasons.length > 0
-          ? `${reasons.length} pods may not go now: ${reasons.slice(0, LISTED_PODS_LIMIT).join('; ')}. Run more of them, or change the budget, and ask again`
-          : `${pods.length} pods did not end in ${DRAIN_TIMEOUT_MS / 1000} s; delete them with --grace-period=0 and ask again`;
+          ? `${reasons.length} pods cannot be evicted now: ${reasons.slice(0, LISTED_PODS_LIMIT).join('; ')}. Add replicas or change the disruption budget, and try again`
+          : `${pods.length} pods did not terminate within ${DRAIN_TIMEOUT_MS / 1000} s; delete them with --grace-period=0 and try again`;
       return failed(new SkeinError('timeout', sentence));
     }
     for (const { metadata } of pods) {

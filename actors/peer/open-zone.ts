@@ -153,7 +153,7 @@ function openRaftLog(
 
 /** The error for requests that arrive in the moment between the opening of the Raft log and the rest of the peer. */
 export const stillOpening = (): SkeinError =>
-  new SkeinError('overloaded', 'the leader of the zone is still starting: ask again');
+  new SkeinError('overloaded', 'the leader of the zone is still starting: try again');
 
 /** The write guard checks Secrets as their author wrote them, before they were sealed. */
 const openedProposal = (proposal: Proposal, keys: SecretKeyring | undefined): Proposal =>

@@ -192,7 +192,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'events-written':
       state.isWritingEvents = false;
       if (!message.outcome.ok) {
-        ctx.log.debug('events not written', { why: message.outcome.error.message });
+        ctx.log.debug('failed to write Events', { why: message.outcome.error.message });
       }
       if (state.news.length > 0) flushSoon(ctx);
       return;

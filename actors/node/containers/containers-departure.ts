@@ -81,7 +81,7 @@ export function handlePodLeft(
   if (entry === undefined) return;
   entry.isLeaving = false;
   if (!outcome.ok && outcome.error.code !== 'not-found') {
-    ctx.log.debug('a pod that ended stays for now', { pod: uid, why: outcome.error.message });
+    ctx.log.debug('failed to release a terminated pod; retrying', { pod: uid, why: outcome.error.message });
     return ctx.after(`leave ${uid}`, retryMs(state), { type: 'leave', uid });
   }
   state.pods.delete(uid);
@@ -96,7 +96,7 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
   for (const [uid, found] of state.found) {
     if (isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
     if (isStaticUid(uid) && !state.statics.isRead) continue;
-    ctx.log.info('a pod that the zone has deleted or moved ends here', { pod: uid });
+    ctx.log.info('stopping a pod that was deleted or moved to another node', { pod: uid });
     endOrphan(state, uid, found, ctx);
   }
   ctx.run(
@@ -108,7 +108,7 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
 /** The drivers of orphaned volumes and devices may themselves be pods, which start after this peer. */
 export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
   if (outcome.ok) return;
-  ctx.log.debug('what is left of earlier pods stays for now', { why: outcome.error.message });
+  ctx.log.debug('failed to clean up after earlier pods; retrying', { why: outcome.error.message });
   ctx.after('strays', ORPHAN_RETRY_MS, { type: 'seek-orphans' });
 }
 
@@ -152,7 +152,7 @@ export function orphanEnded(
     if (isStaticUid(uid)) ctx.self.tell({ type: 'read-statics' });
     return;
   }
-  ctx.log.error("a pod that is not the zone's any more cannot be ended", {
+  ctx.log.error('failed to stop an orphaned pod', {
     pod: uid,
     why: outcome.error.message,
   });

@@ -128,7 +128,7 @@ export function handleWritten(
   if (code !== 'unavailable' && code !== 'timeout') {
     state.batchLimit = Math.max(1, Math.floor(state.batchLimit / 2));
   } else if (state.failures === 0) {
-    ctx.log.warn('statuses wait for the store; pods keep running', { why: message });
+    ctx.log.warn('failed to write pod statuses; pods keep running', { why: message });
   }
   ctx.after('flush', retryMs(state), { type: 'flush' });
 }

@@ -55,7 +55,7 @@ export function staticsRead(
   if (state.staticPods !== undefined)
     ctx.after('statics', READ_INTERVAL_MS, { type: 'read-statics' });
   if (!outcome.ok) {
-    ctx.log.warn('static pods cannot be read; those that run go on', {
+    ctx.log.warn('failed to read the static pod manifests; running static pods are kept', {
       why: outcome.error.message,
     });
     return;
@@ -69,7 +69,7 @@ export function staticsRead(
   for (const name of statics.files.keys()) if (!names.has(name)) statics.files.delete(name);
   for (const file of outcome.value) {
     if ('text' in file) readFile(state, file, ctx);
-    else ctx.log.warn('a static pod cannot be read; what runs of it goes on', { ...file });
+    else ctx.log.warn('failed to read a static pod manifest; its running pods are kept', { ...file });
   }
   const pods = [...statics.files.values()].flatMap((file) => file.pods);
   statics.pods = new Map(pods.map((pod) => [pod.metadata?.uid ?? '', pod]));
@@ -87,7 +87,7 @@ function readFile({ statics, nodeName }: ContainersState, file: StaticFile, ctx:
   const before = statics.files.get(name);
   if (isDeepStrictEqual(before?.text, text)) return;
   const read = readStaticPods(file, nodeName, ctx.clock.wallMs());
-  if (!read.ok) ctx.log.error('a static pod is not run', { why: read.error.message });
+  if (!read.ok) ctx.log.error('ignoring an invalid static pod manifest', { why: read.error.message });
   statics.files.set(name, { text, pods: read.ok ? read.value : (before?.pods ?? []) });
 }
 
@@ -161,7 +161,7 @@ function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
 export function mirrored(state: ContainersState, outcome: Result<unknown>, ctx: Doing): void {
   state.statics.isMirroring = false;
   if (outcome.ok) return mirror(state, ctx);
-  ctx.log.debug('the zone does not know a static pod yet', { why: outcome.error.message });
+  ctx.log.debug('failed to sync the mirror pod of a static pod', { why: outcome.error.message });
 }
 
 /** The mirror pod of a static pod was changed or deleted, perhaps by this peer. */

@@ -170,7 +170,7 @@ export async function examine({
     if (!answer.ok) return { peer, reason: answer.error.message };
     const account = readPeerReport(answer.value);
     // A peer can report only for itself.
-    if (account?.peer !== peer) return { peer, reason: 'its answer is not understood' };
+    if (account?.peer !== peer) return { peer, reason: 'its response is invalid' };
     const answeredMs = clock.wallMs();
     return {
       ...account,

@@ -39,7 +39,7 @@ export function startDownload(
   let hereBytes = 0;
   let sizeBytes: number | undefined;
   let phase: ReturnType<BlobDownload['phase']> = 'arriving';
-  let failure = new SkeinError('not-found', `nobody has ${digest}`);
+  let failure = new SkeinError('not-found', `no source has ${digest}`);
   /** Incremented when the received bytes turn out to be corrupt. Readers must then discard what they have read. */
   let attempt = 0;
   let asked: BlobSource | undefined;
@@ -73,7 +73,7 @@ export function startDownload(
     tell();
     for await (const bytes of blob.bytes) {
       if (hereBytes + bytes.length > blob.sizeBytes) {
-        throw new SkeinError('corrupt', 'it sends more than it said');
+        throw new SkeinError('corrupt', 'the source sent more bytes than it announced');
       }
       await file.write(bytes, hereBytes);
       hash.update(bytes);
@@ -99,7 +99,7 @@ export function startDownload(
       }
       if (hereBytes === sizeBytes) {
         if (isRight()) return true;
-        failure = new SkeinError('corrupt', `${source.name} sent other bytes than ${digest}`);
+        failure = new SkeinError('corrupt', `${source.name} sent data that does not match ${digest}`);
         await startOver();
       } else if (hereBytes > before) continue;
       else if (hereBytes === before) return false;
@@ -138,7 +138,7 @@ export function startDownload(
     for (let at = offset; ;) {
       // The bytes already read are corrupt, whatever the sources have returned since.
       if (attempt !== begun) {
-        throw new SkeinError('corrupt', `other bytes than ${digest} had come`);
+        throw new SkeinError('corrupt', `the data already read does not match ${digest}`);
       }
       const isWhole = phase === 'whole';
       const readyBytes = isWhole ? sizeBytes! : Math.min(hereBytes, sizeBytes! - HELD_BYTES);

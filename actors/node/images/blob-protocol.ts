@@ -66,7 +66,7 @@ export async function requestBlob(
 function withIdleTimeout(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
   const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const giveUp = (): void =>
-    void stream.destroy(new SkeinError('timeout', 'the other peer sends nothing any more'));
+    void stream.destroy(new SkeinError('timeout', 'timed out waiting for data from the other peer'));
   return {
     next: async () => {
       const timer = clock.setTimer(IDLE_TIMEOUT_MS, giveUp);
@@ -83,11 +83,11 @@ async function readLine(chunks: Chunks): Promise<{ readonly line: string; readon
   let held = Buffer.alloc(0);
   for (;;) {
     const next = await chunks.next();
-    if (next.done === true) throw new SkeinError('unavailable', 'the other peer hung up');
+    if (next.done === true) throw new SkeinError('unavailable', 'the other peer closed the connection');
     held = Buffer.concat([held, next.value]);
     const end = held.indexOf(END_OF_LINE);
     if (end !== -1) return { line: held.toString('utf8', 0, end), rest: held.subarray(end + 1) };
-    if (held.length > LINE_LIMIT_BYTES) throw new SkeinError('too-large', 'no end of the answer');
+    if (held.length > LINE_LIMIT_BYTES) throw new SkeinError('too-large', 'the response header is too long');
   }
 }
 
@@ -128,7 +128,7 @@ export async function serveBlob(
   // The other peer must not be left waiting after an error, such as a full disk.
   const found = asked.success
     ? await find(asked.data).catch((error: unknown) => failed(asSkeinError(error)))
-    : failed(new SkeinError('invalid', 'this question for a blob is malformed'));
+    : failed(new SkeinError('invalid', 'malformed blob request'));
   if (!found.ok) {
     const answer: Answer = { code: found.error.code, why: found.error.message };
     stream.end(`${JSON.stringify(answer)}\n`);

@@ -25,7 +25,7 @@ export function createDiskLoadedBlobs(directory: string): LoadedBlobs {
       const path = wholeOf(digest);
       const sizeBytes = await sizeOf(path);
       if (sizeBytes === undefined)
-        return failed(new SkeinError('not-found', `${digest} is not here`));
+        return failed(new SkeinError('not-found', `${digest} not found on this peer`));
       return ok({ sizeBytes, bytes: readFrom(path, offset) });
     },
     add: async (digest, offset, bytes) => {
@@ -34,7 +34,7 @@ export function createDiskLoadedBlobs(directory: string): LoadedBlobs {
       try {
         const { size } = await file.stat();
         if (size !== offset) {
-          const why = `${size} bytes of ${digest} are here, so the next piece begins there and not at ${offset}`;
+          const why = `${size} bytes of ${digest} have been received, so the next chunk must begin at that offset, not at ${offset}`;
           return failed(new SkeinError('conflict', why));
         }
         await file.appendFile(bytes);
@@ -49,7 +49,7 @@ export function createDiskLoadedBlobs(directory: string): LoadedBlobs {
       for await (const bytes of readFrom(path, 0)) hash.update(bytes);
       if (`sha256:${hash.digest('hex')}` !== digest) {
         await rm(path);
-        return failed(new SkeinError('corrupt', `what came as ${digest} has another hash`));
+        return failed(new SkeinError('corrupt', `the data received for ${digest} has a different digest`));
       }
       const file = await open(path, 'r');
       try {

@@ -64,7 +64,7 @@ export async function requestImageList(
     let bytes = 0;
     for await (const piece of stream as AsyncIterable<Buffer>) {
       bytes += piece.length;
-      if (bytes > LIST_LIMIT_BYTES) throw new SkeinError('too-large', 'it names too many images');
+      if (bytes > LIST_LIMIT_BYTES) throw new SkeinError('too-large', 'its image list is too large');
       pieces.push(piece);
     }
     return ok(list.parse(JSON.parse(Buffer.concat(pieces).toString())));

@@ -25,7 +25,7 @@ export async function receiveChunk(kept: LoadedBlobs, piece: ImageChunk): Promis
   if (whole !== undefined) return ok(whole);
   if (offset + bytes.length > sizeBytes) {
     return failed(
-      new SkeinError('invalid', `this is more than the ${sizeBytes} bytes of ${digest}`),
+      new SkeinError('invalid', `the upload exceeds the ${sizeBytes} bytes of ${digest}`),
     );
   }
   const isQuestion = bytes.length === 0 && sizeBytes > 0;
@@ -56,7 +56,7 @@ export async function blobsOf(
     const parts = await manifestOf(kept, digest).catch(asSkeinError);
     if (parts instanceof SkeinError) return failed(parts);
     if (parts === undefined) {
-      return failed(new SkeinError('invalid', `the manifest ${digest} is not here: send it first`));
+      return failed(new SkeinError('invalid', `the manifest ${digest} has not been uploaded: send it first`));
     }
     descriptors += parts.length;
     if (descriptors > DESCRIPTORS_LIMIT) {
@@ -68,7 +68,7 @@ export async function blobsOf(
       const size = await kept.size(part.digest);
       if (size === undefined && part.isManifest) continue;
       if (size === undefined) {
-        const why = `${part.digest} of this image is not here: the file lacks it, or it was not sent`;
+        const why = `blob ${part.digest} of this image is missing: the file lacks it, or it was not sent`;
         return failed(new SkeinError('invalid', why));
       }
       if (part.isManifest && !found.has(part.digest)) waiting.push(part.digest);
@@ -77,7 +77,7 @@ export async function blobsOf(
     if (parts.some(({ isManifest }) => !isManifest)) images += 1;
   }
   if (images === 0) {
-    return failed(new SkeinError('invalid', `${root} has no image for any platform here`));
+    return failed(new SkeinError('invalid', `no image of any platform was uploaded for ${root}`));
   }
   return ok([...found].map(([digest, sizeBytes]) => ({ digest, sizeBytes })));
 }

@@ -31,7 +31,7 @@ export async function readBody(
   for await (const piece of bytes) {
     const end = length + piece.length;
     if (end > limitBytes)
-      throw new SkeinError('too-large', `${what} of more than ${limitBytes} bytes`);
+      throw new SkeinError('too-large', `${what} exceeds ${limitBytes} bytes`);
     if (end > body.length) body = Buffer.concat([body], Math.min(2 * end, limitBytes));
     body.set(piece, length);
     length = end;
@@ -46,7 +46,7 @@ export async function readManifest(bytes: AsyncIterable<Uint8Array>): Promise<Bu
   for (const sign of ',[{') {
     for (let at = body.indexOf(sign); at !== -1; at = body.indexOf(sign, at + 1)) {
       if (++values > VALUES_LIMIT) {
-        throw new SkeinError('too-large', `a manifest of more than ${VALUES_LIMIT} JSON values`);
+        throw new SkeinError('too-large', `a manifest exceeds ${VALUES_LIMIT} JSON values`);
       }
     }
   }
@@ -60,7 +60,7 @@ export function manifestType(text: string): string {
     if (MANIFEST_TYPES.includes(mediaType)) return mediaType;
     throw new SkeinError(
       'invalid',
-      `a manifest of type ${mediaType.slice(0, 255)} is not known here`,
+      `the manifest type ${mediaType.slice(0, 255)} is not supported`,
     );
   }
   return Array.isArray(manifests) ? `${OCI}.index.v1+json` : `${OCI}.manifest.v1+json`;

@@ -119,7 +119,7 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
       const transaction = rememberImage(store.view, image, digest, sources);
       if (transaction === undefined) return;
       void store.transact(transaction).then((written) => {
-        if (!written.ok) log.debug('an image is not remembered', { why: written.error.message });
+        if (!written.ok) log.debug('failed to record the digest of an image', { why: written.error.message });
       });
     },
   });
@@ -133,7 +133,7 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
     kept: parts.kept,
     ask: async (digest, offset) => {
       const around = { self: mesh.self, peers: peers(), holders: [], isRegistryAway: true };
-      let given: Result<OpenBlob> = failed(new SkeinError('not-found', `nobody has ${digest}`));
+      let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));
       for (const step of blobOrder({ ...around, digest })) {
         if (given.ok || step.type !== 'peer') break;
         given = await requestBlob(mesh, step.peer, { digest, offset }, clock);

@@ -139,7 +139,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     if (arriving?.phase() === 'whole') return arriving.open(offset);
     if (from === undefined || arriving?.asksFetcher() === true) return here;
     if (!(await usesSoon(peer, from))) {
-      const why = `no pod there uses ${from.registry}/${from.repository}`;
+      const why = `no pod on the requesting node uses ${from.registry}/${from.repository}`;
       return failed(new SkeinError('forbidden', why));
     }
     const place = { ...from, mirrors: options.mirrors(from.registry) };

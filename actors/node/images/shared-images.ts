@@ -113,7 +113,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   const tellOnce = (image: string, why: string): void => {
     if (why === told) return;
     told = why;
-    log.info('the container engine pulls without other peers', { image, why });
+    log.info('the container engine pulls directly, without peer-to-peer sharing', { image, why });
   };
 
   const pullOnce = async (
@@ -141,7 +141,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
           return ok({ ...found.value, digests });
         }
         return failed(
-          new SkeinError('unavailable', `image ${image} went as soon as it was pulled`),
+          new SkeinError('unavailable', `image ${image} disappeared right after it was pulled`),
         );
       }
       for (const one of damaged) await content.forget(one);
@@ -176,11 +176,11 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (first?.ok === true) return first;
     const given = await pullDigest(image, last.digest, place, true);
     if (!given.ok) {
-      log.info('no other peer gives an image', { image, why: given.error.message });
+      log.info('failed to pull an image from other peers', { image, why: given.error.message });
       return own;
     }
     if (image.includes('@')) return given;
-    const warning = `${place.registry} does not answer, so "${image}" may be old: it is ${last.digest}, as when it answered last (${why})`;
+    const warning = `${place.registry} is unreachable, so "${image}" may be outdated: using ${last.digest}, its last known digest (${why})`;
     return ok({ ...given.value, warning });
   };
 
@@ -252,7 +252,7 @@ const wrongBlobs = (pulled: Result<unknown>): readonly string[] =>
   pulled.ok ? [] : (WRONG_BLOB.exec(pulled.error.message)?.slice(1) ?? []);
 
 const notHere = (image: string, { code, message }: SkeinError): Result<never> => {
-  const sentence = `image ${image} was loaded from a file, and no machine gives it now: load it again, or take it away with skein images unload (${message})`;
+  const sentence = `image ${image} was loaded from a file, and no machine can serve it now: load it again, or remove it with skein images unload (${message})`;
   return failed(new SkeinError(code, sentence));
 };
 

@@ -216,7 +216,7 @@ function handleProxyExit(state: IngressState, ctx: Ctx): void {
   state.endedAtMs = nowMs;
   state.isAnswering = false;
   if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'look' });
-  if (state.mayRun) ctx.log.warn('the proxy has ended, and is started again');
+  if (state.mayRun) ctx.log.warn('the proxy has exited; restarting it');
   reconcile(state, ctx);
 }
 
@@ -294,7 +294,7 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
     // Everything else is served without the rejected parts.
     for (const mark of marks) state.refused.add(mark);
     if (state.logged !== error.message) {
-      ctx.log.warn('the proxy goes on without what it refuses', { why: error.message });
+      ctx.log.warn('the proxy rejected a part of its configuration; continuing without that part', { why: error.message });
     }
     state.logged = error.message;
     state.isStale = true;
@@ -308,13 +308,13 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
   if (error.code === 'invalid' && state.isAnswering) {
     // No other node would do better: all proxies get the same configuration and reject it.
     if (reportStatus(state, statusWithOldConfiguration(error))) {
-      ctx.log.warn('the proxy goes on with what it had', { why: error.message });
+      ctx.log.warn('failed to update the proxy; it keeps its previous configuration', { why: error.message });
     }
     ctx.after('look', RETRY_MS, { type: 'look' });
     return;
   }
   if (reportStatus(state, statusAfterError(error))) {
-    ctx.log.warn('this machine does not answer for Ingresses', { why: error.message });
+    ctx.log.warn('this machine does not serve Ingresses', { why: error.message });
   }
   ctx.after('look', RETRY_MS, { type: 'look' });
 }
@@ -332,7 +332,7 @@ function reportStatus(state: IngressState, standing: IngressReadiness | undefine
 const ANSWERS: IngressReadiness = {
   isReady: true,
   reason: 'Answers',
-  message: 'this machine answers for Ingresses',
+  message: 'this machine serves Ingresses',
 };
 
 function currentStatus({ taken, rejections, view, nodeName }: IngressState): IngressReadiness {
@@ -345,7 +345,7 @@ function currentStatus({ taken, rejections, view, nodeName }: IngressState): Ing
 const statusWithOldConfiguration = ({ message }: SkeinError): IngressReadiness => ({
   isReady: true,
   reason: 'AnswersInPart',
-  message: `this machine answers for Ingresses as they were before: ${message}`,
+  message: `this machine serves Ingresses with an outdated configuration: ${message}`,
 });
 
 const REASONS: Readonly<Partial<Record<SkeinError['code'], IngressReadiness['reason']>>> = {

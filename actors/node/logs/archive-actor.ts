@@ -161,7 +161,7 @@ function handleWritten(
 ): ArchiveState {
   if (outcome.ok) return state.isFull ? { ...state, isFull: false } : state;
   if (!state.isFull) {
-    ctx.log.warn('the archive of logs cannot be written', { why: outcome.error.message });
+    ctx.log.warn('failed to write to the pod log archive', { why: outcome.error.message });
   }
   const known = new Map(state.known);
   if (pod !== undefined) known.delete(pod);
@@ -231,7 +231,7 @@ function handleCompressed(
   const free: ArchiveState = { ...state, work: 'none', isStuck: false };
   const why = report.ok ? report.value.trouble : report.error.message;
   if (why !== undefined) {
-    ctx.log.warn('logs cannot be packed: they wait', { why });
+    ctx.log.warn('failed to compress pod logs; retrying later', { why });
     return compressLater({ ...free, isStuck: true }, ctx);
   }
   return state.isDue ? checkInbox(free, ctx) : free;

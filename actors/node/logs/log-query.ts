@@ -60,7 +60,7 @@ function readTime(name: string, text: string | null, nowMs: number): Result<numb
   if (at !== undefined) return ok(at.atMs);
   if (!/^(\d{1,9}[smhd])+$/.test(text)) {
     return refuse(
-      `${name}=${JSON.stringify(text)} is neither a time ago such as 30s, 2h or 7d nor one like 2026-01-31T14:00:00Z`,
+      `${name}=${JSON.stringify(text)} is neither a duration such as 30s, 2h or 7d nor a time such as 2026-01-31T14:00:00Z`,
     );
   }
   const parts = [...text.matchAll(/(\d+)([smhd])/g)];
@@ -85,17 +85,17 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
     (key) => ![...PARAMETERS, ...COMMON_PARAMETERS].includes(key),
   );
   if (stray !== undefined) {
-    return refuse(`there is no parameter "${stray}": there are ${PARAMETERS.join(', ')}`);
+    return refuse(`unknown parameter "${stray}": the parameters are ${PARAMETERS.join(', ')}`);
   }
   const texts = (name: string): string[] => query.getAll(name).filter((text) => text !== '');
   const [contains, not, regexp] = [texts('contains'), texts('not'), texts('regexp')];
   const all = [...contains, ...not, ...regexp];
   if (all.join('').length > TEXTS_LIMIT) {
-    return refuse(`the texts to search for have more than ${TEXTS_LIMIT} characters together`);
+    return refuse(`the search texts exceed ${TEXTS_LIMIT} characters in total`);
   }
   const broken = all.find((text) => text.includes('\n'));
   if (broken !== undefined) {
-    return refuse(`${JSON.stringify(broken)} is never found, because no line contains a line feed`);
+    return refuse(`${JSON.stringify(broken)} cannot match, because no line contains a line feed`);
   }
   if (regexp.reduce((sum, text) => sum + patternSize(text).size, 0) > PATTERN_SIZE_LIMIT) {
     return refuse(PATTERNS_TOO_LARGE);
@@ -106,7 +106,7 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
   }
   const [kind, name] = [query.get('kind') ?? '', query.get('name') ?? ''];
   if ((kind === '') !== (name === '')) {
-    return refuse('kind and name belong together, as in kind=Deployment&name=web');
+    return refuse('kind and name must be given together, as in kind=Deployment&name=web');
   }
   const selector = parseLabelSelector(query.get('selector') ?? '');
   if (!selector.ok) return selector;

@@ -110,7 +110,7 @@ export function createLogSearch(parts: LogSearchDependencies): LogSearch {
         return async () => {
           const { done, value } = await documents.next();
           if (done !== true) return value;
-          throw new SkeinError('unavailable', 'its answer broke off');
+          throw new SkeinError('unavailable', 'its response was cut off');
         };
       };
       const silent: { readonly node: string; readonly why: string }[] = [];
@@ -212,7 +212,7 @@ function troubleWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
   // A peer publishes its load only once it accepts streams.
-  return member.facts.load === undefined ? 'it is only starting' : undefined;
+  return member.facts.load === undefined ? 'it is still starting' : undefined;
 }
 
 async function* searchReplica(
@@ -222,7 +222,7 @@ async function* searchReplica(
 ): AsyncGenerator {
   const writtenToMs = copies.writtenToMs(peer);
   if (writtenToMs === undefined) {
-    throw new SkeinError('not-found', 'there are no copies of its logs here');
+    throw new SkeinError('not-found', 'this peer has no replica of its logs');
   }
   yield { writtenToMs };
   yield* copies.search(peer, question);
@@ -239,7 +239,7 @@ function answer(
   stream.resume();
   const found = question.success ? search(question.data) : undefined;
   if (found === undefined) {
-    stream.destroy(new SkeinError('invalid', 'this question about logs is malformed'));
+    stream.destroy(new SkeinError('invalid', 'malformed log query'));
     return;
   }
   const lines = async function* (): AsyncGenerator<string> {

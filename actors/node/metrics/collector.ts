@@ -123,7 +123,7 @@ async function scrapeAll(
       if (error === undefined) continue;
       const earlier = before.get(target.key);
       const times = error.code === 'unavailable' ? (earlier?.times ?? 0) + 1 : FAILED_LIMIT;
-      const sentence = `pod ${target.name} gives no metrics: ${error.message}`;
+      const sentence = `failed to scrape pod ${target.name}: ${error.message}`;
       const isKnown = body === skipped && earlier !== undefined;
       failures.set(target.key, {
         namespace,

@@ -38,7 +38,7 @@ export const metricsActor: Actor<MetricsMessage, MetricsState, MetricsOptions> =
     }
     const { outcome } = message;
     if (!outcome.ok && !state.isFailing) {
-      ctx.log.warn('metrics cannot be collected', { why: outcome.error.message });
+      ctx.log.warn('failed to collect metrics', { why: outcome.error.message });
     }
     // Cycles missed because one took too long, or the machine was suspended, are skipped.
     const dueMs = Math.max(state.dueMs + SCRAPE_INTERVAL_MS, ctx.clock.monotonicMs());

@@ -47,11 +47,11 @@ export function metricsFindings(state: MetricsState): readonly string[] {
     .filter(({ dropped }) => dropped > 0)
     .map(({ namespace, dropped }) => ({
       namespace,
-      sentence: `namespace ${namespace} has used its share of the ${POD_SERIES_LIMIT} series, counting those that ended recently: ${dropped} series are not kept`,
+      sentence: `namespace ${namespace} has used its share of the ${POD_SERIES_LIMIT} series, counting those that ended recently: ${dropped} series are dropped`,
     }));
   return [
     ...(diskTrouble === undefined ? [] : [`metrics cannot be written to the disk: ${diskTrouble}`]),
-    ...(ownRefused === 0 ? [] : [`there are too many series: ${ownRefused} new ones are not kept`]),
+    ...(ownRefused === 0 ? [] : [`there are too many series: ${ownRefused} new ones are dropped`]),
     ...usageSentences(usage),
     ...interleaved([...overShare, ...problems]),
   ]

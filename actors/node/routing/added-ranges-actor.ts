@@ -126,7 +126,7 @@ function handleOpened(
     return;
   }
   if (!refused.has(range)) {
-    ctx.log.warn('Services have no addresses of a range here', {
+    ctx.log.warn('failed to set up an added Service range on this machine', {
       range,
       why: outcome.error.message,
     });

@@ -357,11 +357,11 @@ function handleOpened(
   }
   const isTaken = outcome.error.code === 'conflict' || outcome.error.code === 'forbidden';
   if (isTaken && slot.socket.isMovable && wanted !== 0) {
-    ctx.log.info('a front takes another port', { front: name, why: outcome.error.message });
+    ctx.log.info('the port of a proxy listener is in use; choosing another', { front: name, why: outcome.error.message });
     return listen(state, ctx, slot.socket, 0);
   }
   if (!state.refused.has(name)) {
-    ctx.log.warn('a front cannot be opened yet', { front: name, why: outcome.error.message });
+    ctx.log.warn('failed to open a proxy listener; retrying', { front: name, why: outcome.error.message });
   }
   state.refused.set(name, slot.socket);
   state.slots.delete(name);

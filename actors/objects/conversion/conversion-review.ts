@@ -27,7 +27,7 @@ export function reviewOf(question: ConversionRequest): Result<string> {
   const { uid, reviewVersions, apiVersion, objects } = question;
   const version = REVIEW_VERSIONS.find((one) => reviewVersions.includes(one));
   if (version === undefined) {
-    return wrong(`it understands ${reviewVersions.join(', ')}; v1 or v1beta1 is needed`);
+    return wrong(`it supports ${reviewVersions.join(', ')}; v1 or v1beta1 is needed`);
   }
   return ok(
     JSON.stringify({
@@ -47,15 +47,15 @@ export function readReview(
   try {
     said = JSON.parse(body);
   } catch {
-    return wrong('the answer is no JSON');
+    return wrong('the response is not JSON');
   }
   const response = isFields(said) ? said['response'] : undefined;
-  if (!isFields(response)) return wrong('the answer has no response');
-  if (response['uid'] !== uid) return wrong('the answer is to another request');
+  if (!isFields(response)) return wrong('the ConversionReview has no response');
+  if (response['uid'] !== uid) return wrong('the response has the uid of another request');
   const result = isFields(response['result']) ? response['result'] : {};
   if (result['status'] !== 'Success') {
     const message = result['message'];
-    return wrong(typeof message === 'string' ? message : 'the answer gives no reason');
+    return wrong(typeof message === 'string' ? message : 'the response gives no reason');
   }
   const converted = response['convertedObjects'];
   if (!Array.isArray(converted) || converted.length !== objects.length) {

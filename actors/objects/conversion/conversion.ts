@@ -89,7 +89,7 @@ export function createConversion(
     const answer = await ask({ id, client, body: body.value, timeoutMs: TIMEOUT_MS });
     if (!answer.ok) return answer;
     const { status } = answer.value;
-    if (status !== 200) return failed(new SkeinError('unavailable', `it answered ${status}`));
+    if (status !== 200) return failed(new SkeinError('unavailable', `it responded with status ${status}`));
     return readReview(question, answer.value.body.toString());
   };
 

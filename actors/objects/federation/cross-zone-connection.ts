@@ -51,7 +51,7 @@ export function connectToZone(
     const timer = clock.setTimer(withinMs, () => {
       isLate = true;
       stream?.destroy();
-      const why = `zone ${zone} let nobody in within ${withinMs} ms`;
+      const why = `zone ${zone} did not accept the connection within ${withinMs} ms`;
       resolve(failed(new SkeinError('timeout', why)));
     });
     const enter = async (): Promise<Result<Duplex>> => {
@@ -63,7 +63,7 @@ export function connectToZone(
       if (isLate) stream.destroy();
       if (await isConnected(stream)) return opened;
       hangUp(stream);
-      return failed(new SkeinError('unavailable', `nothing answers in zone ${zone}`));
+      return failed(new SkeinError('unavailable', `no endpoint in zone ${zone} accepted the connection`));
     };
     const settle = (result: Result<Duplex>): void => {
       timer.cancel();

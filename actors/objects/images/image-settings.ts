@@ -29,7 +29,7 @@ export function imageSettings(records: Pick<StoreView, 'get'>): ImageSettings {
 
 const mirror = z
   .url({ protocol: /^https?$/, error: 'write a URL such as https://mirror.example' })
-  .refine((url) => !/[?#@]/.test(url), 'a mirror has no credentials, no question and no fragment')
+  .refine((url) => !/[?#@]/.test(url), 'a mirror URL must not have credentials, a query or a fragment')
   .max(512);
 
 const REGISTRY = /^([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$/;
@@ -59,7 +59,7 @@ export function changedSettings(
   const all = Object.entries({ ...old.mirrors, ...change.mirrors });
   const mirrors = Object.fromEntries(all.filter(([, urls]) => urls.length > 0));
   if (Object.keys(mirrors).length > REGISTRIES_LIMIT) {
-    return `mirrors for more than ${REGISTRIES_LIMIT} registries: take some away first`;
+    return `mirrors for more than ${REGISTRIES_LIMIT} registries: remove some first`;
   }
   const credentials = change.credentials ?? old.credentials;
   return {
@@ -77,5 +77,5 @@ export const imageSettingsRule: RecordRule = {
     behalf.deed.resource === IMAGE_SETTINGS &&
     behalf.deed.verb === 'create'
       ? undefined
-      : 'settings of images are changed through their resource',
+      : 'image settings can be changed only through their resource',
 };

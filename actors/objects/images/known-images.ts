@@ -79,13 +79,13 @@ function oldestOf(records: Pick<StoreView, 'range'>): string | undefined {
 export const knownImagesRule = (records: Pick<StoreView, 'range' | 'count'>): RecordRule => ({
   prefix: PREFIX,
   refuse: ({ key, value }, { behalf, node, view }) => {
-    if (behalf !== undefined || node === undefined) return 'nodes alone say what images are';
+    if (behalf !== undefined || node === undefined) return 'only nodes may record image digests';
     if (value === undefined) {
       return isFull(records) && key === oldestOf(records)
         ? undefined
-        : 'only the oldest makes room for another';
+        : 'only the oldest record may be deleted, and only when the limit is reached';
     }
-    if (read(value) === undefined) return 'this says nothing of an image';
+    if (read(value) === undefined) return 'the value is not a valid image record';
     const isUsed = view
       .podsOnNode(node)
       .some((pod) => podImages(pod).some((image) => keyOf(image) === key));

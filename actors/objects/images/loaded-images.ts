@@ -59,9 +59,9 @@ export const loadedImagesRule: RecordRule = {
     const isUsers = behalf?.type === 'user' && behalf.deed.resource === LOADED_IMAGES;
     const verb = value === undefined ? 'delete' : 'create';
     if (!isUsers || behalf.deed.verb !== verb) {
-      return 'images are loaded through their resource';
+      return 'images can be loaded only through their resource';
     }
     if (value === undefined) return undefined;
-    return schema.safeParse(JSON.parse(value)).success ? undefined : 'this is no image';
+    return schema.safeParse(JSON.parse(value)).success ? undefined : 'the value is not a valid image record';
   },
 };

@@ -39,11 +39,11 @@ export function authorityProblem(ingressClass: Stored<'IngressClass'>): string |
   if (server === '') return undefined;
   if (KNOWN_SERVERS[server] === undefined && !/^https?:$/.test(protocolOf(server))) {
     const known = Object.keys(KNOWN_SERVERS).join(', ');
-    return `${name} asks nobody for certificates: its annotation ${SERVER} is ${JSON.stringify(server)}, which is neither the URL of an authority nor one of ${known}`;
+    return `${name} requests no certificates: its annotation ${SERVER} is ${JSON.stringify(server)}, which is neither the URL of an ACME server nor one of ${known}`;
   }
   return terms === AGREED
     ? undefined
-    : `${name} asks nobody for certificates: read the terms of its authority, then set its annotation ${TERMS} to ${AGREED}`;
+    : `${name} requests no certificates: read the terms of its certificate authority, then set its annotation ${TERMS} to ${AGREED}`;
 }
 
 const protocolOf = (url: string): string => (URL.canParse(url) ? new URL(url).protocol : '');

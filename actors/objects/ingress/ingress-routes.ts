@@ -140,7 +140,7 @@ function reportAnnotations(
   }
   if (idle.length > 0) report('WithoutEffect', `annotations: ${idle.join('; ')}`);
   if (missingGuards.length === 0) return;
-  report('Closed', `nobody gets in: there is no ${missingGuards.join(', ')} here to guard it`);
+  report('Closed', `all requests are denied, because this access restriction cannot be enforced: ${missingGuards.join(', ')}`);
 }
 
 function settingsOf(
@@ -167,7 +167,7 @@ function pathOf({ path = '', pathType }: HTTPIngressPath, isPattern: boolean): P
   return { type: 'prefix', path: withoutEndSlashes(start) || '/' };
 }
 
-const PATH_RULE = `it has spaces or control characters, more than ${PATH_LIMIT} characters, or is no regular expression`;
+const PATH_RULE = `it has spaces or control characters, more than ${PATH_LIMIT} characters, or is not a valid regular expression`;
 
 /** Spaces and line breaks are never in a path, and would end a word or a line in the proxy's configuration. */
 function isUsable({ type, path }: PathMatch): boolean {
@@ -186,12 +186,12 @@ function backendOf(
   view: View,
 ): HttpBackend | { readonly problem: string } {
   if (service === undefined) {
-    return { problem: `a backend of kind ${resource?.kind} is not served: name a Service` };
+    return { problem: `a backend of kind ${resource?.kind} is not supported: name a Service` };
   }
   const found = view.get('Service', namespace, service.name);
   if (found === undefined) return { problem: `there is no Service ${service.name}` };
   if (found.spec?.type === 'ExternalName') {
-    return { problem: `Service ${service.name} is a name outside the cluster: it needs pods` };
+    return { problem: `Service ${service.name} is of type ExternalName: a backend needs pods` };
   }
   const { name = '', number } = service.port ?? {};
   const port = found.spec?.ports?.find((one) =>

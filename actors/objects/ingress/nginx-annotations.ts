@@ -106,8 +106,8 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
   const isTlsOnly = forcesTls ? true : allowsHttp ? false : undefined;
   const missingGuards = [
     ...unsupportedGuards(annotations),
-    ...[...reader.invalid].filter((name) => RESTRICTIONS.test(name)).map((name) => `valid ${name}`),
-    ...(wrong.length > 0 ? [`source ranges (${wrong.join(', ')} is none)`] : []),
+    ...[...reader.invalid].filter((name) => RESTRICTIONS.test(name)).map((name) => `invalid ${name}`),
+    ...(wrong.length > 0 ? [`invalid source ranges (${wrong.join(', ')})`] : []),
   ];
   idle.push(
     ...reader
@@ -115,7 +115,7 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
       .filter((name) => !missingGuards.includes(name))
       .filter((name) => !(missingGuards.length > 0 && WITH_OTHERS.test(name)))
       .filter((name) => !(isCanary && name.startsWith('canary-')))
-      .map((name) => `${name} is not known here`),
+      .map((name) => `${name} is not supported`),
   );
   return {
     settings: {
@@ -163,7 +163,7 @@ function createReader(given: ReadonlyMap<string, string>, idle: string[]): Reade
     if (value === undefined) return undefined;
     // A line break would be the end of a line in the proxy's configuration.
     const parsed = isPrintable(value) ? parse(value) : undefined;
-    if (parsed === undefined) idle.push(`${name} is not understood: ${JSON.stringify(value)}`);
+    if (parsed === undefined) idle.push(`${name} is invalid: ${JSON.stringify(value)}`);
     if (parsed === undefined && value !== '') invalid.add(name);
     return parsed;
   };

@@ -11,7 +11,7 @@ const MESSAGES = {
   pattern: 'HAProxy rejects one of its regular expressions, so that match gets no requests',
   settings: 'HAProxy rejects the settings of one of its rules, which answers 503',
   certificate:
-    'HAProxy rejects one of its certificates, usually for a weak key or signature, so it is not shown',
+    'HAProxy rejects one of its certificates, usually for a weak key or signature, so it is not served',
 } as const;
 
 export interface Rejection {

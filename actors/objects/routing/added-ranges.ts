@@ -19,7 +19,7 @@ export const addedRangesRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === SERVICE_RANGE_DUTY
       ? undefined
-      : `the duty ${SERVICE_RANGE_DUTY} alone adds ranges for Services`,
+      : `only the duty ${SERVICE_RANGE_DUTY} adds Service ranges`,
 };
 
 export const addedRanges = (records: Pick<StoreView, 'get'>): AddedRanges =>

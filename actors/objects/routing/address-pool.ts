@@ -31,7 +31,7 @@ export const poolRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === LOAD_BALANCER_DUTY
       ? undefined
-      : `the duty ${LOAD_BALANCER_DUTY} alone gives addresses of the pool to Services`,
+      : `only the duty ${LOAD_BALANCER_DUTY} assigns pool addresses to Services`,
 };
 
 /** Services by their addresses. */
@@ -74,7 +74,7 @@ export function poolProblem({ pool, services, pods }: ZoneNetwork): string | und
   for (const text of pool) {
     const block = blockOf(text);
     if (block === undefined) {
-      return `${text} is no address, range or FIRST-LAST, such as 192.0.2.50-192.0.2.60`;
+      return `${text} is not an address, a CIDR range or FIRST-LAST, such as 192.0.2.50-192.0.2.60`;
     }
     if (block.count > BLOCK_LIMIT) {
       return `${text} has more than ${BLOCK_LIMIT} addresses: name a smaller part of your network`;
@@ -82,7 +82,7 @@ export function poolProblem({ pool, services, pods }: ZoneNetwork): string | und
     const ends = [addressIn(block, 0), addressIn(block, block.count - 1)];
     const met = [...services, ...pods].find((range) => ends.some((end) => isInside(range, end)));
     if (met !== undefined) {
-      return `${text} is in ${met}, a range inside the cluster: name addresses of your own network that nobody uses`;
+      return `${text} is in ${met}, a range inside the cluster: choose unused addresses of your own network`;
     }
   }
   return undefined;

@@ -47,32 +47,32 @@ export function refuseChange(
   held: HeldAddresses,
 ): string | undefined {
   if (old.services.join() !== next.services.join()) {
-    return `the range of Services is ${old.services.join(', ')} for good, because Services have addresses in it and certificates name the API's: found a new cluster for another, skein up --service-range RANGE`;
+    return `the Service range ${old.services.join(', ')} cannot be changed, because Services have addresses in it and certificates contain the API's address: for another range, create a new cluster with skein up --service-range RANGE`;
   }
   const problem = rangeProblem(next) ?? poolProblem(next);
   if (problem !== undefined) return problem;
   const taken = TAKEN_PORTS.find((port) => next.podPort <= port && port <= next.podPort + 2);
   if (taken !== undefined && next.podPort !== old.podPort) {
-    return `pods need the UDP ports ${next.podPort} to ${next.podPort + 2}, and peers use ${taken} otherwise: choose another, such as 8472`;
+    return `pods need the UDP ports ${next.podPort} to ${next.podPort + 2}, but peers already use ${taken}: choose another, such as 8472`;
   }
   const more = next.pods.filter((range) => !old.pods.includes(range));
   const added = held.services.find((range) => more.some((one) => doOverlap(range, one)));
   if (added !== undefined) {
-    return `Services have their addresses in ${added}, by a ServiceCIDR: name a range for pods that does not meet it`;
+    return `a ServiceCIDR uses ${added} for Services: choose a pod range that does not overlap it`;
   }
   for (const [address, node] of held.machines) {
     const own = `${address}/${address.includes(':') ? 128 : 32}`;
     const met = next.pods.find((range) => !old.pods.includes(range) && contains(range, own));
     if (met !== undefined) {
-      return `${met} has ${address} in it, the address of ${node}, which nobody would reach any more: name a range that no machine is in`;
+      return `${met} contains ${address}, the address of ${node}, which would become unreachable: choose a range that contains no machine`;
     }
     if (isInPool(next.pool, address) && !isInPool(old.pool, address)) {
-      return `the pool has ${address} in it, the address of ${node}: name only addresses that nobody uses`;
+      return `the pool contains ${address}, the address of ${node}: choose only unused addresses`;
     }
   }
   for (const [range, node] of held.nodes) {
     if (!next.pods.some((whole) => contains(whole, range))) {
-      return `${range} belongs to ${node}, whose pods have addresses in it: keep its range and name the new one after it`;
+      return `${range} belongs to ${node}, whose pods have addresses in it: keep the current range and list the new one after it`;
     }
   }
   for (const [address, service] of held.pool) {
@@ -89,5 +89,5 @@ export const networkRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'user' && behalf.deed.resource === NETWORKS && behalf.deed.verb === 'create'
       ? undefined
-      : 'networks are changed through their resource',
+      : 'network settings can be changed only through their resource',
 };

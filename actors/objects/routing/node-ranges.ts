@@ -17,7 +17,7 @@ export const nodeRangeRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === POD_RANGES_DUTY
       ? undefined
-      : `the duty ${POD_RANGES_DUTY} alone gives nodes their ranges`,
+      : `only the duty ${POD_RANGES_DUTY} assigns ranges to nodes`,
 };
 
 /** The names of nodes by their ranges. */

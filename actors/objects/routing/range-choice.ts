@@ -59,7 +59,7 @@ export function podRangeConflict(
   const others = used.filter(({ at }) => !isPodLink(at));
   for (const range of ranges) {
     const met = networkInRange(range, others);
-    if (met !== undefined) return `${usedText(met)} is a part of ${range}, the range of pods`;
+    if (met !== undefined) return `${usedText(met)} overlaps the pod range ${range}`;
   }
   return undefined;
 }
@@ -106,7 +106,7 @@ export function chooseRanges(
       if (range !== undefined) return range;
       throw new SkeinError(
         'conflict',
-        `this machine uses every usual range for ${of}: name one that it can spare with ${FLAGS[of]} RANGE`,
+        `this machine uses every default range for ${of}: choose an unused one with ${FLAGS[of]} RANGE`,
       );
     });
   const taken = (of: keyof Ranges): void =>

@@ -33,13 +33,13 @@ export const doOverlap = (one: string, other: string): boolean =>
 /** Why one range is invalid, as a message that names the range. */
 function oneProblem(of: keyof Ranges, text: string): string | undefined {
   const range = parseCidr(text);
-  if (range === undefined) return `${text} is no range such as 10.96.0.0/12`;
+  if (range === undefined) return `${text} is not a CIDR range such as 10.96.0.0/12`;
   const [least, most] = SIZES[of][familyOf(text)];
   if (range.bits < least || range.bits > most) {
     return `${text} for ${of} must have a prefix from /${least} to /${most}`;
   }
   const plain = formatCidr(range);
-  return plain === text ? undefined : `${text} begins inside a range: write ${plain}`;
+  return plain === text ? undefined : `${text} has host bits set: write ${plain}`;
 }
 
 /** Returns what is wrong with the ranges of a zone, as a sentence that says what to do; undefined if nothing is. */
@@ -67,7 +67,7 @@ export function rangeProblem(
   const all = [...services, ...pods];
   for (const [index, range] of all.entries()) {
     const other = all.slice(index + 1).find((next) => doOverlap(range, next));
-    if (other !== undefined) return `${range} and ${other} have addresses in common`;
+    if (other !== undefined) return `${range} and ${other} overlap`;
   }
   return undefined;
 }

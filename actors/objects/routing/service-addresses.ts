@@ -44,7 +44,7 @@ export const addressRules: readonly RecordRule[] = [
 ].map((prefix) => ({
   prefix,
   refuse: ({ before, value, isPinned }, among) => {
-    if (!isPinned) return 'it would be written whatever it is by then';
+    if (!isPinned) return 'the write has no precondition on its current value';
     const holder = before?.value;
     const isTakenOver = value !== undefined && holder !== undefined && holder !== value;
     if (isTakenOver && among.view.getByUid('Service', holder) !== undefined) {
@@ -52,7 +52,7 @@ export const addressRules: readonly RecordRule[] = [
     }
     return writesUid(among, 'Service', value ?? holder ?? '')
       ? undefined
-      : 'its Service is not written with it';
+      : 'its Service is not written in the same transaction';
   },
 }));
 

@@ -42,7 +42,7 @@ export function readAllocation(record: KeyValue | undefined): NodeAllocation {
     readBefore.set(record, allocation);
     return allocation;
   } catch (error) {
-    const message = `${record.key} is no allocation record: delete it while no pod is bound there`;
+    const message = `${record.key} is not a valid allocation record: delete it while no pod is bound to that node`;
     throw new SkeinError('corrupt', message, { key: record.key }, error);
   }
 }
@@ -132,7 +132,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
       (spec?.nodeName ?? '') !== '' || metadata?.deletionTimestamp !== undefined,
   );
   if (taken !== undefined) {
-    const message = `Pod ${qualifiedName(taken)} is bound already or about to end: leave it`;
+    const message = `Pod ${qualifiedName(taken)} is already bound or is terminating`;
     return failed(new SkeinError('conflict', message));
   }
   const gated = pods.find(({ spec }) => (spec?.schedulingGates ?? []).length > 0);
@@ -148,7 +148,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
     wanted.map(([, held]) => held),
   );
   if (reasons.length > 0) {
-    const message = `node ${name} has no room: ${reasons.join(', ')}`;
+    const message = `node ${name} lacks the capacity: ${reasons.join(', ')}`;
     return failed(new SkeinError('overloaded', message, { node: name }));
   }
   const nodeExists: Compare = {

@@ -24,19 +24,19 @@ function parsePairs(block: Buffer): SpdyHeaders {
   };
   const text = (): string => {
     const length = number();
-    if (length > block.length - at) throw malformed(`${length} bytes of text are not there`);
+    if (length > block.length - at) throw malformed(`the block ends inside a string of ${length} bytes`);
     at += length;
     return block.toString('utf8', at - length, at);
   };
   const count = number();
-  if (count > HEADERS_LIMIT) throw malformed(`${count} of them; ${HEADERS_LIMIT} are allowed`);
+  if (count > HEADERS_LIMIT) throw malformed(`${count} headers; ${HEADERS_LIMIT} are allowed`);
   const headers = new Map<string, string>();
   for (let i = 0; i < count; i++) {
     const name = text().toLowerCase();
-    if (name === '' || headers.has(name)) throw malformed(`the name ${JSON.stringify(name)}`);
+    if (name === '' || headers.has(name)) throw malformed(`the name ${JSON.stringify(name)} is empty or repeated`);
     headers.set(name, text());
   }
-  if (at !== block.length) throw malformed(`${block.length - at} bytes follow the last of them`);
+  if (at !== block.length) throw malformed(`${block.length - at} bytes follow the last header`);
   return headers;
 }
 
@@ -57,7 +57,7 @@ export function createHeaderReader(): (block: Buffer) => SpdyHeaders {
     chunks = [];
     length = 0;
     if (!inflate.push(block, Z_SYNC_FLUSH) || inflate.err !== 0) {
-      throw malformed(`not compressed as SPDY/3 asks (zlib ${inflate.err})`);
+      throw malformed(`not compressed as SPDY/3 requires (zlib ${inflate.err})`);
     }
     return parsePairs(Buffer.concat(chunks));
   };

@@ -64,27 +64,27 @@ const withNode = (
 
 const behindWhom = ({ current }: VolumeReplicas, node: string): Result<never> =>
   refuse(
-    `the copy on ${node} is behind, and the only current one is on ${current.join(' and ')}: the volume waits for that machine`,
+    `the replica on ${node} is outdated, and the only current one is on ${current.join(' and ')}: the volume waits for that machine`,
   );
 
 const DECISIONS: Readonly<Record<ReplicaDecision, Decide>> = {
   take: (copies, node, isLost) => {
     const { writer = node } = copies;
     if (writer !== node && !isLost(writer))
-      return refuse(`a pod on ${writer} still has the volume`);
+      return refuse(`a pod on ${writer} is still using the volume`);
     // Without data, any replica will do.
     if (!copies.isFormatted) return ok({ ...copies, current: nodesOf(copies), writer: node });
     if (!isCurrent(copies, node)) return behindWhom(copies, node);
     return ok({ ...copies, current: writer === node ? copies.current : [node], writer: node });
   },
   release: ({ writer, ...copies }, node) =>
-    writer === node ? ok(copies) : refuse(`${node} does not write`),
+    writer === node ? ok(copies) : refuse(`${node} is not the writer of the volume`),
   alone: (copies, node) => {
     if (!isCurrent(copies, node)) return behindWhom(copies, node);
     const { writer = node } = copies;
     return writer === node
       ? ok({ ...copies, current: [node] })
-      : refuse(`the volume is written on ${writer}`);
+      : refuse(`the writer of the volume is ${writer}`);
   },
   complete: (copies, node) =>
     isCurrent(copies, node)
@@ -94,30 +94,30 @@ const DECISIONS: Readonly<Record<ReplicaDecision, Decide>> = {
     const current = copies.current.filter((one) => one !== node);
     return current.length > 0
       ? ok({ ...copies, current })
-      : refuse(`no other copy is as current as that on ${node}`);
+      : refuse(`the replica on ${node} is the only current one`);
   },
   formatted: (copies, node) =>
     copies.writer === node
       ? ok({ ...copies, isFormatted: true })
-      : refuse(`${node} does not write`),
+      : refuse(`${node} is not the writer of the volume`),
   filled: ({ source, ...copies }, node) =>
     source !== undefined && isCurrent(copies, node)
       ? ok(copies)
-      : refuse(`the volume does not begin with data on ${node}`),
+      : refuse(`the volume has no data source to copy on ${node}`),
   enlarged: ({ full = [], ...copies }, node) => {
-    if (copies.growsTo === undefined) return refuse('the volume does not grow');
+    if (copies.growsTo === undefined) return refuse('the volume is not being expanded');
     const left = full.filter((one) => one !== node);
     const grown = withNode(copies, copies.grown, node);
     return ok({ ...copies, grown, ...(left.length > 0 && { full: left }) });
   },
   full: (copies, node) =>
     copies.growsTo === undefined || copies.grown?.includes(node) === true
-      ? refuse(`the copy on ${node} need not grow`)
+      ? refuse(`the replica on ${node} needs no expansion`)
       : ok({ ...copies, full: withNode(copies, copies.full, node) }),
   extended: ({ growsTo, grown = [], ...copies }, node) =>
     growsTo !== undefined && grown.length === copies.copies.length && copies.writer === node
       ? ok({ ...copies, sizeBytes: growsTo })
-      : refuse('the copies have not grown yet'),
+      : refuse('the replicas have not been expanded yet'),
 };
 
 /** A replica that is behind may be recreated, at its old size. */
@@ -156,13 +156,13 @@ export const volumeReplicasRule = (records: Pick<StoreView, 'get'>): RecordRule 
     if (behalf?.type === 'duty' && behalf.duty === VOLUME_REPLICAS_DUTY) return undefined;
     const copies = before && decodeVolumeReplicas(before.value);
     if (behalf !== undefined || node === undefined || copies === undefined || !isPinned) {
-      return 'only nodes decide about copies, from the state that they have read';
+      return 'only nodes may change volume replicas, with a precondition on the state that they read';
     }
     const isLost = lostIn(view, records);
     const isAllowed = (Object.keys(DECISIONS) as ReplicaDecision[]).some((one) => {
       const next = decide(one, copies, node, isLost);
       return next.ok && encodeVolumeReplicas(next.value) === value;
     });
-    return isAllowed ? undefined : `node ${node} may not decide this about copies`;
+    return isAllowed ? undefined : `node ${node} may not make this change to volume replicas`;
   },
 });

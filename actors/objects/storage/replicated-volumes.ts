@@ -55,12 +55,12 @@ export function replicatedRefusal(claim: Claim): string | undefined {
     return `volumes of class "${name}" are used on one machine at a time: ask for ReadWriteOnce instead of ${shared}`;
   }
   if (volumeMode === 'Block') {
-    return `class "${name}" makes file systems, no devices: leave volumeMode out`;
+    return `class "${name}" does not support block devices: leave volumeMode out`;
   }
   const { kind } = claim.spec?.dataSourceRef ?? claim.spec?.dataSource ?? {};
   return kind === undefined || SOURCES.includes(kind)
     ? undefined
-    : `volumes of class "${name}" begin empty, or with the data of a claim or a VolumeSnapshot, and not of ${dataSourceOf(claim)}`;
+    : `volumes of class "${name}" can be populated only from a claim or a VolumeSnapshot, not from ${dataSourceOf(claim)}`;
 }
 
 /** A claim whose data is on one machine only, with the reason. */
@@ -109,7 +109,7 @@ export function soleReplicaRefusal(
   });
   return names.length === 0
     ? undefined
-    : `all data of ${names.join(', ')} is on ${node} alone, until a second copy has caught up`;
+    : `${node} has the only current replica of ${names.join(', ')} until a second replica has caught up`;
 }
 
 const HOSTNAME = 'kubernetes.io/hostname';

@@ -100,7 +100,7 @@ export function dataSourceOf({ spec }: Claim): string | undefined {
 export function localRefusal(claim: Claim): string | undefined {
   const source = dataSourceOf(claim);
   if (source === undefined) return undefined;
-  return `class "${storageClassOf(claim)}" makes empty volumes only, and the claim asks for the data of ${source}`;
+  return `class "${storageClassOf(claim)}" provisions only empty volumes, but the claim asks for the data of ${source}`;
 }
 
 /** Whether a free volume fulfils the claim. */

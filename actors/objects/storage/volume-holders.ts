@@ -91,6 +91,6 @@ export function heldElsewhere(
   const what = `volume "${name}" is still mounted on node ${other}`;
   const node = view.get('Node', '', other);
   return node !== undefined && isNodeReady(node)
-    ? `${what}: it is free once the last pod there has ended`
-    : `${what}, which does not answer and may still write. Make sure that the machine is off, then run: ${declareOffInstruction(name, other, node !== undefined)}`;
+    ? `${what}: it is released once the last pod there has terminated`
+    : `${what}, which is unreachable and may still write. Make sure that the machine is off, then run: ${declareOffInstruction(name, other, node !== undefined)}`;
 }

@@ -10,12 +10,12 @@ interface VolumePackage {
 
 export const VOLUME_PACKAGES: Readonly<Record<string, VolumePackage>> = {
   nfs: {
-    name: 'nfs-common (nfs-utils on Fedora and its likes)',
+    name: 'nfs-common (nfs-utils on Fedora and similar)',
     program: 'mount.nfs',
     module: 'nfs',
   },
   iscsi: {
-    name: 'open-iscsi (iscsi-initiator-utils on Fedora and its likes)',
+    name: 'open-iscsi (iscsi-initiator-utils on Fedora and similar)',
     program: 'iscsiadm',
     module: 'iscsi_tcp',
   },

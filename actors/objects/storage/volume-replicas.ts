@@ -96,7 +96,7 @@ export function soleSnapshotRefusal(
     .map(([volume]) => volume);
   return names.length === 0
     ? undefined
-    : `all data of ${names.join(', ')} is on ${node} alone, until a second copy has caught up`;
+    : `${node} has the only current replica of ${names.join(', ')} until a second replica has caught up`;
 }
 
 /** A comparison that holds as long as the volume's record is unchanged since it was read. */

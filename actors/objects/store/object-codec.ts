@@ -57,7 +57,7 @@ export function parseObject(kv: KeyValue): ObjectTypes[KindId] {
 const corrupt = (key: string, cause?: unknown): SkeinError =>
   new SkeinError(
     'corrupt',
-    `the value of ${key} is no JSON object: delete the key or restore it`,
+    `the value of ${key} is not a JSON object: delete the key or restore it`,
     { key },
     cause,
   );

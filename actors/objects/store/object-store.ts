@@ -146,7 +146,7 @@ function refuse(prepared: readonly PreparedWrite[]): SkeinError | undefined {
   const seen = new Set<string>();
   for (const { key, storeKey: at } of prepared) {
     if (seen.has(at)) {
-      return new SkeinError('invalid', `${formatObjectKey(key)} is written twice at once`);
+      return new SkeinError('invalid', `${formatObjectKey(key)} is written twice in one transaction`);
     }
     seen.add(at);
   }
@@ -168,9 +168,9 @@ function whyRefused(
     }
     if (kv === undefined) return new SkeinError('not-found', `${object} not found`, details);
     if (kv.modRevision === compare.to) continue;
-    const message = `${object} was changed meanwhile (revision ${kv.modRevision}, decided from ${compare.to}): read it and decide again`;
+    const message = `${object} was changed concurrently (revision ${kv.modRevision}, expected ${compare.to}): read it again and retry`;
     return new SkeinError('conflict', message, details);
   }
   const keys = [...new Set(also?.compare.map(({ key }) => key))].join(', ');
-  return new SkeinError('conflict', `${keys} changed meanwhile: read and decide again`, { keys });
+  return new SkeinError('conflict', `${keys} changed concurrently: read again and retry`, { keys });
 }

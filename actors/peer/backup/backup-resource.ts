@@ -27,12 +27,12 @@ export function backups(ports: BackupPorts): ExtraResource {
     const spec = (body['spec'] ?? {}) as Readonly<Record<string, unknown>>;
     const lock = backupLock.safeParse(spec['lock']);
     if (!lock.success) {
-      return refuse('invalid', 'spec.lock must be made from a passphrase: skein backup does that');
+      return refuse('invalid', 'spec.lock must be derived from a passphrase, as skein backup does');
     }
     const elsewhere = ports.authority() === undefined ? ports.holderApi() : undefined;
     if (elsewhere !== undefined) return ok({ elsewhere });
     if (underWay >= AT_ONCE_LIMIT) {
-      return refuse('overloaded', `${underWay} backups are on their way from this peer: ask later`);
+      return refuse('overloaded', `this peer is already sending ${underWay} backups: try again later`);
     }
     underWay++;
     const taken = await takeBackup(ports, lock.data);
@@ -41,7 +41,7 @@ export function backups(ports: BackupPorts): ExtraResource {
       return failed(taken.error);
     }
     const stream = withIdleTimeout(taken.value.bytes, ports.clock, IDLE_TIMEOUT_MS);
-    stream.once('error', ({ message }) => ports.log.warn('a backup is given up', { why: message }));
+    stream.once('error', ({ message }) => ports.log.warn('a backup was aborted', { why: message }));
     stream.once('close', () => underWay--);
     return ok({ stream });
   };

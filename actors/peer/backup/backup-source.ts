@@ -93,7 +93,7 @@ export const secretKeysIn = ({ secretKeys = [] }: BackupManifest): readonly Secr
 const withoutAuthority = (): SkeinError =>
   new SkeinError(
     'unavailable',
-    'this peer does not hold the keys of the cluster, which belong into a backup: ask a voter, see skein peers',
+    "this peer does not hold the cluster's keys, which a backup must contain: use a voter, see skein peers",
     { reason: 'no-authority' },
   );
 

@@ -15,7 +15,7 @@ export function withIdleTimeout(
 ): Readable {
   let timer: Timer | undefined;
   const giveUp = (): void => {
-    const sentence = `nobody has read on for ${limitMs / 1_000} s`;
+    const sentence = `the client has read nothing for ${limitMs / 1_000} s`;
     stream.destroy(new SkeinError('timeout', sentence));
   };
   const pieces = async function* () {

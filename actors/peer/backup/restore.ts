@@ -88,7 +88,7 @@ export async function restoreZone(
     const credentials = { ...founded, restored: nameOf(label) };
     await writeCredentials(wish.path, credentials);
     const { cluster, revision, createdAt } = label;
-    wish.log.warn('the zone begins again from a backup', { cluster, revision, createdAt, epoch });
+    wish.log.warn('restoring the zone from a backup', { cluster, revision, createdAt, epoch });
     return credentials;
   } finally {
     await backup.close();

@@ -46,7 +46,7 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     const written = await store.transact({ compare, success }, inNameOf(behalf));
     if (!written.ok) return written;
     if (written.value.succeeded) return undefined;
-    return failed(new SkeinError('overloaded', 'the schedule was changed meanwhile: ask again'));
+    return failed(new SkeinError('overloaded', 'the schedule was changed concurrently: try again'));
   };
 
   const set = async (request: ExtraRequest) => {
@@ -81,7 +81,7 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     handler: async (request) => {
       const { verb, name } = request;
       if (name !== '' && name !== NAME) {
-        return refuse('not-found', `there is one schedule only, named ${NAME}`);
+        return refuse('not-found', `the only backup schedule is named ${NAME}`);
       }
       if (verb === 'create') return set(request);
       if (verb === 'delete') return remove(request);

@@ -133,7 +133,7 @@ async function* readFrom(
     const stream = valueOf(await mesh.openStream(peer, VOLUME_PROTOCOL, request));
     yield* addAbortSignal(signal, stream.end());
   } catch (error) {
-    const why = `node ${node} did not send it (${(error as Error).message}); its peer log says why`;
+    const why = `node ${node} did not send it (${(error as Error).message}); see its peer log`;
     throw new SkeinError('unavailable', why, {}, error);
   }
 }

@@ -67,7 +67,7 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
     }
     const filling = fillings.get(path);
     if (filling?.hereBytes() !== offset) {
-      const why = `the volume does not go on at byte ${offset}: its peer was started anew, or somebody else fills it. Begin again`;
+      const why = `the upload to the volume cannot continue at byte ${offset}: its peer has restarted, or another client is writing to it. Start again`;
       return refuse('invalid', why);
     }
     await filling.add(Buffer.from(data, 'base64'));
@@ -87,12 +87,12 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
     const node = pod?.spec?.nodeName ?? '';
     const member = mesh.memberNamed(node);
     if (pod === undefined || member === undefined) {
-      return refuse('not-found', `pod ${namespace}/${name} is on no machine`);
+      return refuse('not-found', `pod ${namespace}/${name} is not on any node`);
     }
     if (member.peer !== mesh.self) {
       const { api } = member.facts;
       return api === undefined
-        ? refuse('not-found', `the peer of node ${node} does not say where its API is`)
+        ? refuse('not-found', `the peer of node ${node} has not announced its API address`)
         : ok({ elsewhere: api });
     }
     const podUid = pod.metadata?.uid ?? '';
@@ -100,7 +100,7 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
     if (work === undefined || path === undefined) {
       return refuse(
         'not-found',
-        `pod ${namespace}/${name} has no volume "${volume}" with files here`,
+        `pod ${namespace}/${name} has no volume "${volume}" with files on this node`,
       );
     }
     if (piece !== undefined) return fill(path, piece);

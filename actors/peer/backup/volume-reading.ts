@@ -71,7 +71,7 @@ export async function readVolume(
 
 function cannotFreeze(why: string): Result<never> {
   const remedy = 'have the program write a dump into the volume, and leave out --freeze';
-  return failed(new SkeinError('invalid', `no frozen copy can be made: ${why}; ${remedy}`));
+  return failed(new SkeinError('invalid', `cannot freeze the volume: ${why}; ${remedy}`));
 }
 
 /** The running containers of all pods that may write to the claim. */
@@ -100,7 +100,7 @@ async function writingContainers(
     ids.push(...containers.value.filter(({ state }) => state === 'running').map(({ id }) => id));
   }
   return ids.length > 0 && driver.freeze === undefined
-    ? cannotFreeze('its pods are processes')
+    ? cannotFreeze('its pods run as processes')
     : ok(ids);
 }
 

@@ -63,7 +63,7 @@ export async function hostDrivers(asked: Asked, place: DriversPlace): Promise<Ho
   for (const name of before?.drivers ?? []) {
     const isSame = name === 'process' || choice.socket === before?.socket;
     if (isSame && choice.drivers.includes(name)) continue;
-    log.warn('this peer ran pods otherwise before: those that are left end', { driver: name });
+    log.warn('the container driver has changed; removing pods of the previous driver', { driver: name });
     const make = await makerOf(name, before!, log, place);
     await removeLeftPods(make(undefined), log);
   }
@@ -164,7 +164,7 @@ async function choose(
   const late = before !== undefined && isSame ? await lateEngine(before, log, place) : undefined;
   if (late !== undefined) return late;
   if (before !== undefined && isSame) {
-    log.info('pods run as before', { drivers: before.drivers.join(), ...engineField(before) });
+    log.info('pods run with the same driver as before', { drivers: before.drivers.join(), ...engineField(before) });
     return before;
   }
   const sockets = criSocket === undefined ? place.sockets : [criSocket];
@@ -210,7 +210,7 @@ async function lateEngine(
     log.info('pods run in the container engine of this machine from now on', what);
     return { drivers: ['cri'], socket };
   }
-  const remedy = 'start once with --driver cri to run them there: those that run now end';
+  const remedy = 'restart once with --driver cri to use the engine; that stops the pods that are running now';
   log.warn('pods run as processes although a container engine answers', { ...what, remedy });
   return undefined;
 }
@@ -236,6 +236,6 @@ export async function readChoice({
 
 /** A wrong guess could leave pods running under the other driver, while other peers start them again. */
 function damaged(path: string, error: unknown): SkeinError {
-  const remedy = `remove it and start with --driver process or --driver cri, as this peer ran pods before`;
+  const remedy = 'remove it and start with --driver process or --driver cri, whichever this peer used before';
   return new SkeinError('corrupt', `${path} cannot be read: ${remedy}`, { path }, error);
 }

@@ -6,7 +6,7 @@ import type { Signers } from '../../node/containers/volumes/pod-certificates.ts'
 import type { OpenedParts } from '../peer-parts.ts';
 
 const TOO_EARLY =
-  'not all peers of this zone know podcertificaterequests yet: update them, then run `skein upgrade finish`';
+  'not all peers of this zone support podcertificaterequests yet: upgrade them, then run `skein upgrade finish`';
 
 export const signersBy = (
   createKey: Signers['createKey'],

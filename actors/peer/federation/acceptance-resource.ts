@@ -25,7 +25,7 @@ export const acceptances = ({
     }
     const finding = conflictOf(store.view, ownZone(store.view) ?? '', name);
     if (finding?.lacking === undefined) {
-      return refuse('invalid', `this zone keeps nothing of ${name} that its home does not have`);
+      return refuse('invalid', `this zone has no mirrored objects of ${name} that its home zone lacks`);
     }
     const success = [{ type: 'put', key: acceptedKey(name), value: '' }] as const;
     const written = await store.transact({ compare: [], success }, inNameOf(behalf));

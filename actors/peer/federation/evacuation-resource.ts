@@ -69,7 +69,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       const zone = (body['metadata'] as { readonly name?: unknown } | undefined)?.name;
       return typeof zone === 'string'
         ? set(zone, true)
-        : refuse('invalid', 'metadata.name is the zone that is to be emptied');
+        : refuse('invalid', 'metadata.name must be the name of the zone to evacuate');
     },
   };
 }
@@ -84,7 +84,7 @@ export function withDrained(charter: Charter, zone: string, isDrained: boolean):
   const zones = { ...charter.zones, [zone]: isDrained ? { ...rest, isDrained } : rest };
   const isOpen = (one: ZoneEntry): boolean => one.isDrained !== true && one.isWitness !== true;
   if (!Object.values(zones).some(isOpen)) {
-    const why = `no other zone could run the copies of ${zone}: open one first, with skein zones open ZONE`;
+    const why = `no other zone could run the replicas of ${zone}: open one first, with skein zones open ZONE`;
     return failed(new SkeinError('invalid', why));
   }
   return ok({ ...charter, zones });

@@ -66,7 +66,7 @@ export async function acceptZone(
 function withZone(charter: Charter, { name, entry }: NewZone): Result<Charter> {
   const known = Object.entries(charter.zones).find(([, { cluster }]) => cluster === entry.cluster);
   if (known !== undefined && known[0] !== name) {
-    const sentence = `this cluster is a zone already, named ${known[0]}`;
+    const sentence = `this cluster is already federated, as zone ${known[0]}`;
     return failed(new SkeinError('conflict', sentence));
   }
   if (known === undefined && Object.hasOwn(charter.zones, name)) {
@@ -99,7 +99,7 @@ export async function federate(
   const name = wanted ?? token.value.newZone;
   if (token.value.newZone === undefined || name === undefined) {
     const sentence =
-      'this token lets a machine into a zone, and ties no zones: skein token create --new-zone NAME makes one that does';
+      'this token joins a machine to a zone and cannot federate zones: create one that can with skein token create --new-zone NAME';
     return failed(new SkeinError('invalid', sentence));
   }
   let dialled: string;

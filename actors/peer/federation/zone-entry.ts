@@ -15,7 +15,7 @@ export function zoneEntry(
 ): Result<ZoneEntry> {
   const record = view.get(clusterKey);
   if (record === undefined) {
-    const sentence = 'this zone has no keys of its own, so no other can be tied to it';
+    const sentence = 'this zone has no keys of its own, so it cannot be federated';
     return failed(new SkeinError('unavailable', sentence));
   }
   const { name, membershipKey, apiAuthority, next } = parseCluster(record.value);

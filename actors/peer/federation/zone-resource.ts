@@ -129,10 +129,10 @@ export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
   handler: async ({ body }) => {
     const { address, token, name } = (body['spec'] ?? {}) as Record<string, unknown>;
     if (typeof address !== 'string' || typeof token !== 'string') {
-      return refuse('invalid', 'spec.address and spec.token say whom to ask, and by which right');
+      return refuse('invalid', 'spec.address and spec.token are required: the address of a peer in the other zone, and a token from it');
     }
     if (name !== undefined && typeof name !== 'string') {
-      return refuse('invalid', 'spec.name is the name that this zone gets among the others');
+      return refuse('invalid', 'spec.name must be a string: the name of this zone in the federation');
     }
     const tied = await tie({ address, token, name });
     if (!tied.ok) return tied;

@@ -108,7 +108,7 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
       const items = listed(namespace);
       if (name === '') return reply({ kind: 'AlertList', apiVersion, metadata: {}, items });
       const found = items.find(({ metadata }) => metadata.name === name);
-      return found === undefined ? refuse('not-found', `no alert "${name}" fires`) : reply(found);
+      return found === undefined ? refuse('not-found', `no alert "${name}" is firing`) : reply(found);
     },
   };
 }
@@ -166,13 +166,13 @@ function silences({ store, clock }: AlertParts): ExtraResource {
     const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
     if (!written.ok) return written;
     if (written.value.succeeded) return undefined;
-    return failed(new SkeinError('overloaded', 'somebody else changed it meanwhile: ask again'));
+    return failed(new SkeinError('overloaded', 'the silence was changed concurrently: try again'));
   };
 
   const set = async (request: ExtraRequest) => {
     if (!speaks(store.view, 'alerts')) {
       const why =
-        'some peers may still run an earlier release, which knows no alerts: finish the upgrade first, skein upgrade';
+        'some peers may still run an earlier release, which does not support alerts: finish the upgrade first, see skein upgrade';
       return refuse('invalid', why);
     }
     const wish = silenceRequest.safeParse(request.body['spec']);
@@ -244,7 +244,7 @@ function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
       const told = await tell(receiver.value, notice, new AbortController().signal);
       if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
       // A receiver's error is not a server error of this API.
-      return refuse('invalid', `${name} was not told: ${told.error.message}`);
+      return refuse('invalid', `failed to notify ${name}: ${told.error.message}`);
     },
   };
 }

@@ -45,14 +45,14 @@ export function watchForClone(
   const judge = (otherMs: number, places: string): void => {
     if (otherMs === startedMs || over !== undefined) return;
     const { name } = kept.current();
-    const both = `two machines have the identity of peer ${name}, ${places}, as after one was cloned`;
+    const both = `two machines have the identity of peer ${name}, ${places}, probably because one was cloned`;
     const remedy =
       'on the clone remove the data directory, then join it as a new peer: skein join ADDRESS --token TOKEN --name NAME';
     if (otherMs > startedMs) {
-      log.error(`${both}: the other one ends`, { remedy });
+      log.error(`${both}: the other one exits`, { remedy });
       return;
     }
-    const sentence = `${both}; this one began later and ends. If this is the clone, remove its data directory ${dataDirectory} and join it as a new peer, skein join ADDRESS --token TOKEN --name NAME; if it is the original, stop the other one first, then run skein join ADDRESS --token TOKEN with this directory`;
+    const sentence = `${both}; this one started later and exits. If this is the clone, remove its data directory ${dataDirectory} and join it as a new peer, skein join ADDRESS --token TOKEN --name NAME; if it is the original, stop the other one first, then run skein join ADDRESS --token TOKEN with this directory`;
     over = new SkeinError('conflict', sentence);
     mustEnd(over);
   };

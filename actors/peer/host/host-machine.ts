@@ -58,7 +58,7 @@ export function readZoneMemory(): ZoneMemory {
   const remedy =
     heapBytes < couldBytes
       ? `start it with NODE_OPTIONS=--max-old-space-size=${Math.floor(couldBytes / mebibyte)}, or give this machine more memory`
-      : 'give this machine, or the control group that this peer is in, more memory';
+      : "give this machine, or this peer's cgroup, more memory";
   return { bytes, remedy };
 }
 
@@ -153,7 +153,7 @@ export async function usablePort({ host, port }: ListenAddress, flag: string): P
 function portError(error: NodeJS.ErrnoException, at: string, flag: string): SkeinError {
   const reasons: Readonly<Record<string, string>> = {
     EADDRINUSE: 'another program uses this port; stop it',
-    EACCES: 'this user may not; ports below 1024 need root',
+    EACCES: 'permission denied; ports below 1024 need root',
     EADDRNOTAVAIL: 'this machine has no such address',
   };
   const reason = reasons[error.code ?? ''] ?? error.message;

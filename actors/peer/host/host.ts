@@ -114,7 +114,7 @@ function createMember(
     isLinked,
     onEnded: (why) => {
       if (end.isLeaving()) return;
-      options.log.error('the membership of this peer is over', { why: why.message });
+      options.log.error('this peer is no longer a member of the cluster', { why: why.message });
       void end.endMembership(why);
     },
   });

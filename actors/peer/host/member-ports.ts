@@ -79,7 +79,7 @@ export function memberPorts(
         resourcesOf(prepared, admission, parts, () => end.leave(parts, peer()!.gateway)),
     },
     onFailure: (path, error) => {
-      options.log.error('a part of this peer failed for good', { path, why: error.message });
+      options.log.error('an actor of this peer failed permanently', { path, why: error.message });
       if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
       end.fail(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
       // The start may wait for something that can never happen now.

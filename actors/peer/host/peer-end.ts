@@ -38,7 +38,7 @@ export function createPeerEnd({ options, clock, kept, crashRecord }: Prepared): 
     membership.isOver = true;
     await kept
       .change((before) => ({ ...before, ended: why.message }))
-      .catch((error: unknown) => options.log.warn('not noted', { why: String(error) }));
+      .catch((error: unknown) => options.log.warn('failed to record the end of the membership', { why: String(error) }));
     fail(why);
   };
   const { name } = kept.current();

@@ -24,7 +24,7 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 const kind = 'LoadedImage';
 
-const digest = z.string().refine(isDigest, 'this is no digest: sha256:…');
+const digest = z.string().refine(isDigest, 'must be a digest: sha256:…');
 const wish = z.union([
   z.strictObject({
     piece: z.strictObject({
@@ -66,18 +66,18 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
       .find(({ status, facts }) => status === 'alive' && facts.drivers?.includes('cri') === true);
     const api = other?.facts.api;
     if (api !== undefined) return Promise.resolve(ok({ elsewhere: api }));
-    return refuse('invalid', 'no machine of this cluster has containerd, so none needs images');
+    return refuse('invalid', 'no machine of this cluster has containerd, so images cannot be loaded');
   };
 
   const load = async ({ body, behalf }: ExtraRequest) => {
     if (!speaks(view, 'images')) {
       const sentence =
-        'some peers may still run an earlier release, which keeps no images: finish the upgrade first, skein upgrade';
+        'some peers may still run an earlier release, which does not support loaded images: finish the upgrade first, see skein upgrade';
       return refuse('invalid', sentence);
     }
     const asked = wish.safeParse(body['spec']);
     if (!asked.success) {
-      return refuse('invalid', 'spec has either a piece, or an image and its digest');
+      return refuse('invalid', 'spec must have either piece, or image and digest');
     }
     const kept = work?.images?.kept;
     if (kept === undefined) return elsewhere();
@@ -90,16 +90,16 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     const { image, digest: root } = asked.data;
     const reference = parseImageReference(image);
     if (reference === undefined || reference.digest !== undefined) {
-      return refuse('invalid', `${JSON.stringify(image)} is no name with a tag, such as app:1`);
+      return refuse('invalid', `${JSON.stringify(image)} is not an image name with a tag, such as app:1`);
     }
     const blobs = await blobsOf(kept, root);
     if (!blobs.ok) return blobs;
     if (blobs.value.length > BLOBS_LIMIT) {
-      return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} parts: load one platform`);
+      return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} blobs: load one platform`);
     }
     const key = loadedKey(image);
     if (view.get(key) === undefined && loadedImages(view).length >= LOADED_IMAGES_LIMIT) {
-      const sentence = `${LOADED_IMAGES_LIMIT} images are loaded: take some away first, skein images unload`;
+      const sentence = `${LOADED_IMAGES_LIMIT} images are already loaded: remove some first with skein images unload`;
       return refuse('invalid', sentence);
     }
     const value = { digest: root, blobs: blobs.value };

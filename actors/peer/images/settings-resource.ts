@@ -32,7 +32,7 @@ export function imageSettingsResource({
   const set = async ({ body, behalf, may }: ExtraRequest) => {
     if (!speaks(view, 'images')) {
       const sentence =
-        'some peers may still run an earlier release, which knows no such settings: finish the upgrade first, skein upgrade';
+        'some peers may still run an earlier release, which does not support these settings: finish the upgrade first, see skein upgrade';
       return refuse('invalid', sentence);
     }
     const change = imageSettingsChange.safeParse(body['spec']);
@@ -47,7 +47,7 @@ export function imageSettingsResource({
     if (credentials !== '' && !may({ ...reading, namespace, name })) {
       return refuse(
         'forbidden',
-        `you may not read the Secret ${credentials}, so not lend it either`,
+        `you may not read the Secret ${credentials}, so you may not share its credentials either`,
       );
     }
     const next = changedSettings(imageSettings(view), change.data);
@@ -62,7 +62,7 @@ export function imageSettingsResource({
     );
     if (!written.ok) return written;
     if (written.value.succeeded) return reply(object());
-    return refuse('overloaded', 'somebody else changed them meanwhile: ask again');
+    return refuse('overloaded', 'the image settings were changed concurrently: try again');
   };
 
   return {
@@ -73,7 +73,7 @@ export function imageSettingsResource({
     handler: (request) => {
       const { verb, name } = request;
       if (name !== '' && name !== NAME) {
-        return refuse('not-found', `there is one only, named ${NAME}`);
+        return refuse('not-found', `the only object of this kind is named ${NAME}`);
       }
       if (verb === 'create') return set(request);
       if (verb === 'get') return reply(object());

@@ -71,7 +71,7 @@ export async function keepCertificates({
   };
   stops.push(
     watchClock(clock, (byMs) => {
-      options.log.warn('the clock of this machine was set', {
+      options.log.warn('the clock of this machine has jumped', {
         seconds: Math.round(byMs / 1_000),
       });
       void hurryAll();

@@ -41,7 +41,7 @@ export function createJoinLimiter(clock: Clock, zone: PacedZone): JoinLimiter {
     const giveUpAtMs = clock.monotonicMs() + WAIT_MS;
     while (!hasPlace(joiner)) {
       if (clock.monotonicMs() >= giveUpAtMs) {
-        const sentence = `${coming.size} other machines are joining here first: try again`;
+        const sentence = `${coming.size} other machines are still joining through this peer: try again`;
         return failed(new SkeinError('overloaded', sentence));
       }
       await wait(clock, POLL_INTERVAL_MS);

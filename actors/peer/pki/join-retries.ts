@@ -28,7 +28,7 @@ export async function retryWhileBusy<T>(
   for (let tries = 1; ; tries++) {
     const joined = await join();
     if (joined.ok || !mayGoOn(joined.error)) return joined;
-    log.info('this peer was not let in yet, and asks again', { why: joined.error.message });
+    log.info('this peer has not been admitted yet; retrying', { why: joined.error.message });
     await wait(clock, random.integer(Math.min(tries * PAUSE_MS, LONGEST_PAUSE_MS)));
   }
 }

@@ -119,7 +119,7 @@ export interface HostAdmissionOptions {
 }
 
 const starting = (): Result<never> =>
-  failed(new SkeinError('unavailable', 'this peer is still starting: ask again in a moment'));
+  failed(new SkeinError('unavailable', 'this peer is still starting: try again in a moment'));
 
 export function createHostAdmission(options: HostAdmissionOptions): HostAdmission {
   const { clock, random, identity, kept, issuer } = options;
@@ -225,7 +225,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     if (hasEnded || isStopped) return;
     hasEnded = true;
     const { cluster } = kept.current();
-    const sentence = `this peer was a member of cluster ${cluster} and ${what}; its pods are ended here and may run elsewhere. To let it in again make a new token at a member, skein token create, and run skein join ADDRESS --token TOKEN with this data directory (for a service, skein install with the same words); otherwise remove the directory`;
+    const sentence = `this peer was a member of cluster ${cluster} and ${what}; its pods are stopped here and may run elsewhere. To rejoin, create a token on a member with skein token create, and run skein join ADDRESS --token TOKEN with this data directory (for a service, skein install with the same arguments); otherwise remove the directory`;
     options.onEnded(new SkeinError('forbidden', sentence));
   };
 
@@ -235,13 +235,13 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     const nowMs = clock.monotonicMs();
     switch (refusals.heard(verdict, isLinked, nowMs)) {
       case 'ended':
-        return end('all peers that answer say that its membership was ended');
+        return end('all reachable peers report that its membership has ended');
       case 'stranger':
         if (nowMs < strangerDueMs) return;
         strangerDueMs = nowMs + STRANGER_NOTE_MS;
-        return log.warn('no peer lets this one in: it is not on their list of members', {
+        return log.warn('no peer accepts this peer: it is not on their list of members', {
           remedy:
-            'if that stays so, make a token at a member, skein token create, and run skein join ADDRESS --token TOKEN with this data directory: name and data are kept',
+            'if this persists, create a token on a member with skein token create, and run skein join ADDRESS --token TOKEN with this data directory: name and data are kept',
         });
       case undefined:
         return;

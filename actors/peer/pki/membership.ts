@@ -94,7 +94,7 @@ function checked(existing: Credentials, wish: MembershipRequest): Credentials {
   if (wish.isWitness && existing.isWitness !== true) {
     throw new SkeinError(
       'conflict',
-      `this data directory belongs to ${existing.name}, a full peer, which cannot become a witness; leave out --witness, or join anew with another directory, --data DIR`,
+      `this data directory belongs to ${existing.name}, a full peer, which cannot become a witness; leave out --witness, or join again with another directory, --data DIR`,
     );
   }
   return existing;
@@ -118,14 +118,14 @@ async function resumeMembership(
   const { address, token } = wish.join;
   const reason = ended ?? (await whyOver(existing, wish, address));
   if (reason === undefined || (token === undefined && ended === undefined)) {
-    const sentence = 'this peer is a member already: it looks for the others at the address';
+    const sentence = 'this peer is a member already: the join address is only used to find the other peers';
     wish.log.info(sentence, { cluster, name, address });
     return existing;
   }
   const joined = await joinBy(wish, wish.join, existing);
   if (joined.ok) {
     await writeCredentials(wish.path, joined.value);
-    wish.log.warn('this peer has joined its cluster again, and keeps its key and its log', {
+    wish.log.warn('this peer has rejoined its cluster, and keeps its key and its Raft log', {
       cluster,
       name: joined.value.name,
       why: reason,
@@ -134,12 +134,12 @@ async function resumeMembership(
   }
   const { code, message } = joined.error;
   if (ended === undefined && mayPass.includes(code)) {
-    wish.log.warn('this peer could not join again, and starts as it is', { why: message });
+    wish.log.warn('failed to rejoin; starting with the existing membership', { why: message });
     return existing;
   }
   throw new SkeinError(
     code,
-    `this peer cannot go on as a member of ${cluster} (${reason}), nor join it again: ${message}`,
+    `this peer is no longer a member of ${cluster} (${reason}), and failed to rejoin: ${message}`,
   );
 }
 
@@ -163,7 +163,7 @@ async function whyOver(
     wallMs: wish.clock.wallMs(),
   });
   if (!asked.ok) {
-    wish.log.info('nobody there says whether this peer is still a member', { address });
+    wish.log.info('failed to check at the join address whether this peer is still a member', { address });
     return undefined;
   }
   const verdict = asked.value;
@@ -189,7 +189,7 @@ async function joinBy(
   before: Credentials | undefined,
 ): Promise<Result<Credentials>> {
   if (token === undefined) {
-    const sentence = `joining ${address} needs a token: skein token create at a member prints one`;
+    const sentence = `joining ${address} needs a token: run skein token create on a member`;
     return failed(new SkeinError('invalid', sentence));
   }
   const parsed = parseToken(token);

@@ -111,7 +111,7 @@ function servingOf(
     if (!renewed.ok) return renewed;
     const { servingCertificate } = renewed.value;
     if (servingCertificate === undefined) {
-      return failed(new SkeinError('unsupported', 'the authority signs no serving certificates'));
+      return failed(new SkeinError('unsupported', 'the certificate authority cannot sign serving certificates'));
     }
     await kept.change((credentials) => ({ ...credentials, servingCertificate, servingKey: key }));
     replace();

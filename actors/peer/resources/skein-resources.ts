@@ -142,7 +142,7 @@ function peerStatuses(parts: ResourceParts, ports: ResourcePorts): ExtraResource
     verbs: ['get'],
     handler: ({ name }) => {
       if (name !== 'self')
-        return refuse('not-found', 'a peer knows only "self": ask the other peer');
+        return refuse('not-found', 'a peer serves only its own status, named "self": ask the other peer');
       const { leader, voters, learners, witnesses, fullDisks, ...status } = store.status();
       const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
       return reply({
@@ -178,7 +178,7 @@ function leaves(ports: ResourcePorts): ExtraResource {
     verbs: ['create'],
     handler: async ({ user }) => {
       if (user.name.startsWith(NODE_USER) && user.name !== `${NODE_USER}${ports.name}`) {
-        return refuse('forbidden', `${user.name} may not take ${ports.name} out of the zone`);
+        return refuse('forbidden', `${user.name} may not remove ${ports.name} from the zone`);
       }
       const left = await ports.leave();
       if (!left.ok) return left;

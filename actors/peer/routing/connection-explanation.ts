@@ -45,7 +45,7 @@ export function explainConnection(
     const why =
       port === null
         ? `pod ${name} declares no port: name one with --port`
-        : `"${port}" is no port: say 80 or 53/UDP`;
+        : `"${port}" is not a port: use a form such as 80 or 53/UDP`;
     return { code: 'invalid', why };
   }
   const target = `pod ${namespace}/${name}`;
@@ -69,8 +69,8 @@ function refusalText(
 ): string {
   const names = policies.join(', ');
   return direction === 'out'
-    ? `${caller} may not connect to ${target} at ${at}, by ${names}`
-    : `${target} accepts nothing from ${caller} at ${at}, by ${names}`;
+    ? `${caller} may not connect to ${target} at ${at}: egress denied by ${names}`
+    : `${target} accepts nothing from ${caller} at ${at}: ingress denied by ${names}`;
 }
 
 function callerNamed(
@@ -91,7 +91,7 @@ function callerNamed(
   }
   const pod = view.get('Pod', namespace, name);
   if (pod !== undefined) return { called: `pod ${namespace}/${name}`, ...partyOfPod(view, pod) };
-  const why = `there is no pod "${name}" in namespace ${namespace}: say POD, NAMESPACE/POD or an address`;
+  const why = `there is no pod "${name}" in namespace ${namespace}: use POD, NAMESPACE/POD or an address`;
   return { code: 'not-found', why };
 }
 

@@ -58,7 +58,7 @@ export function networks({
   const set = async ({ body, behalf }: ExtraRequest) => {
     if (!speaks(view, 'networks')) {
       const sentence =
-        'some peers may still run an earlier release, which knows no such settings: finish the upgrade first, skein upgrade';
+        'some peers may still run an earlier release, which does not support these settings: finish the upgrade first, see skein upgrade';
       return refuse('invalid', sentence);
     }
     const change = networkChange.safeParse(body['spec']);
@@ -92,7 +92,7 @@ export function networks({
     );
     if (!written.ok) return written;
     if (written.value.succeeded) return reply(object());
-    return refuse('overloaded', 'somebody else changed them meanwhile: ask again');
+    return refuse('overloaded', 'the network settings were changed concurrently: try again');
   };
 
   return {
@@ -103,7 +103,7 @@ export function networks({
     handler: (request) => {
       const { verb, name } = request;
       if (name !== '' && name !== NAME) {
-        return refuse('not-found', `there is one only, named ${NAME}`);
+        return refuse('not-found', `the only object of this kind is named ${NAME}`);
       }
       if (verb === 'create') return set(request);
       if (verb === 'get') return reply(object());

@@ -17,7 +17,7 @@ export function warnOfOtherRanges(
     (key) => wish?.[key] !== undefined && wish[key].join() !== present[key].join(),
   );
   if (others.length === 0) return;
-  log.warn('ranges are chosen when a zone is founded: the flags about them change nothing here', {
+  log.warn('ignoring the address range flags: ranges are chosen when a zone is created', {
     services: services.join(),
     pods: pods.join(),
   });

@@ -26,18 +26,18 @@ export async function openServiceNetwork(
   );
   const used = (await networksInUse?.()) ?? [];
   if (second?.ok === false) {
-    log.warn('Services have no addresses of the second family here', { why: second.error.message });
+    log.warn('failed to set up the Service range of the second IP family on this machine', { why: second.error.message });
   }
   const rangeTrouble = range?.ok === false ? range.error.message : undefined;
   if (rangeTrouble !== undefined) {
-    log.warn('pods here do not reach Services by cluster address or name', { why: rangeTrouble });
+    log.warn('pods on this machine cannot reach Services by cluster IP or name', { why: rangeTrouble });
   }
   const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
   const packets =
     openMachine && (await openNftables(openMachine, () => networkOf(store.view), clock, log));
   const podRangeTrouble = podRangeConflict(network.pods, used);
   if (podRangeTrouble !== undefined) {
-    log.warn('this machine does not reach all pods of others', { why: podRangeTrouble });
+    log.warn('this machine cannot reach all pods of other machines', { why: podRangeTrouble });
   }
   const hasClusterAddresses = range?.ok === true;
   return {

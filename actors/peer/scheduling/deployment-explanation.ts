@@ -36,7 +36,7 @@ export function explainDeployment(
   const found =
     first && explainPod(clusterSnapshot(parts), pendingPod(first, runtimeHandlerOf(first, view)));
   const shares = explainDistribution(parts.store.view, deployment);
-  const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} copies are ready.`;
+  const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} replicas are ready.`;
   const here =
     found &&
     `${waiting.length} wait${waiting.length === 1 ? 's' : ''} for a node${shares ? ' here' : ''}. ${found.summary}`;

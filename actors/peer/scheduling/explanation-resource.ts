@@ -55,7 +55,7 @@ export const explanations = (parts: SnapshotDependencies): ExtraResource => ({
     if (from !== null) {
       const pod = parts.objects.view.get('Pod', namespace, name.slice(dot + 1));
       if (plural !== 'pods' || pod === undefined) {
-        return refuse('invalid', `only a pod has connections, and ${name} is none`);
+        return refuse('invalid', `connections can be explained only for a pod, and ${name} is not one`);
       }
       const asked = { from, port: query.get('port') };
       const said = explainConnection(parts.objects.view, pod, asked, may);

@@ -64,7 +64,7 @@ export function rebalances(ports: RebalancePorts): ExtraResource {
       const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
       if (!written.ok) return written;
       if (!written.value.succeeded) {
-        return refuse('overloaded', 'somebody else changed it meanwhile: ask again');
+        return refuse('overloaded', 'the rebalancing setting was changed concurrently: try again');
       }
     }
     return reply(object());
@@ -78,7 +78,7 @@ export function rebalances(ports: RebalancePorts): ExtraResource {
     handler: async (request) => {
       const { verb, name, body } = request;
       if (name !== '' && name !== NAME) {
-        return refuse('not-found', `there is one only, named ${NAME}`);
+        return refuse('not-found', `the only object of this kind is named ${NAME}`);
       }
       if (verb === 'delete') return set(request, false);
       if (verb === 'create') {

@@ -60,7 +60,7 @@ export function upgrades({ store, mesh, members }: UpgradeParts): ExtraResource 
     const written = await store.transact(transaction, inNameOf(behalf));
     if (!written.ok) return written;
     if (written.value.succeeded) return show();
-    return failed(new SkeinError('conflict', 'a peer was admitted meanwhile: ask again'));
+    return failed(new SkeinError('conflict', 'a peer joined concurrently: try again'));
   };
   return {
     plural: 'upgrades',

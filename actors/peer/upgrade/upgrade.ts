@@ -27,7 +27,7 @@ export function missingFor(level: number, peers: readonly UpgradingPeer[]): stri
     ...(unheard.length === 0
       ? []
       : [
-          `start ${names(unheard)}, which nobody has heard of, or remove it: skein peers remove NAME`,
+          `start ${names(unheard)}, whose version is unknown, or remove it: skein peers remove NAME`,
         ]),
   ];
   return steps.length === 0 ? undefined : steps.join('; ');
@@ -54,10 +54,10 @@ export const levelRule: RecordRule = {
       behalf?.type === 'user' &&
       behalf.deed.resource === 'upgrades' &&
       behalf.deed.verb === 'create';
-    if (!mayFinish) return 'only the end of an upgrade raises it';
+    if (!mayFinish) return 'the format level is raised only by finishing an upgrade';
     const [old, next] = [Number(before?.value ?? 0), Number(value)];
     const isRise = isPinned && Number.isSafeInteger(next) && next > old;
-    if (!isRise) return 'it never falls';
-    return next <= NEWEST_LEVEL ? undefined : 'the leader does not speak that level';
+    if (!isRise) return 'the format level can only increase';
+    return next <= NEWEST_LEVEL ? undefined : 'the leader does not support that format level';
   },
 };

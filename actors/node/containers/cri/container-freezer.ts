@@ -71,7 +71,7 @@ export async function freezeContainers(ids: readonly string[], timeoutMs: number
       if (code === 0) return;
       throw new SkeinError(
         'timeout',
-        `the volume was not read within the ${seconds} s of a freeze`,
+        `reading the volume took longer than the freeze timeout of ${seconds} s`,
       );
     },
   };

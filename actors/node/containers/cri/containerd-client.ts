@@ -182,7 +182,7 @@ function refusal({ code, details }: ServiceError): SkeinError {
     case status.ALREADY_EXISTS:
       return new SkeinError('already-exists', details);
     case status.UNIMPLEMENTED:
-      return new SkeinError('unsupported', 'this container engine does not show its images');
+      return new SkeinError('unsupported', "this container engine does not support containerd's image API");
     default:
       return new SkeinError('unavailable', details);
   }

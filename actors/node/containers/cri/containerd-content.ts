@@ -39,7 +39,7 @@ export async function untilKnownToCri(
     if (digests !== undefined && isWanted(digests)) return ok(undefined);
     await delay(POLL_INTERVAL_MS);
   }
-  const why = `the container engine does not find ${name}, although it has the image`;
+  const why = `the container engine has stored ${name}, but does not find it through CRI`;
   return failed(new SkeinError('unavailable', why));
 }
 

@@ -114,7 +114,7 @@ export function createCriClient(socket: string, answerLimitMs = CALL_TIMEOUT_MS)
       });
       stream.on('error', (error: ServiceError) => end(engineError(path, error, 0)));
       // CRI-O ends the stream like this when its events are disabled; an engine that stops ends it with an error.
-      const none = 'the container engine has no events to tell';
+      const none = 'the container engine does not support container events';
       stream.on('end', () => end(new SkeinError('unsupported', none)));
       return () => {
         isOver = true;
@@ -135,13 +135,13 @@ function engineError(call: string, { code, details }: ServiceError, limitMs: num
     case status.PERMISSION_DENIED:
       return new SkeinError('unauthorized', details);
     case status.UNIMPLEMENTED:
-      return new SkeinError('unsupported', `this container engine has no ${call}`);
+      return new SkeinError('unsupported', `this container engine does not implement ${call}`);
     case status.DEADLINE_EXCEEDED: {
       const why = `the container engine did not answer ${call} within ${limitMs} ms`;
       return new SkeinError('unavailable', why);
     }
     case status.UNAVAILABLE:
-      return new SkeinError('unavailable', `the container engine does not answer: ${details}`);
+      return new SkeinError('unavailable', `the container engine is unavailable: ${details}`);
     default:
       return new SkeinError('unavailable', details);
   }

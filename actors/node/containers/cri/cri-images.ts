@@ -55,7 +55,7 @@ export function createCriImages(
     const found = await find(pulled.value.imageRef);
     if (!found.ok) return found;
     if (found.value !== undefined) return ok(found.value);
-    return failed(new SkeinError('unavailable', `image ${image} went as soon as it was pulled`));
+    return failed(new SkeinError('unavailable', `image ${image} disappeared right after it was pulled`));
   };
 
   return {

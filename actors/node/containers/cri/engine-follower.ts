@@ -66,8 +66,8 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       isAway = !looked.ok;
       // The engine may have another version or configuration after its restart.
       if (looked.ok && events === 'unsupported') events = 'none';
-      if (looked.ok) log.info('the container engine answers again');
-      else log.warn('the container engine is away; its pods go on', { why: looked.error.message });
+      if (looked.ok) log.info('the container engine is available again');
+      else log.warn('the container engine is unavailable; its pods keep running', { why: looked.error.message });
     }
     if (isAway) return lookIn(RELIST_INTERVAL_MS.away);
     if (events === 'heard') return lookIn(RELIST_INTERVAL_MS.withEvents);

@@ -85,8 +85,8 @@ export function createEngineStreams(client: CriClient): EngineStreams {
 function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     const fail = (why: string): void =>
-      resolve(failed(new SkeinError('unavailable', `the engine's streams at ${url}: ${why}`)));
-    if (!URL.canParse(url)) return fail('this is no URL');
+      resolve(failed(new SkeinError('unavailable', `cannot open the container engine's stream at ${url}: ${why}`)));
+    if (!URL.canParse(url)) return fail('invalid URL');
     const ask = url.startsWith('https:') ? askHttps : askHttp;
     const asking = ask(url, {
       method: 'POST',
@@ -109,7 +109,7 @@ function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
       answer.resume();
       fail(`HTTP ${answer.statusCode} instead of SPDY`);
     });
-    asking.on('timeout', () => asking.destroy(new Error(`silent for ${UPGRADE_TIMEOUT_MS} ms`)));
+    asking.on('timeout', () => asking.destroy(new Error(`no response within ${UPGRADE_TIMEOUT_MS} ms`)));
     asking.on('error', ({ message }) => fail(message));
     asking.end();
   });
@@ -165,7 +165,7 @@ interface EngineStatus {
 }
 
 export function exitCodeOf(text: string): Result<number> {
-  if (text === '') return failed(new SkeinError('unavailable', 'the engine cut the streams off'));
+  if (text === '') return failed(new SkeinError('unavailable', 'the container engine closed the streams without an exit status'));
   try {
     const { status, message = '', details } = JSON.parse(text) as EngineStatus;
     if (status === 'Success') return ok(0);

@@ -31,7 +31,7 @@ export async function findEngine(sockets: readonly string[]): Promise<Result<Fou
     const why =
       sockets.length === 1
         ? `${sockets[0]}: there is no such socket`
-        : 'neither containerd nor CRI-O runs';
+        : 'neither containerd nor CRI-O is running';
     return failed(new SkeinError('unavailable', why));
   }
   const reasons: string[] = [];
@@ -61,7 +61,7 @@ async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
       const lack = type === 'NetworkReady' ? await missingForNetwork(client) : '';
       if (lack === undefined) continue;
       const remedy = lack === '' ? '' : `; ${lack}`;
-      const why = `it says that it is not ready (${type}: ${condition?.message ?? 'not told'})${remedy}`;
+      const why = `it is not ready (${type}: ${condition?.message ?? 'not reported'})${remedy}`;
       return failed(new SkeinError('unavailable', why));
     }
     const { runtimeName, runtimeVersion } = version.value;

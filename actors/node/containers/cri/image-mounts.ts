@@ -30,8 +30,8 @@ export function imageMounter(
   if (first !== undefined && isFrom(runtimeVersion, first)) return ok('engine');
   if (runtimeName === 'containerd') return ok('peer');
   const what = hasPart ? 'a subPath of an image' : 'images';
-  const remedy = first === undefined ? 'containerd or CRI-O' : `its release ${first} or later`;
-  const why = `volumes[].image: the container engine ${runtimeName} ${runtimeVersion} cannot mount ${what}: take ${remedy}`;
+  const remedy = first === undefined ? 'containerd or CRI-O' : `version ${first} or later`;
+  const why = `volumes[].image: the container engine ${runtimeName} ${runtimeVersion} cannot mount ${what}: use ${remedy}`;
   return failed(new SkeinError('unsupported', why));
 }
 

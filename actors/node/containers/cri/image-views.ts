@@ -99,7 +99,7 @@ async function partOf(root: string, subPath: string): Promise<string> {
   const found = await realpath(join(root, subPath)).catch(() => '');
   if (found === root || found.startsWith(`${root}/`)) return found;
   // One error for both cases, so that it does not reveal which files the machine has.
-  throw new SkeinError('invalid', `its subPath "${subPath}" is missing, or a link leads out of it`);
+  throw new SkeinError('invalid', `its subPath "${subPath}" does not exist, or is a link that points outside the image`);
 }
 
 /** The snapshotter that unpacks what is pulled. Its directory is named after it. */
@@ -108,16 +108,16 @@ async function snapshotterOf({ call }: Pick<CriClient, 'call'>): Promise<string>
   const path = first?.fsId?.mountpoint ?? '';
   const [, name] = /io\.containerd\.snapshotter\.v1\.([^/]+)$/.exec(path) ?? [];
   if (name !== undefined) return name;
-  const why = `nothing tells which snapshotter has its files in ${path}: take containerd 2.2 or later`;
+  const why = `cannot determine which snapshotter stores its files in ${path}: use containerd 2.2 or later`;
   throw new SkeinError('unsupported', why);
 }
 
 /** The name of the snapshot that has all layers of an image. */
 async function layersOf({ call }: Pick<CriClient, 'call'>, image: string): Promise<string> {
   const told = valueOf(await call('ImageStatus', { image: { image }, verbose: true }));
-  if (told.image === null) throw new SkeinError('not-found', 'it was removed meanwhile');
+  if (told.image === null) throw new SkeinError('not-found', 'it has been removed');
   const { chainID = '' } = JSON.parse(told.info['info'] ?? '{}') as { readonly chainID?: string };
-  if (chainID === '') throw new SkeinError('invalid', 'it has no layers of files');
+  if (chainID === '') throw new SkeinError('invalid', 'it has no file system layers');
   return chainID;
 }
 

@@ -118,7 +118,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
       const seen = await table.look(id);
       if (!seen.ok || seen.value?.status.state !== 'running') return seen.ok ? ok(undefined) : seen;
-      return failed(new SkeinError('unavailable', `container ${id} still runs`));
+      return failed(new SkeinError('unavailable', `container ${id} is still running`));
     },
     resize: async (id, resources, podCpuShares) => {
       const held = table.container(id);
@@ -133,7 +133,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       const held = table.container(id);
       if (held === undefined) return ok(undefined);
       if (held.status.state === 'running') {
-        return failed(new SkeinError('conflict', `container ${id} still runs`));
+        return failed(new SkeinError('conflict', `container ${id} is still running`));
       }
       const removed = await client.call('RemoveContainer', { containerId: id }, REMOVE_TIMEOUT_MS);
       if (!removed.ok && removed.error.code !== 'not-found') return removed;
@@ -159,7 +159,7 @@ async function heedsStopSignal(
     return ok(undefined);
   await call('RemoveContainer', { containerId }, REMOVE_TIMEOUT_MS);
   if (!made.ok) return made;
-  const why = `lifecycle.stopSignal: this container engine cannot end a container by ${stopSignal}; leave it out, name it in the image (STOPSIGNAL), or take a newer engine`;
+  const why = `lifecycle.stopSignal: this container engine cannot stop a container with ${stopSignal}; remove the field, set STOPSIGNAL in the image, or upgrade the engine`;
   return failed(new SkeinError('unsupported', why));
 }
 
@@ -188,4 +188,4 @@ export function fencedStopOf(
 }
 
 export const notHere = (what: string): Result<never> =>
-  failed(new SkeinError('not-found', `${what} is not here`));
+  failed(new SkeinError('not-found', `${what} not found on this node`));

@@ -83,7 +83,7 @@ export function createPodFences(directory: string): PodFences {
       const isSeen = async (): Promise<boolean> =>
         containedProcesses(ids.sandboxIds).length > 0 || (seesAllProcesses() && (await isHere()));
       if (isNew && !(await isSeen())) {
-        const why = `the processes of pod ${uid} are not seen from here, so nothing can kill them without the engine`;
+        const why = `the processes of pod ${uid} are not visible to this peer, so the pod cannot be fenced without the container engine`;
         return failed(new SkeinError('unsupported', why));
       }
       const isStarting = readFencedPod(directory, uid)?.isStarting ?? false;
@@ -94,7 +94,7 @@ export function createPodFences(directory: string): PodFences {
       const known = readFencedPod(directory, uid);
       if (known === undefined) return ok(undefined);
       if (stopsAtMs(known) <= sinceBootMs()) {
-        const why = `the deadline of pod ${uid} has passed: nothing of it may start`;
+        const why = `the fencing deadline of pod ${uid} has passed: its containers may not start`;
         return failed(new SkeinError('unavailable', why));
       }
       writeFencedPod(directory, uid, { ...known, ...ids, isStarting: true });

@@ -19,11 +19,11 @@ export async function checkRequiredFeatures(
   const { features, runtimeHandlers } = told.value;
   const handler = runtimeHandlers.find(({ name }) => name === handlerName(runtimeHandler));
   if (hasOwnUsers && handler?.features?.userNamespaces !== true) {
-    return refuse('spec.hostUsers: false', 'has no user namespaces for pods');
+    return refuse('spec.hostUsers: false', 'does not support user namespaces for pods');
   }
   if (hasOnlyNamedGroups && features?.supplementalGroupsPolicy !== true) {
     const field = 'spec.securityContext.supplementalGroupsPolicy: Strict';
-    return refuse(field, "cannot keep a process out of its image's groups");
+    return refuse(field, 'cannot ignore the groups that the image defines');
   }
   return ok(undefined);
 }
@@ -38,12 +38,12 @@ export async function checkDeviceSupport(
   if (!version.ok) return version;
   const { runtimeName, runtimeVersion } = version.value;
   if (runtimeName === 'containerd' && /^v?1\.[0-6]\./.test(runtimeVersion)) {
-    return refuse('resources.claims', 'is too old to give devices: take containerd 1.7 or later');
+    return refuse('resources.claims', 'is too old for CDI devices: use containerd 1.7 or later');
   }
   const told = await call('Status', { verbose: true });
   if (!told.ok) return told;
   return /"enableCDI":\s*false/.test(told.value.info['config'] ?? '')
-    ? refuse('resources.claims', 'gives no devices: set `enable_cdi = true` in its configuration')
+    ? refuse('resources.claims', 'has CDI devices disabled: set `enable_cdi = true` in its configuration')
     : ok(undefined);
 }
 

@@ -64,7 +64,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
         uid !== record.uid && devices.some((device) => record.devices.includes(device)),
     );
     if (other !== undefined) {
-      return refused(`a device is still being taken back from resourceclaim "${other.name}"`);
+      return refused(`a device is still being released from resourceclaim "${other.name}"`);
     }
     if (record.prepared !== undefined) return keep(all, record);
     const prepared: PreparedDevice[] = [];
@@ -110,7 +110,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
     if (pod.spec?.nodeName !== options.nodeName) return;
     if (previous !== undefined && isPodTerminal(previous as Stored<'Pod'>)) return;
     void release(pod.metadata?.uid ?? '').then((done) => {
-      if (!done.ok) log.info('devices are taken back later', { why: done.error.message });
+      if (!done.ok) log.info('failed to unprepare devices; retrying later', { why: done.error.message });
     });
   });
 
@@ -119,7 +119,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
       if (podClaims(pod.spec).length === 0) return ok(undefined);
       if (!options.canGive(pod)) {
         return refused(
-          'pods that run as processes get no devices: run a container engine here, or leave `resourceClaims` out',
+          'pods that run as processes cannot use devices: run a container engine on this node, or remove `resourceClaims`',
         );
       }
       return inTurn(async (all) => {
@@ -155,7 +155,7 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
 }
 
 const awayText = (driver: string): string =>
-  `the driver ${driver} is not registered on this node: start it, and the peer with --device-drivers`;
+  `the driver ${driver} is not registered on this node: start the driver, and run the peer with --device-drivers`;
 
 /** A device without requests is for all of them; a `request` also matches its subrequests. */
 const isMeant = (requests: readonly string[], request: string): boolean =>
@@ -179,11 +179,11 @@ function claimsOf(
   const wanted = new Map<string, WantedClaim>();
   for (const entry of podClaims(pod.spec)) {
     const name = claimNameFor(pod, entry);
-    if (name === undefined) return refused(`the claim for "${entry.name}" is not made yet`);
+    if (name === undefined) return refused(`the resourceclaim for "${entry.name}" has not been created yet`);
     const claim = objects.get('ResourceClaim', namespace, name);
     const { allocation, reservedFor = [] } = claim?.status ?? {};
     if (claim === undefined) return refused(`resourceclaim "${name}" not found`);
-    if (allocation === undefined) return refused(`resourceclaim "${name}" has no devices yet`);
+    if (allocation === undefined) return refused(`resourceclaim "${name}" is not allocated yet`);
     if (!reservedFor.some(({ uid }) => uid === podUid)) {
       return refused(`resourceclaim "${name}" is not reserved for the pod`);
     }
@@ -192,7 +192,7 @@ function claimsOf(
     const devices = results.filter(({ adminAccess }) => adminAccess !== true).map(deviceKey);
     const before = all.get(uid);
     if (before !== undefined && !sameValue(before.devices, devices)) {
-      return refused(`earlier devices of resourceclaim "${name}" are still being taken back`);
+      return refused(`earlier devices of resourceclaim "${name}" are still being released`);
     }
     const record = {
       namespace,

@@ -91,7 +91,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
       case 'armed': {
         const { uid, outcome } = message;
         if (!outcome.ok && !['not-found', 'conflict'].includes(outcome.error.code)) {
-          ctx.log.warn('a single writer has no new deadline: it may end at its last one', {
+          ctx.log.warn('failed to extend the deadline of a single writer; it may be stopped at its current deadline', {
             pod: uid,
             why: outcome.error.message,
           });
@@ -103,7 +103,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
     }
   },
   stopped: ({ waiting }) => {
-    const why = new SkeinError('unavailable', 'the holder of the lease is restarting');
+    const why = new SkeinError('unavailable', 'the fencing actor of this node is restarting');
     for (const { settle } of waiting) settle(failed(why));
   },
 };
@@ -167,7 +167,7 @@ async function requestLease(
 function withoutTimedOut({ waiting }: FenceState, ctx: Doing): FenceState['waiting'] {
   const sinceMs = ctx.clock.monotonicMs() - START_TIMEOUT_MS;
   const sentence =
-    'it is a single writer, and the zone has not confirmed that this node may run it: it needs a quorum';
+    'the pod is a single writer, and the zone has not confirmed that this node may run it: that needs a quorum';
   for (const each of waiting) {
     if (each.sinceMs <= sinceMs) each.settle(failed(new SkeinError('unavailable', sentence)));
   }
@@ -257,7 +257,7 @@ async function mayStart(
   const pod = args.objects.view.getByUid('Pod', uid);
   const isOurs = pod?.spec?.nodeName === args.node && pod.metadata?.deletionTimestamp === undefined;
   if (!isOurs) {
-    const sentence = `the zone has given pod ${uid} up on node ${args.node}: nothing of it starts`;
+    const sentence = `pod ${uid} is no longer assigned to node ${args.node}: its containers may not start`;
     return failed(new SkeinError('not-found', sentence));
   }
   if (held === undefined) {

@@ -35,7 +35,7 @@ export function createFencedDriver(
       startContainer: async (id) => {
         const container = made.get(id);
         if (container === undefined) {
-          const sentence = `container ${id} was not made by this life of the peer: make it again before its start`;
+          const sentence = `container ${id} was created before this peer restarted: it must be created again before it starts`;
           return failed(new SkeinError('not-found', sentence));
         }
         const guarded =

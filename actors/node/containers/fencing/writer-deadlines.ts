@@ -66,7 +66,7 @@ export async function commitUnfenced(
   { reason, cause }: { readonly reason: string; readonly cause: string },
   nowMs: number,
 ): Promise<Result<void>> {
-  const message = `${cause}: if node ${node} is lost, it is not replaced until somebody deletes it by force`;
+  const message = `${cause}: if node ${node} is lost, the pod is not replaced until it is force-deleted`;
   const unfenced = { type: FENCED, status: 'False', reason, message };
   const holder = { type: RUNS_ON_PEER, status: 'True', message: peer };
   const marked = withCondition(pod.status?.conditions, unfenced, timestamp(nowMs));

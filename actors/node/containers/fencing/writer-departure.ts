@@ -28,7 +28,7 @@ export async function extendForRestart(
   const { view } = args.store;
   if (held === undefined || leasedWriters(args).length === 0) return ok(undefined);
   if (!speaks(view, 'lease-extensions')) {
-    return failed(new SkeinError('unsupported', 'the zone needs `skein upgrade finish` for that'));
+    return failed(new SkeinError('unsupported', 'lease extensions require `skein upgrade finish`'));
   }
   const key = extensionKey(args.node);
   const askedAtMs = args.sinceBootMs();

@@ -54,12 +54,12 @@ export const writerLeaseRules: readonly RecordRule[] = [fenceKey, extensionKey].
     const isOwnNode = behalf === undefined && key === keyOf(node ?? '');
     const isHolder = holderOf(before?.value)?.peer === peer;
     if (value === undefined) {
-      return isOwnNode && isHolder ? undefined : 'a peer releases its own leases only';
+      return isOwnNode && isHolder ? undefined : 'a peer may release only its own leases';
     }
     const isFree = isPinned && (before === undefined || (keyOf === extensionKey && isHolder));
     return isOwnNode && isFree && holderOf(value)?.peer === peer
       ? undefined
-      : 'a peer takes the free lease of its own node only';
+      : 'a peer may acquire only the lease of its own node, and only while it is free';
   },
 }));
 
@@ -129,7 +129,7 @@ export async function awaitFormerHolder(
   const isHeldByOther = (): boolean =>
     leaseKeys(node).some((key) => (holderOf(view.get(key)?.value)?.peer ?? peer) !== peer);
   if (isHeldByOther())
-    log.info('waiting for the lease of an earlier machine with this name to end');
+    log.info('waiting for the lease of an earlier machine with this name to expire');
   while (isHeldByOther() && !signal.aborted) await wait(clock, RENEW_INTERVAL_MS);
 }
 

@@ -49,6 +49,6 @@ export function takeInput(socket: Socket, attachment: Attachment, line: string):
       }
       return;
     default:
-      throw new Error('an attached connection says input, input-end or resize');
+      throw new Error('an attached connection accepts only input, input-end and resize');
   }
 }

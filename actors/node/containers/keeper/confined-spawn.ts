@@ -78,5 +78,5 @@ function assertRunnable(program: string, searched: string, directory: string): v
       // Not in this directory; the next one may have it.
     }
   }
-  throw Object.assign(new Error(`${program} is not there`), { code: 'ENOENT' });
+  throw Object.assign(new Error(`${program} not found`), { code: 'ENOENT' });
 }

@@ -68,14 +68,14 @@ function waitForStart(
       resolve(result);
     };
     const fail = (why: string): void =>
-      settle(failed(new SkeinError('unavailable', `no ${what} started in ${directory}: ${why}`)));
-    const limit = setTimeout(() => fail(`silent for ${START_TIMEOUT_MS} ms`), START_TIMEOUT_MS);
+      settle(failed(new SkeinError('unavailable', `failed to start the ${what} in ${directory}: ${why}`)));
+    const limit = setTimeout(() => fail(`no response within ${START_TIMEOUT_MS} ms`), START_TIMEOUT_MS);
     child.on('error', (error) => fail(error.message));
     // There is no stream if the process has run out of file descriptors. An error event follows then.
     child.stdout?.on('error', () => undefined).once('data', () => settle(ok(undefined)));
     child.once('exit', (code) => {
       if (code === 0) settle(ok(undefined));
-      else fail(`it ended with code ${code}; see ${what}.err there`);
+      else fail(`it exited with code ${code}; see ${what}.err in that directory`);
     });
   });
 }

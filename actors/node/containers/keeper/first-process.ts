@@ -30,7 +30,7 @@ export const UNKNOWN_ENDING: Ending = {
   exitCode: 137,
   signal: 9,
   reason: 'ContainerStatusUnknown',
-  message: 'its keeper or its machine stopped while it ran, so how it ended is not known',
+  message: 'the keeper or the machine stopped while the container ran, so its exit status is unknown',
 };
 
 export interface FirstProcess {
@@ -67,7 +67,7 @@ export function startFirstProcess(
   try {
     return withNewPipes(directory, config, config.rights?.user ?? keeper.user, start);
   } catch (error) {
-    const why = `no pipes for its output can be made in ${directory}: ${(error as Error).message}`;
+    const why = `cannot create the output pipes in ${directory}: ${(error as Error).message}`;
     return { startedAtMs, running: undefined, ended: Promise.resolve(startError(why)) };
   }
 }

@@ -104,7 +104,7 @@ export function createInstances(
     },
     attach: (instance, output, stdin) => {
       const attachment = running.get(instance)?.attach(output, stdin);
-      if (attachment === undefined) throw new Error(`instance "${instance}" does not run`);
+      if (attachment === undefined) throw new Error(`instance "${instance}" is not running`);
       return attachment;
     },
     killAll: (done) => {

@@ -152,7 +152,7 @@ function answer(socket: Socket, request: KeeperRequest): void {
           end();
         });
       default:
-        throw new Error('this keeper does not know this request');
+        throw new Error('this keeper does not support this request');
     }
   } catch (error) {
     send(socket, { type: 'refused', id, message: (error as Error).message });

@@ -63,7 +63,7 @@ const sizeOf = (settings: Settings): number =>
   Object.entries(settings).reduce((sum, [name, value]) => sum + name.length + value.length, 0);
 
 function tooLarge(): Result<never> {
-  const sentence = `the variables and the command come to more than ${ENVIRONMENT_LIMIT / 2 ** 20} MiB: mount large values as files`;
+  const sentence = `the environment variables and the command exceed ${ENVIRONMENT_LIMIT / 2 ** 20} MiB: mount large values as files`;
   return failed(new SkeinError('invalid', sentence));
 }
 
@@ -167,7 +167,7 @@ function valueOf(
   if (configMapKeyRef !== undefined) return keyValue('ConfigMap', configMapKeyRef, pod, place);
   if (secretKeyRef !== undefined) return keyValue('Secret', secretKeyRef, pod, place);
   const [source = 'nothing'] = Object.keys(valueFrom);
-  const sentence = `variable ${name} is taken from ${source}, which this peer does not know`;
+  const sentence = `variable ${name} uses the source ${source}, which this peer does not support`;
   return failed(new SkeinError('unsupported', sentence));
 }
 

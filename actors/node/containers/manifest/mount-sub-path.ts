@@ -29,14 +29,14 @@ export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodC
     );
     if (unknown.length > 0) {
       return invalid(
-        `subPathExpr "${expression}" uses ${unknown[0]}, which is no variable of container "${container.name}"`,
+        `subPathExpr "${expression}" uses ${unknown[0]}, which is not a variable of container "${container.name}"`,
       );
     }
     if (path === undefined) {
-      return invalid(`subPathExpr "${expression}" gives more than ${PATH_LIMIT} characters`);
+      return invalid(`subPathExpr "${expression}" expands to more than ${PATH_LIMIT} characters`);
     }
     return path.startsWith('/') || path.split('/').includes('..')
-      ? invalid(`subPath "${path}" leads out of its volume`)
+      ? invalid(`subPath "${path}" points outside its volume`)
       : ok(path);
   };
 }

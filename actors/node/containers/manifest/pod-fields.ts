@@ -33,7 +33,7 @@ export function fileField(pod: Stored<'Pod'>, path: string): Result<string> {
 
 export const noSuchField = (path: string, what: string): Result<never> =>
   failed(
-    new SkeinError('invalid', `fieldPath "${path}" is not one that ${what} can be taken from`),
+    new SkeinError('invalid', `fieldPath "${path}" is not supported for ${what}`),
   );
 
 /** Lines of `key="value"`, sorted by key and quoted as in Go, because programs parse them. */

@@ -26,6 +26,6 @@ export function kernelHostname(pod: Stored<'Pod'>, clusterDomain: string): Resul
   const full = domainNameOf(pod, clusterDomain);
   if (pod.spec?.setHostnameAsFQDN !== true || full === undefined) return ok(hostnameOf(pod));
   if (full.length <= HOSTNAME_LIMIT) return ok(full);
-  const why = `setHostnameAsFQDN: ${full} has ${full.length} characters, and a host name at most ${HOSTNAME_LIMIT}: shorten its parts`;
+  const why = `setHostnameAsFQDN: ${full} has ${full.length} characters, but the limit for a hostname is ${HOSTNAME_LIMIT}: shorten the hostname or the subdomain`;
   return failed(new SkeinError('invalid', why));
 }

@@ -60,8 +60,8 @@ export async function allocateNodeAddresses(
     const own = known?.metadata?.annotations?.[LOOPBACK_RANGE_KEY];
     if (own !== undefined && known?.metadata?.annotations?.['skein.dev/peer-id'] === self.peerId) {
       if (!(await options.claim(nodeAddressIn(own)))) {
-        const remedy = 'stop the other peer, or remove this data directory and join anew';
-        options.log.warn('another peer of this machine uses the addresses of this one', {
+        const remedy = 'stop the other peer, or remove this data directory and join again';
+        options.log.warn("another peer on this machine uses this peer's addresses", {
           range: own,
           remedy,
         });
@@ -110,7 +110,7 @@ export function maintainNode(options: RegistrationOptions, self: NodeSelf): Node
   let writing = registerNode(options, self);
   const stop = objects.view.watch(['Node'], ({ key, object }) => {
     if (key.name !== self.name || object !== undefined || ending.aborted) return;
-    log.warn('the Node of this peer was deleted: it is made anew, since the peer lives');
+    log.warn('the Node of this running peer was deleted; recreating it');
     writing = writing.then(() => registerNode({ ...options, signal: ending }, self));
   });
   ending.addEventListener('abort', stop, { once: true });
@@ -146,7 +146,7 @@ export async function registerNode(options: RegistrationOptions, self: NodeSelf)
           : ({ type: 'update', kind: 'Node', object: node } as const);
       const written = await objects.write([write]);
       if (written.ok) return true;
-      log.debug('the node is not registered yet', { why: written.error.message });
+      log.debug('failed to register the node; retrying', { why: written.error.message });
     }
     await wait(clock, RETRY_MS);
   }

@@ -17,7 +17,7 @@ export const podRangeRule: RecordRule = {
     const isFree = isPinned && before === undefined;
     return behalf === undefined && isFree && value === peer
       ? undefined
-      : 'a peer takes free ranges for itself only';
+      : 'a peer may claim only free ranges, and only for itself';
   },
 };
 

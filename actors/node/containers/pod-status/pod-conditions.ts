@@ -45,7 +45,7 @@ const TRUE: ConditionState = { status: 'True' };
 const DISRUPTED: ConditionState = {
   status: 'True',
   reason: 'TerminationByKubelet',
-  message: 'the node ran short of something, or the pod took more than it may',
+  message: 'the node was under resource pressure, or the pod exceeded its limits',
 };
 
 const names = (containers: readonly ContainerLife[]): string =>

@@ -28,7 +28,7 @@ export async function launchContainer(state: Launching, action: Start): Promise<
   });
   const [wanted] = volumeImagesOf(state.pod, specOf(state.pod, name));
   if (driver.images === undefined && wanted !== undefined) {
-    const why = `volume "${wanted.volume}" is an image, and this pod runs as processes, which have none: run it on a machine with containerd or CRI-O`;
+    const why = `volume "${wanted.volume}" is an image volume, which pods that run as processes cannot mount: run the pod on a machine with containerd or CRI-O`;
     return refuse('CreateContainerError', why);
   }
   const config = await configOf(state, action);
@@ -109,7 +109,7 @@ async function createAndStart(
   const status = listed.value.find(({ id }) => id === created.value);
   return status === undefined
     ? failed(
-        new SkeinError('not-found', `container ${created.value} has gone while it was started`),
+        new SkeinError('not-found', `container ${created.value} disappeared while it was starting`),
       )
     : ok(status);
 }

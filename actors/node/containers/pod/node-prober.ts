@@ -75,5 +75,5 @@ async function probeByExec(
   }
   const { exitCode, output } = ended.value;
   if (exitCode === 0) return undefined;
-  return `command ended with ${exitCode}: ${output.slice(0, QUOTE_CHARACTERS).trim()}`;
+  return `command exited with ${exitCode}: ${output.slice(0, QUOTE_CHARACTERS).trim()}`;
 }

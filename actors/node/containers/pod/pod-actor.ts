@@ -71,7 +71,7 @@ export const podActor: Actor<PodMessage, PodState, PodArgs> = {
         if (!message.outcome.ok) {
           const why = message.outcome.error.message;
           const { what, retry } = message;
-          ctx.log.warn('driver refused', { pod: state.uid, what, why });
+          ctx.log.warn('a call to the container driver failed', { pod: state.uid, what, why });
           if (retry !== undefined) ctx.after(`retry ${what}`, RETRY_MS, happened(retry));
         }
         return state;
@@ -227,7 +227,7 @@ async function runSandbox({
   const config = podConfigOf(pod, node, objects);
   if (!config.ok) return sandboxFailed(config.error.message);
   const endTurn = await place.enter();
-  if (endTurn === undefined) return sandboxFailed('the pod was ended before it began');
+  if (endTurn === undefined) return sandboxFailed('the pod was stopped before it started');
   const made = await driver.runPod(config.value).finally(endTurn);
   return made.ok
     ? { type: 'sandbox-ready', sandbox: made.value }

@@ -78,7 +78,7 @@ function dueEnding(
   // If the pod has finished for another reason, that stays.
   if (isPodTerminal(pod) || hasRunItsCourse(pod, life)) return ending;
   if (life.sandbox.type === 'lost' && !outlivesSandbox(pod, life)) {
-    const message = 'Pod sandbox changed, and the restart policy keeps its containers from another';
+    const message = 'Pod sandbox changed, and the restart policy does not allow restarting its containers';
     return { ...ending, failure: { reason: 'SandboxChanged', message } };
   }
   if (activeLeftMs !== 0) return undefined;

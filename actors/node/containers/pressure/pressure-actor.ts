@@ -108,7 +108,7 @@ function handleMeasured(
   ctx: Doing,
 ): PressureState {
   if (!outcome.ok) {
-    ctx.log.warn('what is left of the machine cannot be read', { why: outcome.error.message });
+    ctx.log.warn("failed to measure the machine's free resources", { why: outcome.error.message });
     ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
     return state;
   }
@@ -159,7 +159,7 @@ async function relieve(
 
 function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doing): PressureState {
   if (!outcome.ok) {
-    ctx.log.warn('no room could be made', { why: outcome.error.message });
+    ctx.log.warn('failed to reclaim resources', { why: outcome.error.message });
     ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
     return state;
   }
@@ -167,9 +167,9 @@ function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doin
   const isWaiting = ctx.clock.monotonicMs() < (state.leaving?.untilMs ?? 0);
   const isMoving = removed > 0 || victim !== undefined || isWaiting;
   ctx.after('look', isMoving ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, { type: 'look' });
-  if (removed > 0) ctx.log.info('removed what nobody needs', { removed });
+  if (removed > 0) ctx.log.info('reclaimed disk space from unused containers or images', { removed });
   if (victim === undefined) return { ...state, images };
-  ctx.log.warn('a pod has to go', { pod: victim.uid, why: victim.message });
+  ctx.log.warn('evicting a pod', { pod: victim.uid, why: victim.message });
   state.evict(victim);
   const untilMs = ctx.clock.monotonicMs() + victim.graceMs + EVICTION_TIMEOUT_MS;
   return { ...state, images, leaving: { uid: victim.uid, untilMs } };

@@ -22,7 +22,7 @@ export function createConfinement(log: Logger, allPods: () => readonly KeeperPod
   const say = (what: string, why: string): void => {
     if (said.has(what)) return;
     said.add(what);
-    log.warn('not enforced on this machine', { what, why });
+    log.warn('a pod setting is not enforced on this machine', { what, why });
   };
   let hasGroups: boolean | undefined;
   const tryGroups = (): boolean => {
@@ -30,7 +30,7 @@ export function createConfinement(log: Logger, allPods: () => readonly KeeperPod
       claimCgroup(PODS_CGROUP);
       return true;
     } catch (error) {
-      say('limits of CPU and memory', (error as Error).message);
+      say('CPU and memory limits', (error as Error).message);
       return false;
     }
   };
@@ -45,7 +45,7 @@ export function createConfinement(log: Logger, allPods: () => readonly KeeperPod
     const { resources = {} } = config;
     const { oomScoreAdjust = 0 } = resources;
     if (oomScoreAdjust < 0 && !mayLowerScore()) {
-      say('oom_score_adj below its own', 'this peer lacks CAP_SYS_RESOURCE');
+      say("oom_score_adj below the peer's own", 'this peer lacks CAP_SYS_RESOURCE');
     }
     hasGroups ??= tryGroups();
     const { cgroupParent: parent, cpuShares } = pod.sandbox().config;

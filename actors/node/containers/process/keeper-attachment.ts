@@ -39,7 +39,7 @@ export function attachThroughKeeper(
 
   return new Promise((resolve) => {
     let end: Result<number> = failed(
-      new SkeinError('unavailable', "the pod's keeper let go of its attached client"),
+      new SkeinError('unavailable', "the pod's keeper closed the attached connection"),
     );
     const exited = new Promise<Result<number>>((settle) => {
       socket.once('close', () => {

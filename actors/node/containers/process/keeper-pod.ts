@@ -136,9 +136,9 @@ export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperP
   function lost(): void {
     client = undefined;
     if (isClosed || !hasRunning() || record().state === 'stopped') return;
-    log.warn('keeper lost, another takes over', { pod: uid });
+    log.warn('the keeper of a pod exited; starting another', { pod: uid });
     void keeper().then((reached) => {
-      if (!reached.ok) log.error('no keeper for a pod', { pod: uid, why: reached.error.message });
+      if (!reached.ok) log.error('failed to start a keeper for a pod', { pod: uid, why: reached.error.message });
     });
   }
   const ask = async (command: KeeperCommand): Promise<Result<void>> => {
@@ -180,7 +180,7 @@ export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperP
     },
     removeInstance: async (instance) => {
       if (known.get(instance)?.state === 'running') {
-        return failed(new SkeinError('conflict', `instance ${instance} of pod ${uid} still runs`));
+        return failed(new SkeinError('conflict', `instance ${instance} of pod ${uid} is still running`));
       }
       known.delete(instance);
       directory.removeInstance(instance);

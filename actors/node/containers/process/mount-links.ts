@@ -19,15 +19,15 @@ export function mountLinks(mounts: readonly Mount[]): Result<MountLinks> {
   const links = new Map<string, string>();
   for (const { containerPath, hostPath, isDevice = false } of mounts) {
     if (isDevice) {
-      const why = `pods that run as processes get no block devices, such as ${containerPath}: run a container engine here`;
+      const why = `pods that run as processes cannot use block devices, such as ${containerPath}: run a container engine on this node`;
       return failed(new SkeinError('unsupported', why));
     }
     const path = normalize(`/${containerPath}`).replace(/\/$/, '');
     const other = [...links.keys()].find((one) => isWithin(one, path) || isWithin(path, one));
     if (path === '' || other !== undefined) {
       const what =
-        other === undefined ? 'a mount on /' : `mounts inside each other (${other} and ${path})`;
-      const message = `this peer runs processes of the machine and links their mounts: ${what} cannot be had; choose paths beside each other`;
+        other === undefined ? 'a mount on /' : `nested mounts (${other} and ${path})`;
+      const message = `this peer runs pods as processes, with symbolic links for mounts, and does not support ${what}; choose mount paths that do not contain each other`;
       return failed(new SkeinError('invalid', message));
     }
     links.set(path, hostPath);

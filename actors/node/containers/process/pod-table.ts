@@ -160,7 +160,7 @@ export function createPodTable(
   /** The pod's record is damaged, so nothing of it may continue. If the pod is still wanted, it is created again. */
   async function discard(uid: string, directory: PodDirectory, error: unknown): Promise<void> {
     const why = asSkeinError(error).message;
-    options.log.error('a pod of an earlier life is damaged: it ends, and starts anew', {
+    options.log.error('the files of a pod from an earlier run are corrupt; restarting the pod', {
       uid,
       why,
     });
@@ -173,7 +173,7 @@ export function createPodTable(
       killStrays(`${uid}/`);
       directory.remove();
     } catch (failure) {
-      options.log.error('what is left of it cannot be removed', { uid, why: String(failure) });
+      options.log.error('failed to remove the files of a corrupt pod', { uid, why: String(failure) });
     }
   }
 
@@ -192,7 +192,7 @@ export function createPodTable(
     for (const { pod } of waiting) {
       const kept = await pod.keep();
       if (!kept.ok) {
-        options.log.error('a pod of an earlier life cannot be taken over', {
+        options.log.error('failed to adopt a pod from an earlier run', {
           pod: pod.uid,
           why: kept.error.message,
         });
@@ -211,7 +211,7 @@ function prepare({ directory, workDirectory, users, log }: PodTableOptions): voi
   if (workDirectory.startsWith(directory)) chmodSync(directory, 0o711);
   for (let path = resolve(workDirectory); path !== '/'; path = dirname(path)) {
     if ((statSync(path).mode & 0o001) !== 0) continue;
-    log.warn('pods run as other users, who cannot pass through this directory to their own', {
+    log.warn('pods run as other users, which cannot traverse this parent of their directories', {
       path,
       remedy: `chmod o+x ${path}, or choose another work directory`,
     });

@@ -84,7 +84,7 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     open: () => pods.open(),
     runPod: async (config): Promise<Result<PodSandbox>> => {
       if (!isPodUid(config.uid)) {
-        return failed(new SkeinError('invalid', `"${config.uid}" cannot name a pod's directory`));
+        return failed(new SkeinError('invalid', `"${config.uid}" is not a valid name for a pod directory`));
       }
       return pods.run(config);
     },
@@ -163,5 +163,5 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
 }
 
 function notFound(what: string): Result<never> {
-  return failed(new SkeinError('not-found', `${what} is not here`));
+  return failed(new SkeinError('not-found', `${what} not found on this node`));
 }

@@ -30,7 +30,7 @@ export function rightsOf(
     group === 0 || supplementalGroups.includes(0) ? 'the group 0' : undefined,
   ].filter((one) => one !== undefined);
   if (asked !== undefined) {
-    return `securityContext asks for ${asked}: this peer runs processes of the machine itself, and none of them as root`;
+    return `securityContext asks for ${asked}: this peer runs pods as processes of the machine, and never as root`;
   }
   const unmet = [
     security.hasReadOnlyRoot === true ? 'readOnlyRootFilesystem' : undefined,

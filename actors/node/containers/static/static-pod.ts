@@ -31,7 +31,7 @@ export function readStaticPods(
   nowMs: number,
 ): Result<readonly Stored<'Pod'>[]> {
   const wrong = (why: string): Result<never> =>
-    failed(new SkeinError('invalid', `${file} is no pod that can run here: ${why}`));
+    failed(new SkeinError('invalid', `${file} is not a valid static pod: ${why}`));
   const pods: Stored<'Pod'>[] = [];
   const documents = readYaml(text);
   if (!documents.ok) return wrong(documents.error.message);
@@ -40,7 +40,7 @@ export function readStaticPods(
     if (typeof given !== 'object' || given.kind !== 'Pod') return wrong('its kind is not Pod');
     const uid = staticUid(`${nodeName}\n${JSON.stringify(given)}`);
     const foreign = foreignReference(given);
-    if (foreign !== undefined) return wrong(`it refers to the zone by ${foreign}`);
+    if (foreign !== undefined) return wrong(`a static pod cannot refer to API objects, but it uses ${foreign}`);
     const prepared = prepareCreate('Pod', bound(given, nodeName, uid), { nowMs, uid });
     if (!prepared.ok) return wrong(prepared.message);
     pods.push(prepared.object);

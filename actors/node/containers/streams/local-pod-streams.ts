@@ -82,7 +82,7 @@ export function createLocalPodStreams(driver: ContainerDriver): PodStreams {
       if (!pods.ok) return pods;
       const sandbox = pods.value.find(({ config }) => config.uid === uid);
       if (sandbox?.state !== 'ready') {
-        return failed(new SkeinError('not-found', `pod ${uid} does not run on this peer`));
+        return failed(new SkeinError('not-found', `pod ${uid} is not running on this peer`));
       }
       const mapped = sandbox.ports.find(({ containerPort }) => containerPort === port);
       if (mapped === undefined && driver.capabilities.addresses === 'mapped') {

@@ -102,7 +102,7 @@ export function createPodStreams(
       );
     }
     if (!acceptsStreams(member)) {
-      return failed(new SkeinError('unavailable', `node "${target.node}" is only starting`));
+      return failed(new SkeinError('unavailable', `node "${target.node}" is still starting`));
     }
     const stream = await mesh.openStream(member.peer, protocol, header);
     return stream.ok ? answered(stream.value) : stream;

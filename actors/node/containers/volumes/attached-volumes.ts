@@ -96,7 +96,7 @@ export function createAttachedVolumes(
   const bringerOf = (name: string): Result<VolumeAttacher> => {
     const found = bringers.find((one) => one.name === name);
     if (found !== undefined) return ok(found);
-    const why = `this peer has no way to take back volumes of type ${name}: start it as it was started before`;
+    const why = `this peer cannot detach volumes of type ${name}: restart it with the options that it had before`;
     return failed(new SkeinError('unsupported', why));
   };
 
@@ -136,7 +136,7 @@ export function createAttachedVolumes(
     if (placed.has(volume.id) && before?.users.some(isUser(user)) === true) return ok(undefined);
     if (before !== undefined && !sameDetails(before.details, volume.details)) {
       if (before.users.some(({ podUid }) => podUid !== user.podUid)) {
-        const why = 'what an earlier pod had of this volume is still being taken away here';
+        const why = 'this volume is still being detached from an earlier pod on this node';
         return failed(new SkeinError('conflict', why));
       }
       const gone = await without(known, before, before.users);

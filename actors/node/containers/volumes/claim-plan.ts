@@ -40,7 +40,7 @@ export function boundClaim(
   }
   const found = objects.get('PersistentVolume', '', volumeName);
   if (found === undefined || !isBoundTo(found, claim)) {
-    return refuse('not-found', `persistentvolume "${volumeName}" is not there for claim "${name}"`);
+    return refuse('not-found', `persistentvolume "${volumeName}" does not exist or is not bound to claim "${name}"`);
   }
   return ok({ claim, volume: found });
 }
@@ -53,7 +53,7 @@ export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result
   }
   const path = found.spec?.local?.path ?? found.spec?.hostPath?.path;
   if (path === undefined) {
-    return refuse('unsupported', `no node can mount a volume like "${name}"`);
+    return refuse('unsupported', `volume "${name}" is of a type that no node can mount`);
   }
   const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
   // A read-only user does not take ownership of the files.

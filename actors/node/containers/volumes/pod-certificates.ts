@@ -107,7 +107,7 @@ async function obtain(
 ): Promise<Result<Issued>> {
   const { signers, objects, clock } = options;
   const { signerName, keyType } = wish.source;
-  if (signers === undefined) return refusal('unsupported', 'this peer makes no keys for pods');
+  if (signers === undefined) return refusal('unsupported', 'this peer cannot create keys for pod certificates');
   one.asked ??= { ...(await signers.createKey(keyType)), atMs: clock.wallMs() };
   const { key, request: stub, atMs } = one.asked;
   const request = objects.get(KIND, pod.metadata?.namespace ?? '', wish.request);

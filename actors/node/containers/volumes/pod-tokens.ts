@@ -52,7 +52,7 @@ export function createPodTokens(options: PodTokensOptions): PodTokens {
       const signed = await signToken(options, pod, wish);
       if (!signed.ok) return signed;
       if (isAgeing(signed.value.text)) {
-        const sentence = 'the peer that signs has not heard of the new authority yet';
+        const sentence = 'the signing peer has not received the new signing keys yet';
         return failed(new SkeinError('unavailable', sentence));
       }
       held.set(key, signed.value);

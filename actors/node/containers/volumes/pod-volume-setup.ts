@@ -78,7 +78,7 @@ export function refusePendingRestore(
   );
   if (claim === undefined) return ok(undefined);
   const remedy = pendingRestoreRemedy(namespace, claim);
-  return failed(new SkeinError('unavailable', `claim "${claim}" waits for its data: ${remedy}`));
+  return failed(new SkeinError('unavailable', `the data of claim "${claim}" has not been restored yet: ${remedy}`));
 }
 
 /** Finds a claim that an earlier run of this peer mounted for a running pod. Changes no owner and no mode. */
@@ -232,7 +232,7 @@ export async function refreshFiles(work: VolumeWork, one: HeldPod): Promise<bool
     if (written === false || written.ok) continue;
     isWell = false;
     const [pod, why] = [one.pod.metadata?.uid ?? '', written.error.message];
-    work.log.warn('a volume is not up to date', { pod, volume: volume.name, why });
+    work.log.warn('failed to update the files of a volume', { pod, volume: volume.name, why });
   }
   return isWell;
 }

@@ -52,7 +52,7 @@ export const bytesOfFiles = (files: readonly VolumeFile[]): number =>
 export const tooManyFileBytes = (): SkeinError =>
   new SkeinError(
     'invalid',
-    `the files of the pod's volumes come to more than ${POD_FILES_LIMIT_BYTES / 2 ** 20} MiB: put them into an image or a claim`,
+    `the files of the pod's volumes exceed ${POD_FILES_LIMIT_BYTES / 2 ** 20} MiB: put them into an image or a claim`,
   );
 
 /** The default mode. */
@@ -63,6 +63,6 @@ export function fileInVolume(path: string): Result<string> {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   const isOutside = path.startsWith('/') || parts.length === 0 || parts.includes('..');
   if (!isOutside && !parts[0]!.startsWith('..')) return ok(parts.join('/'));
-  const message = `"${path}" is no path for a file in a volume: it must be relative, without "..", and not begin with ".."`;
+  const message = `"${path}" is not a valid path for a file in a volume: it must be relative, without "..", and not begin with ".."`;
   return failed(new SkeinError('invalid', message));
 }

@@ -13,8 +13,8 @@ export const apiServiceCheck: Check = ({ servers = [] }) =>
         severity: 'fault',
         peers: [],
         about: object,
-        sentence: `the server of ${object} is away${since}, so its requests get 503${why}`,
-        remedy: `mend it, or go on without it: kubectl delete ${object}`,
+        sentence: `the server of ${object} is unavailable${since}, so its requests get 503${why}`,
+        remedy: `fix the server, or remove it: kubectl delete ${object}`,
       },
     ];
   });

@@ -35,8 +35,8 @@ export const capacityCheck: Check = ({ peers }) =>
         ? [
             {
               ...note(
-                `the disk with the data of ${name} has ${inMebibytes(freeBytes)} left, and the zone's log may need ${inMebibytes(MIN_DISK_BYTES)}`,
-                'make room there, or choose another disk with --data DIR',
+                `the data disk of ${name} has ${inMebibytes(freeBytes)} left, and the Raft log may need ${inMebibytes(MIN_DISK_BYTES)}`,
+                'free up space on it, or choose another disk with --data DIR',
               ),
               ...(freeBytes < CRITICAL_DISK_BYTES && { severity: 'fault' as const }),
             },

@@ -35,8 +35,8 @@ export const certificateCheck: Check = ({ peers, servers = [] }) =>
         severity: isLate ? 'fault' : 'note',
         peers: [name],
         about: server,
-        sentence: `the certificate of ${server} ${leftMs > 0 ? 'ends' : 'ended'}${end}, and ${named} needs it`,
-        remedy: 'renew it, and see that the caBundle there still fits',
+        sentence: `the certificate of ${server} ${leftMs > 0 ? 'expires' : 'expired'}${end}, and ${named} needs it`,
+        remedy: 'renew it, and check that the caBundle still matches',
       },
     ];
   });

@@ -14,7 +14,7 @@ export const cgroupCheck: Check = ({ peers }) =>
         check: 'control groups',
         severity: engines.includes('cri') ? 'fault' : 'note',
         peers: [name],
-        sentence: `${name} has no control groups for ${missing.join(', ')}: limits of pods do not hold there`,
+        sentence: `${name} has no cgroup controllers for ${missing.join(', ')}: pod limits are not enforced there`,
         remedy: 'mount cgroup2 at /sys/fs/cgroup, or boot with cgroup_enable=memory',
       },
     ];

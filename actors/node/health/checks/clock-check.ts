@@ -13,7 +13,7 @@ export const timeServiceCheck: Check = ({ peers }) =>
       check: 'clocks',
       severity: 'note',
       peers: [name],
-      sentence: `no time service has set the clock of ${name}`,
+      sentence: `the clock of ${name} is not synchronised by a time service`,
       remedy: 'install one (systemd-timesyncd or chrony), and let it reach its servers',
     }));
 
@@ -30,7 +30,7 @@ export const clockCheck: Check = ({ peers }) => {
         severity: 'fault',
         peers: [name],
         sentence: `the clock of ${name} is ${seconds} s ${where} those of most peers`,
-        remedy: `set it by a time service (NTP) on that machine`,
+        remedy: 'synchronise it with a time service (NTP) on that machine',
       };
     });
 };

@@ -11,7 +11,7 @@ export const datagramCheck: Check = ({ peers, nameOf }) => {
     }
   }
   if (without.size === 0) return [];
-  const remedy = 'let UDP in at the port of the mesh, the same as for TCP';
+  const remedy = 'allow inbound UDP on the mesh port, which has the same number as for TCP';
   if (peers.every(({ datagrams }) => datagrams === 0)) {
     const sentence = 'no two peers exchange datagrams: probes go over TCP';
     return [{ check: 'datagrams', severity: 'note', peers: [], sentence, remedy }];

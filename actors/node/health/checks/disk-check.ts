@@ -8,7 +8,7 @@ const [SLOW_MS, BAD_MS] = [25, 150];
 /** From this many slow writes in ten minutes, they are no accident. */
 const REPEATED_WRITES = 3;
 
-const REMEDY = 'put the data directory on an SSD that others do not keep busy';
+const REMEDY = 'put the data directory on an SSD that other programs do not keep busy';
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
@@ -41,7 +41,7 @@ export const diskCheck: Check = ({ peers }) =>
         check: 'disk',
         severity: syncMs < BAD_MS ? 'note' : 'fault',
         peers: [name],
-        sentence: `the disk of ${name} needs ${Math.round(syncMs)} ms for a small write that lasts`,
+        sentence: `the disk of ${name} takes ${Math.round(syncMs)} ms to sync a small write`,
         remedy: REMEDY,
       },
     ];

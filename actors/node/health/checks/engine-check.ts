@@ -18,7 +18,7 @@ export const engineCheck: Check = ({ peers }) =>
     }
     const answering = sockets.find(({ answers }) => answers);
     if (engines.join() === 'process' && answering !== undefined) {
-      const sentence = `${name} runs pods as processes, without images, although ${answering.path} answers`;
+      const sentence = `${name} runs pods as processes, without images, although a container engine answers at ${answering.path}`;
       const remedy = 'start it with --driver cri to run images';
       return [{ ...told, severity: 'note', peers: [name], sentence, remedy }];
     }
@@ -26,10 +26,10 @@ export const engineCheck: Check = ({ peers }) =>
     const [dead] = sockets;
     const sentence =
       dead === undefined
-        ? `${name} finds no socket of a container engine: its pods cannot be started or ended`
-        : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or ended`;
+        ? `${name} finds no container engine socket: its pods cannot be started or stopped`
+        : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or stopped`;
     // The usual engines have their socket in a directory with the name of their unit.
     const unit = /^\/run\/([\w-]+)\/[^/]+$/.exec(dead?.path ?? '')?.[1] ?? 'containerd';
-    const remedy = `see on that machine: systemctl status ${unit}; journalctl -u ${unit}`;
+    const remedy = `check on that machine: systemctl status ${unit}; journalctl -u ${unit}`;
     return [{ ...told, severity: 'fault', peers: [name], sentence, remedy }];
   });

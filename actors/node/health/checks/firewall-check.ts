@@ -13,8 +13,8 @@ export const forwardingCheck: Check = ({ peers }) =>
           check: 'forwarding',
           severity: 'fault',
           peers: [name],
-          sentence: `the firewall of ${name} forwards nothing (chain ${chain}): its pods reach no other pod`,
-          remedy: `accept the range of pods (skein network) there as source and as destination, such as with nft insert rule TABLE CHAIN ip saddr PODS accept comment skein, and the same with daddr; keep that in the firewall's configuration`,
+          sentence: `the firewall of ${name} blocks forwarding (chain ${chain}): its pods cannot reach other pods`,
+          remedy: `accept the pod range (skein network) there as source and as destination, for example with nft insert rule TABLE CHAIN ip saddr PODS accept comment skein, and the same with daddr; save that in the firewall's configuration`,
         },
       ];
     }
@@ -23,8 +23,8 @@ export const forwardingCheck: Check = ({ peers }) =>
         check: 'forwarding',
         severity: 'note',
         peers: [name],
-        sentence: `the firewall of ${name} refuses what the machine passes on: Services may not reach its pods`,
-        remedy: `firewall-cmd --permanent --zone=trusted --add-source=PODS, with the range of the pods, then firewall-cmd --reload; after Docker and ufw the peer lets it through by itself within seconds`,
+        sentence: `the firewall of ${name} denies forwarded traffic: Services may not reach its pods`,
+        remedy: 'firewall-cmd --permanent --zone=trusted --add-source=PODS, with the pod range, then firewall-cmd --reload; with Docker and ufw the peer adds the rules itself within seconds',
       },
     ];
   });
@@ -38,8 +38,8 @@ export const firewallCheck: Check = ({ peers }) =>
         check: 'firewall',
         severity: 'note',
         peers: [name],
-        sentence: `the firewall of ${name} refuses by default and names no port ${ports.join(' and ')}: others may not reach it`,
-        remedy: `open them: ufw allow ${ports.join(',')}/tcp, or firewall-cmd --permanent ${ports.map((port) => `--add-port=${port}/tcp`).join(' ')}; where peers talk, for UDP too`,
+        sentence: `the firewall of ${name} denies by default and has no rule for port ${ports.join(' and ')}: the machine may be unreachable`,
+        remedy: `open them: ufw allow ${ports.join(',')}/tcp, or firewall-cmd --permanent ${ports.map((port) => `--add-port=${port}/tcp`).join(' ')}; open the mesh port for UDP too`,
       },
     ];
   });

@@ -16,8 +16,8 @@ export const ingressCheck: Check = ({ closedNodes = [], unasked = [], proxy }) =
     check: 'ingress',
     severity: 'fault' as const,
     peers: [node],
-    sentence: `${node} does not answer ${port === undefined ? 'for Ingresses' : `at port ${port}, which a Gateway wants`}: ${message}`,
-    remedy: REMEDIES[reason] ?? 'its log says more',
+    sentence: `${node} does not serve ${port === undefined ? 'Ingresses' : `port ${port}, which a Gateway needs`}: ${message}`,
+    remedy: REMEDIES[reason] ?? 'see its peer log',
   })),
   ...unasked.map((sentence) => ({
     check: 'ingress',
@@ -54,10 +54,10 @@ function proxyFindings({ usage, rejected, invalidReservations }: ProxyReport): r
   }
   if (rejected.length > 0) {
     const sentence = `the proxy rejects parts of ${listed(rejected)}`;
-    add('note', 'rejected', sentence, 'the Events of these objects say why');
+    add('note', 'rejected', sentence, 'see the Events of these objects');
   }
   if (invalidReservations.length > 0) {
-    const sentence = `these reservations of hosts are not understood: ${listed(invalidReservations)}`;
+    const sentence = `these host reservations are invalid: ${listed(invalidReservations)}`;
     add(
       'fault',
       'reservations',

@@ -10,7 +10,7 @@ export const kernelCheck: Check = ({ peers }) =>
         check: 'kernel',
         severity: 'note',
         peers: [name],
-        sentence: `the kernel of ${name} has no overlay file system: container engines that are not set up for that start nothing`,
+        sentence: `the kernel of ${name} has no overlay file system: container engines that rely on it cannot start containers`,
         remedy: 'modprobe overlay, and a line `overlay` in /etc/modules-load.d/skein.conf',
       },
     ];

@@ -63,7 +63,7 @@ function findingOf(examination: Examination, pair: Pair): readonly Finding[] {
         check: 'links',
         severity: dialsOut && said.length === 2 ? 'note' : 'fault',
         peers: names,
-        sentence: `${both} are relayed via ${nameOf(relayed.via ?? '')}, and so slower${why}`,
+        sentence: `${both} are relayed via ${nameOf(relayed.via ?? '')}, which is slower${why}`,
         ...remedyOf(examination, pair),
       },
     ];
@@ -84,18 +84,18 @@ const KNOWN_REMEDIES: readonly (readonly [
   reason: string,
   remedy: (at: string, of: string) => string,
 ])[] = [
-  [DIAL_REASON.silent, (at) => `let TCP in at ${at}`],
-  [DIAL_REASON.refused, (at, of) => `let TCP in at ${at}, where ${of} must listen (--mesh-listen)`],
+  [DIAL_REASON.silent, (at) => `allow inbound TCP at ${at}`],
+  [DIAL_REASON.refused, (at, of) => `allow inbound TCP at ${at}, where ${of} must listen (--mesh-listen)`],
   [
     DIAL_REASON.noRoute,
-    (_, of) => `give ${of} an address with a route to it: --announce HOST:PORT`,
+    (_, of) => `give ${of} a routable address: --announce HOST:PORT`,
   ],
   [
     DIAL_REASON.stranger,
     (at, of) =>
-      `see who listens at ${at}, and give ${of} an address of its own: --announce HOST:PORT`,
+      `check which program listens at ${at}, and give ${of} an address of its own: --announce HOST:PORT`,
   ],
-  [DIAL_REASON.noAddress, (_, of) => `if ${of} can be dialled, say where: --announce HOST:PORT`],
+  [DIAL_REASON.noAddress, (_, of) => `if ${of} accepts inbound connections, announce its address: --announce HOST:PORT`],
 ];
 
 /** The remedy for the first reason that has one. */

@@ -12,19 +12,19 @@ export const logCheck: Check = ({ peers }) =>
     const lost: Finding = {
       ...finding,
       severity: 'fault',
-      sentence: `${name} lost lines of ${logs === 1 ? 'a log' : `${logs} logs`} in the last hour: its disk was full, or more was written than it could pack`,
-      remedy: `make room on its disk; skein logs --all --node ${name} --grep skein: --since 1h says where lines are missing`,
+      sentence: `${name} lost lines of ${logs === 1 ? 'a log' : `${logs} logs`} in the last hour: its disk was full, or pods wrote faster than it could compress`,
+      remedy: `free up space on its disk; skein logs --all --node ${name} --grep skein: --since 1h shows where lines are missing`,
     };
     const hours = Math.max(1, Math.round(deletedAgeMs / HOUR_MS));
     const users = largest.map(
       ({ namespace, bytes }) => `${namespace} (${Math.ceil(bytes / 2 ** 20)} MiB)`,
     );
     const whose =
-      users.length === 0 ? '' : `; most logs are those of the namespaces ${users.join(', ')}`;
+      users.length === 0 ? '' : `; most logs come from the namespaces ${users.join(', ')}`;
     const short: Finding = {
       ...finding,
       severity: 'note',
-      sentence: `${name} had to delete logs that were ${hours === 1 ? 'an hour' : `${hours} hours`} old, to make room${whose}`,
+      sentence: `${name} had to delete logs that were ${hours === 1 ? 'an hour' : `${hours} hours`} old, to free up space${whose}`,
       remedy: 'start it with a larger --log-budget, or let pods write less',
     };
     return [...(logs > 0 ? [lost] : []), ...(deletedAgeMs < DAY_MS ? [short] : [])];

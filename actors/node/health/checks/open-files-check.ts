@@ -16,7 +16,7 @@ export const openFilesCheck: Check = ({ peers }) =>
         check: 'open files',
         severity: isFull ? 'fault' : 'note',
         peers: [name],
-        sentence: `${name} has ${used} files and connections open and may have ${most}`,
+        sentence: `${name} has ${used} open files and connections, and its limit is ${most}`,
         remedy: 'raise the limit: LimitNOFILE=1048576 in its service, or ulimit -n',
       },
     ];

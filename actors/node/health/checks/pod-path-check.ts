@@ -20,7 +20,7 @@ export const podPathCheck: Check = ({ peers }) => {
         check: 'pod ways',
         severity: 'fault',
         peers: [name, node],
-        sentence: `a packet of ${mtu} bytes from ${name} does not come back from the pods of ${node}, over ${link}`,
+        sentence: `a probe of ${mtu} bytes from ${name} to the pods of ${node} gets no reply over ${link}`,
         remedy: `look for a firewall on both machines: ${openPorts(port)}`,
       })),
   );
@@ -35,10 +35,10 @@ export const podPathCheck: Check = ({ peers }) => {
     check: 'pod ways',
     severity: 'note',
     peers: [name, node],
-    sentence: `packets between pods of ${name} and ${node} are carried by their peers, which costs much`,
+    sentence: `packets between pods of ${name} and ${node} are tunnelled through their peer processes, which is slow`,
     remedy: hasWire
-      ? `let UDP pass on both: ${openPorts(port)}`
-      : 'install wireguard-tools on both, and start their peers again',
+      ? `allow UDP on both: ${openPorts(port)}`
+      : 'install wireguard-tools on both, and restart their peers',
   }));
   return [...closed, ...slow];
 };

@@ -9,13 +9,13 @@ export const reachabilityCheck: Check = ({ silent, dead, nameOf }) => [
     severity: 'fault' as const,
     peers: [nameOf(peer)],
     sentence: `${nameOf(peer)} did not answer within ${REPORT_TIMEOUT_MS / 1_000} s (${reason})`,
-    remedy: 'see whether its machine is overloaded, and what its log says',
+    remedy: 'check whether its machine is overloaded, and see its peer log',
   })),
   ...dead.map((peer) => ({
     check: 'answers',
     severity: 'fault' as const,
     peers: [nameOf(peer)],
-    sentence: `${nameOf(peer)} is dead: nobody has heard from it`,
-    remedy: `start it again; if it is gone for good, skein peers remove ${nameOf(peer)}`,
+    sentence: `${nameOf(peer)} is dead: no peer can reach it`,
+    remedy: `start it again; if it is permanently lost, skein peers remove ${nameOf(peer)}`,
   })),
 ];

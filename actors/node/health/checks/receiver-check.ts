@@ -8,6 +8,6 @@ export const receiverCheck: Check = ({ unreached = [] }) =>
     severity: 'fault',
     peers: [],
     about: receiver,
-    sentence: `receiver ${receiver} was not told of alerts: ${why}`,
-    remedy: `mend that, and try it: skein alerts test ${receiver}`,
+    sentence: `failed to send alerts to receiver ${receiver}: ${why}`,
+    remedy: `fix the cause, then test it: skein alerts test ${receiver}`,
   }));

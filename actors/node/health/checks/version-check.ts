@@ -20,7 +20,7 @@ export const versionCheck: Check = ({ peers }) => {
       severity: 'fault',
       peers: peers.map(({ name }) => name),
       sentence: `peers run different versions: ${groups.join('; ')}`,
-      remedy: 'bring all to the newest, one after the other',
+      remedy: 'upgrade all peers to the newest version, one at a time',
     },
   ];
 };

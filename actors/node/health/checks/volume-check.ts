@@ -23,7 +23,7 @@ export const volumeCheck: Check = ({ peers, volumeTypes = [] }) =>
         check: 'volumes',
         severity: 'fault',
         peers: [name],
-        sentence: `${name} cannot mount volumes of type ${type}, which the zone has`,
+        sentence: `${name} cannot mount volumes of type ${type}, which the zone uses`,
         remedy: remedies.join(', and '),
       } as const;
     }),
@@ -36,7 +36,7 @@ export const heldVolumeCheck: Check = ({ heldVolumes = [] }) =>
     severity: 'fault',
     peers: [node],
     about: volume,
-    sentence: `volume ${volume} is still mounted on ${node}, which does not answer: other pods wait for it`,
+    sentence: `volume ${volume} is still mounted on ${node}, which is unreachable: other pods wait for it`,
     remedy: `make sure that the machine is off, then ${declareOffInstruction(volume, node, hasNode)}`,
   }));
 

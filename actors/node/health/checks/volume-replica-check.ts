@@ -8,9 +8,9 @@ export const volumeReplicaCheck: Check = ({ lonely = [], unfit = [] }) => [
     severity: 'fault' as const,
     peers: [],
     about: claim,
-    sentence: `claim ${claim} has one copy instead of two: ${why}`,
+    sentence: `claim ${claim} has one replica instead of two: ${why}`,
     remedy:
-      'bring the other machine back, or let a third one have a copy: see docs/concepts/storage.md',
+      'bring the other machine back, or set up a third one for volume replicas: see docs/concepts/storage.md',
   })),
   ...unfit.map(({ node, missing }) => {
     const [sentence, remedy] = missing.split(/: (.*)/, 2) as [string, string | undefined];
@@ -18,7 +18,7 @@ export const volumeReplicaCheck: Check = ({ lonely = [], unfit = [] }) => [
       check: 'copies',
       severity: 'note' as const,
       peers: [node],
-      sentence: `${node} can keep no copies of replicated volumes: ${sentence}`,
+      sentence: `${node} cannot store volume replicas: ${sentence}`,
       ...(remedy !== undefined && { remedy }),
     };
   }),

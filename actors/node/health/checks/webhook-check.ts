@@ -17,7 +17,7 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
     const [refused, passed] = [sum('refused'), sum('passed')];
     const effects = [
       ...(refused > 0 ? [`${requests(refused)} refused`] : []),
-      ...(passed > 0 ? [`${requests(passed)} not seen by it`] : []),
+      ...(passed > 0 ? [`${requests(passed)} admitted without it`] : []),
     ];
     const since = timestamp(Math.min(...seen.map(({ sinceMs }) => sinceMs)));
     const what = `${webhook.title} of ${object}`;
@@ -26,10 +26,10 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
     const failing = seen.filter(({ answersAgain }) => !answersAgain);
     const check = 'webhooks';
     if (failing.length === 0) {
-      const sentence = `${what} failed and answers again: ${history}`;
+      const sentence = `${what} failed and has recovered: ${history}`;
       return [{ check, severity: 'note', peers: seen.map(({ name }) => name), sentence }];
     }
-    const around = `, or go on without it: kubectl delete ${object}`;
+    const around = `, or remove it: kubectl delete ${object}`;
     return [
       {
         check,
@@ -37,7 +37,7 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
         peers: failing.map(({ name }) => name),
         about: what,
         sentence: `${what} fails: ${history} (${failing[0]!.why})`,
-        remedy: `mend its server${isDispensable && refused > 0 ? around : ''}`,
+        remedy: `fix its server${isDispensable && refused > 0 ? around : ''}`,
       },
     ];
   });

@@ -12,8 +12,8 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
     check: 'members',
     severity: 'fault',
     peers: [nameOf(peer)],
-    sentence: `${nameOf(peer)} is a member that was not met since this peer started`,
-    remedy: `start it; if all machines have new addresses, with --join and the address of a peer that runs; if it is gone for good, skein peers remove ${nameOf(peer)}`,
+    sentence: `member ${nameOf(peer)} has not been seen since this peer started`,
+    remedy: `start it; if all machines have new addresses, with --join and the address of a running peer; if it is permanently lost, skein peers remove ${nameOf(peer)}`,
   }));
   const here = voters.length - missingVoters.length;
   if (!hasLeader || here * 2 <= voters.length) {
@@ -22,11 +22,11 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
       check: 'quorum',
       severity: 'fault',
       peers: missing,
-      sentence: `the zone has no quorum, and nothing can be changed: ${here} of ${voters.length} voters are here`,
+      sentence: `the zone has no quorum, and nothing can be changed: ${here} of ${voters.length} voters are reachable`,
       remedy:
         missing.length === 0
-          ? 'ask again in a moment: the voters choose a leader'
-          : `start ${names(missing)}; if most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
+          ? 'try again in a moment: the voters are electing a leader'
+          : `start ${names(missing)}; if most voters are permanently lost, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     });
   }
   // A zone with a single voter never has one to spare. A zone that had a spare must get it back.
@@ -36,8 +36,8 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
       check: 'margin',
       severity: 'fault',
       peers: missingVoters.map(nameOf),
-      sentence: `if one more voter is lost, nothing can be changed any more: ${here} of ${voters.length} are here`,
-      remedy: `start ${names(missingVoters.map(nameOf))}, or add a machine, which votes in its place`,
+      sentence: `if one more voter is lost, the zone loses its quorum: ${here} of ${voters.length} are reachable`,
+      remedy: `start ${names(missingVoters.map(nameOf))}, or add a machine to take over as a voter`,
     });
   }
   return [
@@ -47,7 +47,7 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
       severity: 'fault',
       peers: [nameOf(peer)],
       sentence: `${nameOf(peer)} is alive and has no Node: it gets no pods`,
-      remedy: 'it makes one itself within seconds; if it does not, see what its log says',
+      remedy: 'the peer creates its Node within seconds; if it does not, see its peer log',
     })),
   ];
 };

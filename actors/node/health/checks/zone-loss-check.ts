@@ -7,8 +7,8 @@ export const zoneLossCheck: Check = ({ losses = [] }) =>
     check: 'zones',
     severity: 'note',
     peers: [],
-    sentence: `if zone ${zone} is lost, ${other} has too little room for its copies: ${Number((missingMillis / 1_000).toPrecision(2))} CPUs are missing`,
-    remedy: `add machines in ${other}, or run fewer copies; skein evacuate ${zone} --plan shows which ones`,
+    sentence: `if zone ${zone} is lost, ${other} lacks the capacity for its replicas: ${Number((missingMillis / 1_000).toPrecision(2))} CPUs are missing`,
+    remedy: `add machines in ${other}, or run fewer replicas; skein evacuate ${zone} --plan shows which ones`,
   }));
 
 export const rollbackCheck: Check = ({ rollbacks = [] }) =>
@@ -17,6 +17,6 @@ export const rollbackCheck: Check = ({ rollbacks = [] }) =>
     severity: 'fault',
     peers: [],
     about: `${zone}/${namespace}`,
-    sentence: `zone ${zone} takes no changes of the namespace ${namespace}: its home zone ${home} was restored or recovered with other contents`,
+    sentence: `zone ${zone} has stopped mirroring the namespace ${namespace}: its home zone ${home} was restored or recovered with different contents`,
     remedy: `skein evacuate ${home} keeps the state of ${zone}; skein zones accept ${namespace} in ${zone} rolls that zone back`,
   }));

@@ -26,7 +26,7 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
       end(failed(new SkeinError('unavailable', 'the proxy does not answer'))),
     );
     socket.on('error', (error) => end(failed(asSkeinError(error))));
-    socket.on('close', () => end(failed(new SkeinError('unavailable', 'the proxy hung up'))));
+    socket.on('close', () => end(failed(new SkeinError('unavailable', 'the proxy closed the connection'))));
     socket.on('connect', () => ask(asked!));
     socket.on('data', (chunk: string) => {
       answer += chunk;

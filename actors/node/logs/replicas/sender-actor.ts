@@ -152,7 +152,7 @@ function handlePolled(
   }
   const failures = state.failures + 1;
   if (failures === FAILURES_BEFORE_LOGGING) {
-    ctx.log.warn('logs have no copy at another peer', { why: outcome.error.message });
+    ctx.log.warn('failed to replicate pod logs to another peer', { why: outcome.error.message });
   }
   ctx.after('look', SEND_RETRY_MS, { type: 'look' });
   // A new session must ask the holder what it has.

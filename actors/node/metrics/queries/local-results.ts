@@ -50,12 +50,12 @@ export interface LocalQueryDependencies {
 
 export const tooManySeries = (): QueryError =>
   new QueryError(
-    `more than ${SERIES_LIMIT} series answer this: name more labels, such as a namespace`,
+    `the query matches more than ${SERIES_LIMIT} series: add label matchers, such as a namespace`,
   );
 
 export const tooManyValues = (limit = VALUES_LIMIT): QueryError =>
   new QueryError(
-    `more than ${limit} values answer this: ask for a shorter time, longer steps or fewer series`,
+    `the query returns more than ${limit} values: use a shorter time range, a longer step or fewer series`,
   );
 
 function requireWithinLimits(series: number, values: number): void {

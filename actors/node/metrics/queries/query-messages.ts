@@ -23,7 +23,7 @@ const isKnown = (name: unknown): boolean =>
 const leafQuery = z.object({
   leaf: z.object({
     matchers: z.array(matcher),
-    apply: z.custom<LeafFunction>(isKnown, 'this function is not known here'),
+    apply: z.custom<LeafFunction>(isKnown, 'this peer does not support this function'),
     rangeMs: time.nonnegative(),
     numbers: z.array(z.number().or(z.nan())),
     fold: z

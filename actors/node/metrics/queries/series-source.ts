@@ -89,7 +89,7 @@ function troubleWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
   // Peers of the first release crash on a stream of an unknown protocol.
-  return member.facts.keepsSeries === true ? undefined : 'it keeps no metrics';
+  return member.facts.keepsSeries === true ? undefined : 'it stores no metrics';
 }
 
 export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSource {
@@ -143,7 +143,7 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
         if ('end' in answer) return heard;
         heard.push(receive(answer));
       }
-      throw new SkeinError('unavailable', 'its answer broke off');
+      throw new SkeinError('unavailable', 'its response was cut off');
     } catch (error) {
       throw isLate ? late() : error;
     } finally {

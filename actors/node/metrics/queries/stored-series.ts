@@ -206,7 +206,7 @@ export async function* storedSeries(
   const total = found.reduce((sum, series) => sum + samplesIn(series), 0);
   if (total > SAMPLES_LIMIT) {
     throw new QueryError(
-      `this reads ${total} samples of one peer, and ${SAMPLES_LIMIT} is the most: ask for a shorter time, or name more labels`,
+      `the query reads ${total} samples on one peer, and the limit is ${SAMPLES_LIMIT}: use a shorter time range, or add label matchers`,
     );
   }
   for (let first = 0; first < found.length;) {

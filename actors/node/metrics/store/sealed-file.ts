@@ -112,19 +112,19 @@ export function* sealedFile(
 }
 
 const damaged = (why: string): SkeinError =>
-  new SkeinError('corrupt', `this file of metrics is damaged: ${why}`);
+  new SkeinError('corrupt', `this metrics file is damaged: ${why}`);
 
 /** The length and checksum of the index, from the file's trailer. Throws `corrupt` for a truncated file. */
 export function readEnd(bytes: Uint8Array): { readonly length: number; readonly sum: number } {
   const end = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (end.length !== END_BYTES || end.readUInt32LE(12) !== MARK) throw damaged('it is cut short');
+  if (end.length !== END_BYTES || end.readUInt32LE(12) !== MARK) throw damaged('it is truncated');
   const level = end.readUInt32LE(8);
-  if (level !== LEVEL) throw damaged(`level ${level} is of another release`);
+  if (level !== LEVEL) throw damaged(`format level ${level} belongs to another release`);
   return { length: end.readUInt32LE(0), sum: end.readUInt32LE(4) };
 }
 
 function checked(bytes: Uint8Array, sum: number): unknown {
-  if (sumOf(bytes) !== sum) throw damaged('it has other bytes than were written');
+  if (sumOf(bytes) !== sum) throw damaged('its checksum does not match');
   return unpack(bytes, VALUES_LIMIT);
 }
 

@@ -102,7 +102,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     // The file may just have been deleted by retention.
     if (told.has(file.name) || !files.kept().includes(file)) return;
     told.add(file.name);
-    log.warn('a file of metrics cannot be read, and is left out', {
+    log.warn('failed to read a metrics file; skipping it', {
       file: file.name,
       why: why.message,
     });
@@ -147,7 +147,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   const seal = async (): Promise<void> => {
     if (!(await sealWaiting()) && waiting !== undefined) {
       const { times } = waiting.head;
-      log.error('metrics are lost, because the disk did not take them', {
+      log.error('dropping metrics that could not be written to the disk', {
         from: new Date(times[0]!).toISOString(),
         until: new Date(times.at(-1)!).toISOString(),
       });
@@ -190,7 +190,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
         continue;
       }
     } catch (error) {
-      log.warn('a journal of metrics cannot be read, and is left out', {
+      log.warn('failed to read a metrics journal; skipping it', {
         journal: number,
         why: (error as Error).message,
       });

@@ -37,7 +37,7 @@ export const priceActor: Actor<PriceMessage, PriceOptions, PriceOptions> = {
   },
   receive: (options, message, ctx) => {
     const warn = ({ message: why }: Error): void =>
-      ctx.log.warn('the price of this machine is not renewed', { why });
+      ctx.log.warn('failed to update the price of this machine', { why });
     switch (message.type) {
       case 'look':
         ctx.after('look', READ_INTERVAL_MS, { type: 'look' });

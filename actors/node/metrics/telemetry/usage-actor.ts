@@ -94,7 +94,7 @@ function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doi
   const isFirst = newest === undefined;
   ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_INTERVAL_MS, { type: 'sample' });
   if (!outcome.ok) {
-    ctx.log.warn('what pods use cannot be read', { why: outcome.error.message });
+    ctx.log.warn('failed to read the resource usage of pods', { why: outcome.error.message });
     return { ...state, isSampling: false, waiting: [] };
   }
   const looked = { ...state, newest: outcome.value, isSampling: false };

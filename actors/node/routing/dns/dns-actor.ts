@@ -88,7 +88,7 @@ function handleOpened(state: DnsState, outcome: Result<Open>, ctx: Context<DnsMe
   // The failover address exists only once the pod network is up.
   const isEarly = state.reliefAddress !== undefined && outcome.error.code === 'unavailable';
   if (!state.isRefused && !isEarly) {
-    ctx.log.warn('somebody else answers for names at this address', {
+    ctx.log.warn('cannot serve DNS at this address; another program may be using it', {
       address: state.reliefAddress?.() ?? dnsAddressOf(state.network),
       why: outcome.error.message,
     });

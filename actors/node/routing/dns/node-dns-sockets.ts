@@ -43,7 +43,7 @@ export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_TIMEOUT_
 }
 
 const refused = (at: string, error: NodeJS.ErrnoException): Result<never> =>
-  failed(new SkeinError(socketErrorCode(error), `cannot answer at ${at}: ${error.message}`));
+  failed(new SkeinError(socketErrorCode(error), `cannot serve DNS at ${at}: ${error.message}`));
 
 function openDatagrams(
   address: string,

@@ -22,8 +22,8 @@ export function createFirstWrite(clock: Clock, log: Logger): FirstWrite {
   const untilComplete = (): Promise<void> =>
     new Promise((resolve) => {
       const limit = clock.setTimer(SYNC_TIMEOUT_MS, () => {
-        log.warn('rules for packets are written before all is known', {
-          why: `nothing was heard of ${[...expected].join(' and ')} for ${SYNC_TIMEOUT_MS} ms`,
+        log.warn('writing the nftables rules before routing has synced', {
+          why: `waited ${SYNC_TIMEOUT_MS} ms for ${[...expected].join(' and ')}`,
         });
         resolve();
       });

@@ -45,7 +45,7 @@ export function createNftProcess(words: readonly [string, ...string[]]): NftProg
       started.heard();
     };
     child.on('error', ({ message }) => ended(message));
-    child.on('close', () => ended(`${words.join(' ')} has ended`));
+    child.on('close', () => ended(`${words.join(' ')} has exited`));
     // The process has exited, which is handled above.
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {

@@ -56,7 +56,7 @@ export async function openNftables(
   });
   const opened = await open(new Map(choices), log);
   if (!opened.ok) {
-    log.warn('Services pass through this peer, not through the kernel', {
+    log.warn('nftables is unavailable; Services use the userspace proxy', {
       why: opened.error.message,
     });
     return undefined;
@@ -67,7 +67,7 @@ export async function openNftables(
     const chains = new Set(said.match(/^(?:FORWARD|INPUT)$/gm));
     if (chains.size > 0) {
       log.info(
-        'the firewall of this machine lets packets of pods and Services through from now on',
+        "added rules for pod and Service traffic to this machine's firewall",
         {
           chains: [...chains].join(' and '),
         },

@@ -76,10 +76,10 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
     }
     for (const { name, why } of found.slice(0, LOGGED_LIMIT)) {
       const remedy = 'it is left out until it changes';
-      log.warn('the kernel refuses a rule for packets', { of: name, why, remedy });
+      log.warn('the kernel rejects an nftables rule', { of: name, why, remedy });
     }
     if (found.length > LOGGED_LIMIT)
-      log.warn('the kernel refuses more rules', { all: found.length });
+      log.warn('the kernel rejects more nftables rules', { all: found.length });
     return found.length > 0;
   };
 
@@ -114,17 +114,17 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
       const written = await (isWhole ? writeWhole() : program.write(commands));
       isLoaded = written.ok;
       if (written.ok) {
-        if (hasFailed) log.info('the rules for packets are in the kernel again');
+        if (hasFailed) log.info('the nftables rules are in sync again');
         hasFailed = false;
         continue;
       }
       const why = written.error.message;
       if (!isWhole) {
-        log.info('rules for packets are written anew, because a change failed', { why });
+        log.info('an incremental nftables update failed; rewriting the table', { why });
         continue;
       }
       if (await leaveOutRefused()) continue;
-      if (!hasFailed) log.warn('the kernel does not take the rules for packets yet', { why });
+      if (!hasFailed) log.warn('failed to write the nftables rules; retrying', { why });
       hasFailed = true;
       outcome = written;
       break;
@@ -171,7 +171,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
         if (commands.length > 0 && (await program.write(commands.join('; '))).ok) table.swept();
       }
       isLoaded = await areThere();
-      if (!isLoaded) log.warn('another program has removed the rules for packets: written anew');
+      if (!isLoaded) log.warn('another program has removed the nftables rules; restoring them');
       isWriting = false;
     }
     await write();

@@ -91,7 +91,7 @@ export function createTableState(
   let sinceTrial: Set<string> | undefined;
 
   const addSet = (kind: string, name: string, holds: string): void => {
-    assert(!sets.has(name), `two parts have a set ${name}`);
+    assert(!sets.has(name), `two sections define the set ${name}`);
     sets.set(name, { kind, holds, elements: new Map(), before: new Map() });
   };
   for (const part of parts) {
@@ -100,7 +100,7 @@ export function createTableState(
       addSet(kind, name, holds);
     }
     for (const [name, rules] of Object.entries(part.chains(family))) {
-      assert(!fixed.has(name) && !(name in hookDeclarations), `two parts have a chain ${name}`);
+      assert(!fixed.has(name) && !(name in hookDeclarations), `two sections define the chain ${name}`);
       fixed.set(name, rules);
     }
   }
@@ -162,7 +162,7 @@ export function createTableState(
         return putChain(change.name, undefined);
       case 'set': {
         const kept = sets.get(change.name);
-        assert(kept === undefined || kept.holds === change.holds, `another set ${change.name}`);
+        assert(kept === undefined || kept.holds === change.holds, `the set ${change.name} already exists with another type`);
         if (kept !== undefined) return;
         addSet('set', change.name, change.holds);
         newSets.add(change.name);

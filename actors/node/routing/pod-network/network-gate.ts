@@ -17,7 +17,7 @@ export interface NetworkGate {
 }
 
 export function createNetworkGate(clock: Clock): NetworkGate {
-  let why: string | undefined = 'this node has no range for its pods yet';
+  let why: string | undefined = 'this node has no pod CIDR yet';
   const waiting = new Set<() => void>();
   return {
     open: () => {
@@ -32,7 +32,7 @@ export function createNetworkGate(clock: Clock): NetworkGate {
         const settle = (): void => {
           timer.cancel();
           waiting.delete(settle);
-          const sentence = `there is no network for pods: ${why}`;
+          const sentence = `the pod network is not ready: ${why}`;
           resolve(
             why === undefined ? ok(undefined) : failed(new SkeinError('unavailable', sentence)),
           );

@@ -78,7 +78,7 @@ export async function checkNetworkOwnership(
   const free = await options.isEngineFree();
   if (!free.ok || !free.value || options.rules !== undefined) return free;
   if (await options.hasEngineNetwork()) return ok(false);
-  const why = 'this machine takes no packet rules: the log of its peer says why';
+  const why = 'nftables rules cannot be written on this machine: see its peer log';
   return failed(new SkeinError('unavailable', why));
 }
 

@@ -54,7 +54,7 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
     ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
     return {
       ...options,
-      tellKnown: options.rules?.expect('the network of pods') ?? (() => undefined),
+      tellKnown: options.rules?.expect('the pod network') ?? (() => undefined),
       stops: follow(options, () => ctx.self.tell({ type: 'changed' })),
       isOurs: undefined,
       working: undefined,
@@ -230,7 +230,7 @@ function applySettings(
   }
   const why = step === 'later' ? awaited : undefined;
   if (why !== undefined && why !== state.awaited) {
-    ctx.log.info('the network of pods keeps its settings until a peer is back', { node: why });
+    ctx.log.info('the pod network keeps its old settings until an unreachable peer returns', { node: why });
   }
   state.awaited = why;
   if (step === 'part') {

@@ -65,7 +65,7 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
       asked.heard = () => {
         const at = asked.said.indexOf(`\n${end}\n`);
         if (at >= 0) settle(ok(asked.said.slice(0, at)));
-        else if (running !== asked) refuse(`${words.join(' ')} has ended`);
+        else if (running !== asked) refuse(`${words.join(' ')} has exited`);
       };
       asked.child.stdin!.write(`${script}\nprintf '\\n%s\\n' ${end}\n`);
     });

@@ -20,7 +20,7 @@ export const openUdpFrameSocket: OpenFrameSocket = (taken) =>
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // An unbound socket would leak its descriptor on every retry.
       if (!isBound) socket.close();
-      const why = `cannot take frames at ${HOST}:${carrier}, UDP: ${error.message}`;
+      const why = `cannot listen for VXLAN frames at ${HOST}:${carrier}, UDP: ${error.message}`;
       resolve(failed(new SkeinError(socketErrorCode(error), why)));
     });
     socket.on('message', taken);

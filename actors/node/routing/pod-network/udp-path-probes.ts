@@ -24,7 +24,7 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
     socket.on('error', (error: NodeJS.ErrnoException) => {
       // An unbound socket would leak its descriptor on every retry.
       if (!isBound) socket.close();
-      const why = `cannot test ways at ${address}:${port}, UDP: ${error.message}`;
+      const why = `cannot listen for path probes at ${address}:${port}, UDP: ${error.message}`;
       resolve(failed(new SkeinError(socketErrorCode(error), why)));
     });
     socket.on('message', (bytes, { address: from, port: fromPort }) => {

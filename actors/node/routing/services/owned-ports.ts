@@ -78,6 +78,6 @@ export const watchHostPorts = (
     (pod, hostIP) =>
       log.warn('a host port has no effect', {
         pod,
-        why: `hostIP ${hostIP} is no address of this machine: name one that it has, or none`,
+        why: `hostIP ${hostIP} is not an address of this machine: use one of its addresses, or omit hostIP`,
       }),
   );

@@ -11,8 +11,8 @@ export function createPersistentShell(shell: NetworkLinks, log: Logger): Machine
     for (const [, missing = ''] of said.matchAll(/(\S+): (?:command )?not found/g)) {
       if (told.has(missing)) continue;
       told.add(missing);
-      log.warn('the network of Services needs a program that is not here', {
-        why: `there is no program ${missing}: install its package`,
+      log.warn('a program that Service routing needs is missing', {
+        why: `the program ${missing} was not found: install its package`,
       });
     }
   };

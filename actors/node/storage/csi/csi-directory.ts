@@ -34,7 +34,7 @@ export const openCsiDirectory = (directory: string, clock: Clock, log: Logger): 
         refusalOf: ({ supportedVersions }) =>
           supportedVersions.some((version) => /^v?1\./.test(version))
             ? undefined
-            : `the driver speaks CSI ${supportedVersions.join(', ')}, and this node 1.x`,
+            : `the driver supports CSI ${supportedVersions.join(', ')}, but this node requires 1.x`,
         open: async (name, endpoint) => {
           const hello = openCsiSocket(endpoint, REGISTRATION_TIMEOUT_MS);
           try {

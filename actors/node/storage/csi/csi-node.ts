@@ -107,7 +107,7 @@ function withLabels(
   );
   if (wrong !== undefined) {
     const [key, value] = wrong;
-    const message = `driver ${name} says that this node has ${key}=${value}, but its label says ${labels[key]}: change one of them`;
+    const message = `driver ${name} reports ${key}=${value} for this node, but the node's label is ${labels[key]}: change one of them`;
     return failed(new SkeinError('invalid', message));
   }
   if (Object.keys(topology).every((key) => labels[key] !== undefined)) return ok([]);

@@ -49,7 +49,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
 
   const driverOf = ({ details: { driver = '' } }: AttachedVolume): Result<CsiDriver> => {
     const found = drivers.find(driver);
-    const why = `the driver ${driver} is not registered on node ${nodeName}: see to its pods, and start the peer with --device-drivers`;
+    const why = `the driver ${driver} is not registered on node ${nodeName}: check its pods, and run the peer with --device-drivers`;
     return found === undefined ? refuse('unavailable', why) : ok(found);
   };
 
@@ -65,7 +65,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     const name = `volume "${volume.metadata?.name}"`;
     const waits =
       trouble === undefined
-        ? `${name} is not attached to node ${nodeName} yet: that is for the attacher of ${volume.spec?.csi?.driver}`
+        ? `${name} is not attached to node ${nodeName} yet: waiting for the attacher of ${volume.spec?.csi?.driver}`
         : `${name} cannot be attached to node ${nodeName}: ${trouble}`;
     return refuse('not-found', heldElsewhere(view, volume, nodeName) ?? waits);
   };
@@ -253,7 +253,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   ): Result<AttachedVolume> {
     const modes = view.get('CSIDriver', '', driver)?.spec?.volumeLifecycleModes ?? [];
     if (!modes.includes('Ephemeral')) {
-      const message = `the driver ${driver} makes no volumes for single pods (volumeLifecycleModes of its CSIDriver): use a claim`;
+      const message = `the driver ${driver} does not support ephemeral inline volumes (volumeLifecycleModes of its CSIDriver): use a claim`;
       return refuse('invalid', message);
     }
     const handle = `csi-${sha256(`${pod.metadata?.uid}${name}`)}`;

@@ -187,7 +187,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   const clone = async (place: LocalReplica, id: string, from: string): Promise<Result<unknown>> => {
     const [source] = listReplicaFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
-      return failed(new SkeinError('not-found', `this machine has no copy of volume ${from}`));
+      return failed(new SkeinError('not-found', `this machine has no replica of volume ${from}`));
     }
     const begun = fileOf(place, 'begun');
     const done = await inOrder(
@@ -331,9 +331,9 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
       const why = loaded.ok ? '' : ` (${loaded.error.message})`;
       return `its kernel lacks the module drbd${why}: use a kernel that has it, such as Debian's linux-image-amd64`;
     }
-    if (!version.startsWith('8.4.')) return `its kernel has DRBD ${version}, and copies need 8.4`;
+    if (!version.startsWith('8.4.')) return `its kernel has DRBD ${version}, and volume replicas need 8.4`;
     isClaimed ||= await claimMachine();
-    if (!isClaimed) return 'another peer of the same machine keeps the copies there';
+    if (!isClaimed) return 'another peer on the same machine manages its volume replicas';
     await mkdir(directory, { recursive: true, mode: 0o700 });
     await forgetAllowed();
     return undefined;

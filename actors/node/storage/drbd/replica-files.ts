@@ -81,7 +81,7 @@ export async function preallocate(file: string, bytes: number): Promise<Result<u
   const { bavail, bsize } = await statfs(dirname(file));
   const missing = bytes - (statSync(file, { throwIfNoEntry: false })?.size ?? 0) - bavail * bsize;
   if (missing <= 0) return run('fallocate', '--length', String(bytes), file);
-  const why = `the disk of ${dirname(file)} lacks ${Math.ceil(missing / 2 ** 20)} MiB for this copy`;
+  const why = `the disk of ${dirname(file)} lacks ${Math.ceil(missing / 2 ** 20)} MiB for this replica`;
   return failed(new SkeinError('too-large', why));
 }
 

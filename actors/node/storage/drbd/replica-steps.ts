@@ -103,7 +103,7 @@ export function nextStep(
   const own = copies?.copies.find((copy) => copy.node === node);
   if (copies === undefined || own === undefined) {
     if (seen.made.length > 0 || device !== undefined) return { type: 'remove' };
-    return needs.wish === 'here' ? wait('this machine has no copy of its data') : REST;
+    return needs.wish === 'here' ? wait('this machine has no replica of the volume') : REST;
   }
   const place = { copies, node, id: own.id, isOwnCurrent: copies.current.includes(node) };
   if (needs.isLeaving && needs.wish !== 'here') return leaveZoneStep(place, seen);
@@ -161,9 +161,9 @@ const isOtherCurrent = (place: ReplicaContext): boolean =>
 
 /** Cleans up when this machine leaves the zone, since nothing would manage its replicas afterwards. */
 function leaveZoneStep(place: ReplicaContext, { made, device }: ObservedReplica): ReplicaStep {
-  if (device?.role === 'Primary') return wait('a pod still has the volume');
+  if (device?.role === 'Primary') return wait('a pod is still using the volume');
   if (place.isOwnCurrent && place.copies.isFormatted) {
-    return isOtherCurrent(place) ? decide('behind') : wait('this machine has all its data alone');
+    return isOtherCurrent(place) ? decide('behind') : wait('this machine has the only current replica');
   }
   return made.length > 0 || device !== undefined ? { type: 'remove' } : REST;
 }
@@ -198,7 +198,7 @@ function repairStep(
   if (hasData) {
     return isOtherCurrent(place)
       ? decide('behind')
-      : wait('the only current copy of its data cannot be read on this machine: look at its disk');
+      : wait('the only current replica cannot be read on this machine: check its disk');
   }
   // A pod may keep running here on the other machine's data.
   return isPrimary ? undefined : { type: 'make', id };
@@ -256,7 +256,7 @@ function useStep(
     if (device.disk === 'Inconsistent') {
       return isTogether && device.otherDisk === 'Inconsistent'
         ? { type: 'begin' }
-        : wait(`the second copy on ${otherOf(place)} is not there yet`);
+        : wait(`the second replica on ${otherOf(place)} is not ready yet`);
     }
     if (isTogether) return { type: 'promote', isAlone: false };
     return goAlone(place, needs) ?? { type: 'promote', isAlone: true };
@@ -267,7 +267,7 @@ function useStep(
 
 function goAlone(place: ReplicaContext, needs: ReplicaNeeds): ReplicaStep | undefined {
   if (isOtherCurrent(place) && needs.isOtherExpected) {
-    return wait(`the copy on ${otherOf(place)} connects`);
+    return wait(`waiting for the replica on ${otherOf(place)} to connect`);
   }
   return needs.isAloneSure ? undefined : decide('alone');
 }

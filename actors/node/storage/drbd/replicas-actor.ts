@@ -133,7 +133,7 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
       case 'wish': {
         const work = workOn(state, message.volume);
         if (message.wish !== work.wish) {
-          const why = 'another pod wants the opposite meanwhile';
+          const why = 'superseded by a conflicting attach or detach for another pod';
           for (const { settle } of work.waiting) settle(failed(new SkeinError('conflict', why)));
           work.waiting = [];
         }
@@ -184,7 +184,7 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
   },
   stopped: ({ works, stop }) => {
     stop();
-    const why = new SkeinError('unavailable', 'the keeper of copies is starting anew');
+    const why = new SkeinError('unavailable', 'the volume replica actor is restarting');
     for (const { waiting } of works.values()) for (const { settle } of waiting) settle(failed(why));
   },
 };
@@ -196,7 +196,7 @@ function workOn({ works }: State, volume: string): ReplicaWork {
 }
 
 function refuseAll({ works, missing }: State): void {
-  const why = new SkeinError('unavailable', `this machine keeps no copies: ${missing}`);
+  const why = new SkeinError('unavailable', `this machine cannot store volume replicas: ${missing}`);
   for (const work of works.values()) {
     for (const { settle } of work.waiting) settle(failed(why));
     work.waiting = [];
@@ -221,7 +221,7 @@ function observe(state: State, ctx: Doing): void {
 
 function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
   if (!seen.ok) {
-    ctx.log.warn('the copies of volumes here are not seen', { why: seen.error.message });
+    ctx.log.warn('failed to read the state of the local volume replicas', { why: seen.error.message });
     ctx.after('look', IDLE_POLL_INTERVAL_MS, { type: 'look' });
     return;
   }
@@ -268,7 +268,7 @@ function advance(
   if (step.type === 'rest' && step.why === undefined) settleAll(work, ok(undefined));
   const late = work.waiting.filter(({ untilMs }) => untilMs <= nowMs);
   work.waiting = work.waiting.filter(({ untilMs }) => untilMs > nowMs);
-  const why = new SkeinError('unavailable', work.why ?? 'its copies are being set up');
+  const why = new SkeinError('unavailable', work.why ?? 'its replicas are being set up');
   for (const { settle } of late) settle(failed(why));
   if (step.type === 'rest') return;
   work.isBusy = true;
@@ -291,11 +291,11 @@ function done(
   if (!outcome.ok) {
     // The next reconcile is soon enough for a retry.
     work.why = outcome.error.message;
-    ctx.log.debug('a step for a copy is not done yet', { volume, step: what, why: work.why });
+    ctx.log.debug('a step for a volume replica failed; retrying', { volume, step: what, why: work.why });
     return;
   }
   if (LOGGED_STEPS.has(what))
-    ctx.log.info('a copy of a volume has changed', { volume, step: what });
+    ctx.log.info('a volume replica has changed state', { volume, step: what });
   observe(state, ctx);
 }
 
@@ -319,7 +319,7 @@ async function propose(
   });
   if (!written.ok) return written;
   if (written.value.succeeded) return ok(written.value.revision);
-  return failed(new SkeinError('conflict', 'the zone has decided something else meanwhile'));
+  return failed(new SkeinError('conflict', 'the replica record was changed concurrently'));
 }
 
 async function act(
@@ -334,7 +334,7 @@ async function act(
     if (!current.ok) return current;
     // The data also stays if the record can be read only by a later release.
     if (store.view.get(volumeReplicasKey(place.volume))?.modRevision !== read?.revision) {
-      return failed(new SkeinError('conflict', 'the log has gone on'));
+      return failed(new SkeinError('conflict', 'the replica record has changed since it was read'));
     }
   }
   const done = await devices.act(place, step);

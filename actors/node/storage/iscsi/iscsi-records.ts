@@ -80,7 +80,7 @@ async function writePasswords(disk: IscsiDisk): Promise<Result<void>> {
   }).flatMap(([key, value]) => (value === undefined ? [] : `node.session.auth.${key} = ${value}`));
   const files = await recordFiles(disk);
   if (files.length === 0) {
-    const why = `open-iscsi has its records in neither of ${DATABASES.join(' and ')}, so it cannot be given a password`;
+    const why = `cannot set a password, because the records of open-iscsi are in neither of ${DATABASES.join(' and ')}`;
     return failed(new SkeinError('unsupported', why));
   }
   for (const file of files) {

@@ -31,7 +31,7 @@ export function diskOf(asked: RequestedVolume, source: Source): Result<IscsiDisk
   const { iqn, lun, initiatorName, iscsiInterface = 'default', fsType } = source;
   for (const [field, value] of Object.entries({ iqn, initiatorName, iscsiInterface, fsType })) {
     if (value === undefined || value === '' || NAME.test(value)) continue;
-    return refuse(`iscsi.${field} ${JSON.stringify(value)} may have letters, digits and .:@+=-_`);
+    return refuse(`iscsi.${field} ${JSON.stringify(value)} may contain only letters, digits and .:@+=-_`);
   }
   const portals = new Set<string>();
   for (const said of [source.targetPortal, ...(source.portals ?? [])]) {
@@ -65,7 +65,7 @@ function readsOnly({ volume, isReadOnly }: RequestedVolume, { readOnly }: Source
   if (volumeMode === 'Block' && accessModes.includes('ReadWriteMany')) return ok(false);
   if (isReadOnly) return ok(true);
   return refuse(
-    `volume "${volume.metadata?.name}" is for several machines (${accessModes.join(', ')}), and writing would destroy its data: give it ReadWriteOnce alone, or use it with readOnly`,
+    `volume "${volume.metadata?.name}" can be mounted on several machines (${accessModes.join(', ')}), and writing would corrupt its data: give it only ReadWriteOnce, or use it with readOnly`,
   );
 }
 

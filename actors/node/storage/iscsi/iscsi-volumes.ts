@@ -37,7 +37,7 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
     if (!found.ok) return found;
     const type = found.value;
     if (wanted !== undefined && wanted !== type) {
-      const why = `the disk holds ${type}, and fsType says ${wanted}: correct that, or empty the disk`;
+      const why = `the disk holds ${type}, but fsType is ${wanted}: correct fsType, or empty the disk`;
       return failed(new SkeinError('invalid', why));
     }
     const said = [...(volume?.spec?.mountOptions ?? []), ...(isReadOnly ? ['ro'] : [])];
@@ -111,6 +111,6 @@ function withoutRival(
     );
   });
   if (rival === undefined) return ok(undefined);
-  const why = `a pod on node ${rival.spec?.nodeName} names the same disk, and only one machine may have a disk that is written to: end one of the pods, or give both readOnly`;
+  const why = `a pod on node ${rival.spec?.nodeName} uses the same disk, and a writable disk can be attached to only one machine: delete one of the pods, or set readOnly on both`;
   return failed(new SkeinError('conflict', why));
 }

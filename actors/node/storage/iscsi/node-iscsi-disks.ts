@@ -57,7 +57,7 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
   if (first === undefined) {
     const unasked = scans.find((scan) => !scan.ok);
     if (unasked !== undefined) return unasked;
-    const why = `target ${disk.target} shows this machine no disk with lun ${disk.lun}: check the number, and who may use it`;
+    const why = `target ${disk.target} exposes no disk with lun ${disk.lun} to this machine: check the number and the target's ACLs`;
     return failed(new SkeinError('not-found', why));
   }
   // multipathd would act too late: a device that is already mounted is not added to a multipath device.
@@ -85,13 +85,13 @@ async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
     return failed(new SkeinError('unavailable', `cannot log in to ${disk.target} at ${why}`));
   }
   if (why !== '')
-    log.warn('a disk is reached by some of its portals only', { target: disk.target, why });
+    log.warn('an iSCSI disk is reachable through only some of its portals', { target: disk.target, why });
   return ok(undefined);
 }
 
 /** Extracts the reason from the verbose output of iscsiadm. */
 function reasonIn(said: string): string {
-  if (/iscsid|iSCSI daemon/.test(said)) return 'iscsid does not run: systemctl enable --now iscsid';
+  if (/iscsid|iSCSI daemon/.test(said)) return 'iscsid is not running: systemctl enable --now iscsid';
   return /reported error \(\d+ - ([^)]+)\)/.exec(said)?.[1] ?? said;
 }
 
@@ -120,7 +120,7 @@ async function disconnect(
     // A slow target must get all pending writes. A target that is gone would keep the volume here forever.
     const isSlow = !flushed.ok && flushed.error.code === 'timeout';
     if (isSlow && sessions().some(({ isAlive }) => isAlive)) return flushed;
-    if (!flushed.ok) log.warn('a disk is left without its last writes', { target: disk.target });
+    if (!flushed.ok) log.warn('failed to flush an iSCSI disk before logout; its last writes may be lost', { target: disk.target });
   }
   // If this fails, the multipath device loses all its paths in the next step.
   if (joined !== undefined) await within('multipath', '-f', joined.name);

@@ -80,7 +80,7 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
         const { key, outcome } = message;
         state.isBusy = false;
         if (!outcome.ok) {
-          ctx.log.debug('storage is not settled yet', { key, why: outcome.error.message });
+          ctx.log.debug('failed to reconcile a local volume; retrying', { key, why: outcome.error.message });
           ctx.after(`look ${key}`, RETRY_MS, { type: 'look', key });
           // The claim may have been deleted or moved to another node while its directory was created.
           ctx.after(`look ${SWEEP}`, RETRY_MS, { type: 'look', key: SWEEP });
@@ -162,7 +162,7 @@ async function make(
     await objects.write(say('Warning', 'ProvisioningFailed', message));
     return failed(new SkeinError('unavailable', message));
   };
-  if (claim.spec?.volumeMode === 'Block') return refuse('only file systems are made, no devices');
+  if (claim.spec?.volumeMode === 'Block') return refuse('volumeMode Block is not supported');
   const path = await disk.makeClaim(name);
   if (!path.ok) return refuse(path.error.message);
   const made = { node: nodeName, path: path.value, nowMs, uid: randomUuid(random) };

@@ -19,7 +19,7 @@ export function backendOf(
   view: Pick<ObjectView, 'get' | 'list'>,
 ): FoundBackend | ConditionReason {
   if (group !== '' || kind !== 'Service') {
-    return { reason: 'InvalidKind', message: `${kind} ${name} is no Service` };
+    return { reason: 'InvalidKind', message: `${kind} ${name} is not a Service` };
   }
   const place = namespace ?? own;
   if (!mayRefer(view, { kind: from, namespace: own }, { kind, namespace: place, name })) {

@@ -134,16 +134,16 @@ function evaluateListener(
     return { listener, door, kinds: [], refusal: { reason, message }, certificates: [] };
   };
   if (door.port === SSH_PORT) {
-    return refused('PortUnavailable', `port ${port} is how people reach their machines`);
+    return refused('PortUnavailable', `port ${port} is reserved for SSH`);
   }
   const served = PROTOCOLS[protocol]?.kinds;
   if (served === undefined) {
-    return refused('UnsupportedProtocol', `listeners of protocol ${protocol} are not served`);
+    return refused('UnsupportedProtocol', `listeners of protocol ${protocol} are not supported`);
   }
   const isOpened = protocol === 'HTTPS' || (protocol === 'TLS' && tls?.mode !== 'Passthrough');
   if (isOpened && gateway.spec.tls?.frontend !== undefined) {
     // Ignoring the setting would admit clients that the owner wants to keep out.
-    return refused('UnsupportedValue', 'certificates of clients are not checked here');
+    return refused('UnsupportedValue', 'client certificate validation is not supported');
   }
   const asked = allowedRoutes?.kinds ?? served.map((kind) => ({ group: GATEWAY_GROUP, kind }));
   const kinds = served.filter((known) =>
@@ -153,7 +153,7 @@ function evaluateListener(
   const wrong = certificates.find((one): one is ConditionReason => 'reason' in one);
   const unresolved =
     kinds.length < asked.length
-      ? { reason: 'InvalidRouteKinds', message: `it takes ${served.join('s and ')}s` }
+      ? { reason: 'InvalidRouteKinds', message: `the listener supports only ${served.join('s and ')}s` }
       : wrong;
   const conflict = conflictOf(gateway, listener, door, taken);
   return {
@@ -189,7 +189,7 @@ function conflictOf(
   const before = taken.get(port);
   if (before?.owner === `Gateway ${metadata?.namespace}/${metadata?.name}`) return undefined;
   if (before === undefined || (isKindred(before.type) && type !== 'tcp')) return undefined;
-  const message = `port ${port} is for ${PORT_SHARING_GROUPS[before.type]} of ${before.owner}: take another port, or give Gateways addresses of their own with skein network set --pool`;
+  const message = `port ${port} is used for ${PORT_SHARING_GROUPS[before.type]} of ${before.owner}: choose another port, or give Gateways addresses of their own with skein network set --pool`;
   return { reason: 'ProtocolConflict', message };
 }
 
@@ -207,11 +207,11 @@ function certificatesOf(
     message,
   });
   if (mode !== 'Terminate')
-    return [{ reason: 'UnsupportedValue', message: `mode ${mode} is not served` }];
+    return [{ reason: 'UnsupportedValue', message: `mode ${mode} is not supported` }];
   if (certificateRefs.length === 0) return [invalid('it names no certificate')];
   return certificateRefs.map(
     ({ group = '', kind = 'Secret', name, namespace = own }: Reference) => {
-      if (group !== '' || kind !== 'Secret') return invalid(`${kind} ${name} is no Secret`);
+      if (group !== '' || kind !== 'Secret') return invalid(`${kind} ${name} is not a Secret`);
       if (!mayRefer(view, { kind: 'Gateway', namespace: own }, { kind, namespace, name })) {
         const message = `no ReferenceGrant in ${namespace} lets Gateways of ${own} use Secret ${name}`;
         return { reason: 'RefNotPermitted', message };

@@ -16,7 +16,7 @@ export function filterSettings(
 ): { readonly settings: RouteSettings; readonly problem?: ConditionReason } {
   const stray = filters.find(({ type }) => !(type in HEADERS) && !(type in OTHERS));
   if (stray !== undefined) {
-    const message = `the filter ${stray.type} is not served`;
+    const message = `the filter ${stray.type} is not supported`;
     return { settings: {}, problem: { reason: 'UnsupportedValue', message } };
   }
   const all = filters.map((filter): RouteSettings => {

@@ -50,7 +50,7 @@ export function join(
       kinds.includes(kind) && takesFrom(listener, gateway, route.metadata?.namespace ?? '', view),
   );
   if (open.length === 0) {
-    const message = `no listener takes a ${kind} of this namespace`;
+    const message = `no listener allows a ${kind} from this namespace`;
     return { reason: 'NotAllowedByListeners', message };
   }
   const attachments = open

@@ -7,5 +7,5 @@ export const isClosed = (object: object): boolean => 'sealed' in object;
 export const closed = (): SkeinError =>
   new SkeinError(
     'unavailable',
-    'this peer cannot open Secrets until it hears of a voter: ask another peer, or again',
+    'this peer cannot decrypt Secrets until it reaches a voter: try again, or use another peer',
   );

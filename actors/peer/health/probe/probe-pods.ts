@@ -99,7 +99,7 @@ async function untilRunning(
     }
     if (container?.exit !== undefined) {
       const { reason, exitCode, message } = container.exit;
-      return refuse(`its container ended with ${exitCode} (${reason}) ${message}`.trim());
+      return refuse(`its container exited with ${exitCode} (${reason}) ${message}`.trim());
     }
     const { phase, message = 'it failed' } = view.get('Pod', PROBE_NAMESPACE, pod)?.status ?? {};
     if (phase === 'Failed') return refuse(message);

@@ -22,7 +22,7 @@ export const startFailure = (why: string): ProbeStep =>
     'pod',
     'failed',
     `a pod did not start: ${why}`,
-    'fix that on the machine; `journalctl -u skein` and the log of its container engine say more',
+    'fix that on the machine; for details see `journalctl -u skein` and the log of its container engine',
   );
 
 /** Something that the probe pod tried over the network. */
@@ -35,12 +35,12 @@ export interface NetworkCheck {
   readonly isDeniedByPolicy: boolean;
 }
 
-const FROM_PODS = "allow input from the range of pods (skein network) in the machine's firewall";
+const FROM_PODS = "allow input from the pod range (skein network) in the machine's firewall";
 const REMEDIES = {
   dns: FROM_PODS,
   service: FROM_PODS,
   'pod-to-pod':
-    'allow forwarding from and to the range of pods (skein network) in the firewalls of the machines, and UDP between the machines',
+    'allow forwarding from and to the pod range (skein network) in the firewalls of the machines, and UDP between the machines',
 } as const;
 
 export function networkStep({ name, target, why, isDeniedByPolicy }: NetworkCheck): ProbeStep {

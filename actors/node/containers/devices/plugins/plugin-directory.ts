@@ -20,7 +20,7 @@ const deviceDrivers: PluginKind<OpenPlugin> = {
   refusalOf: ({ supportedVersions }) =>
     supportedVersions.includes(SUPPORTED_VERSION)
       ? undefined
-      : `the driver speaks ${supportedVersions.join(', ')}, and this node ${SUPPORTED_VERSION}`,
+      : `the driver supports ${supportedVersions.join(', ')}, but this node requires ${SUPPORTED_VERSION}`,
   open: async (_name, endpoint) => {
     const socket = openPluginSocket(endpoint);
     return ok({ ...pluginAt(socket), close: socket.close });
@@ -35,7 +35,7 @@ const DRIVER = '/k8s.io.kubelet.pkg.apis.dra.v1.DRAPlugin';
 
 function pluginAt(socket: PluginSocket): DevicePlugin {
   const silent = ({ name }: NamedClaim): Result<never> =>
-    failed(new SkeinError('unavailable', `the driver said nothing of resourceclaim "${name}"`));
+    failed(new SkeinError('unavailable', `the driver returned no result for resourceclaim "${name}"`));
   const refused = (error: string): Result<never> => failed(new SkeinError('unavailable', error));
   const requestFor = ({ namespace, name, uid }: NamedClaim) => ({
     claims: [{ namespace, name, uid }],

@@ -57,7 +57,7 @@ export function openPluginRegistry<P>(
     known.delete(name);
     if (one === undefined) return;
     kind.close(one.plugin);
-    log.info(`a driver of ${kind.what} has left`, { driver: one.driver });
+    log.info(`a driver for ${kind.what} was unregistered`, { driver: one.driver });
   };
   const meet = async (name: string, socket: string): Promise<void> => {
     known.set(name, { socket });
@@ -67,10 +67,10 @@ export function openPluginRegistry<P>(
     } else if (!found.ok) {
       // The socket may exist before the program behind it is ready, so registration is retried.
       known.delete(name);
-      log.debug('a driver did not register', { socket: name, why: found.error.message });
+      log.debug('failed to register a driver', { socket: name, why: found.error.message });
     } else if (found.value !== undefined) {
       known.set(name, { socket, registered: found.value });
-      log.info(`a driver of ${kind.what} is there`, { driver: found.value.driver });
+      log.info(`a driver for ${kind.what} was registered`, { driver: found.value.driver });
     }
   };
   const tell = async (): Promise<void> => {
@@ -153,7 +153,7 @@ async function register<P>(
 }
 
 function faultOf({ name, endpoint }: PluginInfo): string | undefined {
-  if (name === '') return 'the driver says no name';
+  if (name === '') return 'the driver reported no name';
   const isWrong = endpoint !== '' && !isAbsolute(endpoint);
-  return isWrong ? `the endpoint ${endpoint} is no full path` : undefined;
+  return isWrong ? `the endpoint ${endpoint} is not an absolute path` : undefined;
 }

@@ -81,7 +81,7 @@ async function walk(
 }
 
 const leadsOut = (subPath: string): SkeinError =>
-  new SkeinError('invalid', `subPath "${subPath}" leads out of its volume`);
+  new SkeinError('invalid', `subPath "${subPath}" points outside its volume`);
 
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;

@@ -34,12 +34,12 @@ export async function fileSystemOn(
     if (!found.ok) return found;
     if (found.value !== undefined) return ok(found.value);
   }
-  if (forEmpty === undefined) return refuse('the disk is empty, and read-only: nothing to mount');
+  if (forEmpty === undefined) return refuse('the disk is empty and read-only, so it has no file system to mount');
   const words = FORMAT_ARGUMENTS.get(forEmpty);
   if (words === undefined) {
     const known = [...FORMAT_ARGUMENTS.keys()].join(', ');
     return refuse(
-      `the disk is empty, and fsType ${forEmpty} is not made here: use one of ${known}`,
+      `the disk is empty and cannot be formatted as fsType ${forEmpty}: use one of ${known}`,
     );
   }
   const made = await runWithin(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...words, device]);

@@ -57,7 +57,7 @@ export function createFileWorker(
 }
 
 const timeoutError = (mount: string): SkeinError =>
-  new SkeinError('timeout', `the disk or server behind ${mount} does not answer`);
+  new SkeinError('timeout', `timed out waiting for the disk or server behind ${mount}`);
 
 function failureIn(error: SkeinError): SkeinError {
   try {

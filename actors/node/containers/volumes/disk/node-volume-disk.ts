@@ -63,7 +63,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       await chmod(memory, TRAVERSE_MODE);
       return true;
     } catch (error) {
-      log.warn('secrets of pods lie on the disk, for their users alone: no memory can be mounted', {
+      log.warn("cannot mount a tmpfs; pods' secrets are stored on disk, readable only by their users", {
         why: String(error),
       });
       return false;
@@ -215,7 +215,7 @@ async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<b
     await mountMemory(path, plan.sizeLimitBytes);
     return true;
   } catch (error) {
-    log.warn('a volume that should be in memory lies on the disk', { path, why: String(error) });
+    log.warn('cannot mount a tmpfs; a memory-backed volume is stored on disk', { path, why: String(error) });
     return false;
   }
 }

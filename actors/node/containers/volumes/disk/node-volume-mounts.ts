@@ -55,6 +55,6 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
 async function unmount(path: string, log: Logger): Promise<Result<unknown>> {
   const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', path]);
   if (done.ok) return done;
-  log.warn('a volume is let go although it is not unmounted', { path, why: done.error.message });
+  log.warn('failed to unmount a volume; trying a lazy unmount', { path, why: done.error.message });
   return runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', '--lazy', path]);
 }

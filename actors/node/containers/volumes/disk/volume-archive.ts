@@ -44,7 +44,7 @@ const startTar = (words: readonly string[]) => {
       const why = complaint.trim().split('\n').at(-1) ?? '';
       const isDone = code === 0 || (code === CHANGED && reportsChanges(complaint));
       if (isDone) return resolve(ok(undefined));
-      resolve(failed(new SkeinError('unavailable', `tar ended with ${code}: ${why}`)));
+      resolve(failed(new SkeinError('unavailable', `tar exited with ${code}: ${why}`)));
     });
   });
   const kill = (): void => {

@@ -18,6 +18,6 @@ export async function unzipBatch(bytes: Uint8Array): Promise<ReplicationBatch> {
     const packed = await promisify(gunzip)(bytes, { maxOutputLength: UNCOMPRESSED_LIMIT_BYTES });
     return replicationBatch.parse(unpack(packed));
   } catch (error) {
-    throw new SkeinError('corrupt', 'this is no batch of logs', {}, error);
+    throw new SkeinError('corrupt', 'invalid log batch', {}, error);
   }
 }

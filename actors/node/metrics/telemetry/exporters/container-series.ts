@@ -50,13 +50,13 @@ export function containerSeries(
     }),
     family(
       'memory_working_set_bytes',
-      'Memory without cache that can be freed.',
+      'Memory in use, without reclaimable cache.',
       'gauge',
       ({ memoryBytes }) => memoryBytes,
     ),
     family(
       'fs_usage_bytes',
-      'What the container has written outside of its volumes.',
+      'Bytes that the container has written outside its volumes.',
       'gauge',
       ({ diskBytes }) => diskBytes,
     ),

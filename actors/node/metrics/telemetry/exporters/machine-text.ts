@@ -25,7 +25,7 @@ const DISK_COLUMNS: readonly (readonly [number, string, string, number])[] = [
   [5, 'read_bytes_total', 'Bytes read.', SECTOR_BYTES],
   [7, 'writes_completed_total', 'Writes.', 1],
   [9, 'written_bytes_total', 'Bytes written.', SECTOR_BYTES],
-  [12, 'io_time_seconds_total', 'Time with work to do.', 0.001],
+  [12, 'io_time_seconds_total', 'Time spent doing I/O.', 0.001],
 ];
 const NETWORK_COLUMNS: readonly (readonly [number, string])[] = [
   [0, 'receive_bytes_total'],
@@ -121,10 +121,10 @@ export interface ClaimSpace extends UsedClaim, Omit<DiskSpace, keyof MountedDisk
 
 const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (room: ClaimSpace) => number])[] = [
   ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
-  ['available_bytes', 'What is free.', ({ availableBytes }) => availableBytes],
-  ['used_bytes', 'What is used.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
-  ['inodes', 'Files that it can have.', ({ files }) => files],
-  ['inodes_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+  ['available_bytes', 'Free bytes.', ({ availableBytes }) => availableBytes],
+  ['used_bytes', 'Used bytes.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
+  ['inodes', 'Total inodes.', ({ files }) => files],
+  ['inodes_free', 'Free inodes.', ({ filesFree }) => filesFree],
 ];
 
 /** Under the kubelet's metric names. */
@@ -149,10 +149,10 @@ export interface DiskSpace extends MountedDisk {
 
 const DISK_SPACE_METRICS: readonly (readonly [string, string, (disk: DiskSpace) => number])[] = [
   ['size_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
-  ['free_bytes', 'What is free.', ({ freeBytes }) => freeBytes],
-  ['avail_bytes', 'What is free for users other than root.', (disk) => disk.availableBytes],
-  ['files', 'Files that it can have.', ({ files }) => files],
-  ['files_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+  ['free_bytes', 'Free bytes.', ({ freeBytes }) => freeBytes],
+  ['avail_bytes', 'Bytes available to users other than root.', (disk) => disk.availableBytes],
+  ['files', 'Total inodes.', ({ files }) => files],
+  ['files_free', 'Free inodes.', ({ filesFree }) => filesFree],
 ];
 
 export const diskSeries = (disks: readonly DiskSpace[]): readonly MetricFamily[] =>
@@ -189,7 +189,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
     family(
       'counter',
       'cpu_seconds_total',
-      'CPU time of each processor by what it did.',
+      'CPU time of each processor, by mode.',
       cpus.flatMap(([cpu = '', ...ticks]) =>
         MODES.map((mode, at) => ({
           labels: { cpu: cpu.slice(3), mode },
@@ -201,7 +201,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
       family(
         'gauge',
         `memory_${name}_bytes`,
-        `${name} as /proc/meminfo tells it.`,
+        `${name} from /proc/meminfo.`,
         single(valueIn(texts.meminfo, name), 1_024),
       ),
     ),
@@ -223,7 +223,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
       family(
         'counter',
         `network_${name}`,
-        'What went over the interface.',
+        'Network interface statistic from /proc/net/dev.',
         interfaces.map(({ device, counts }) => ({
           labels: { device },
           value: counts[column] ?? 0,
@@ -233,7 +233,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
     family(
       'counter',
       'vmstat_oom_kill',
-      'Processes that were killed because memory was short.',
+      'Processes killed by the OOM killer.',
       single(valueIn(texts.vmstat, 'oom_kill')),
     ),
     family(

@@ -14,7 +14,7 @@ export function nodeSeries({ metadata, spec, status }: Stored<'Node'>): readonly
     samples,
   });
   return [
-    gauge('info', 'The machine; always 1.', [
+    gauge('info', 'Information about the node; always 1.', [
       {
         labels: {
           ...labels,
@@ -38,10 +38,10 @@ export function nodeSeries({ metadata, spec, status }: Stored<'Node'>): readonly
         })),
       ),
     ),
-    gauge('status_capacity', 'What the machine has.', amountsAsSamples(status?.capacity, labels)),
+    gauge('status_capacity', 'Resource capacity of the node.', amountsAsSamples(status?.capacity, labels)),
     gauge(
       'status_allocatable',
-      'What pods may request of it.',
+      'Resources of the node that pods can request.',
       amountsAsSamples(status?.allocatable, labels),
     ),
   ];

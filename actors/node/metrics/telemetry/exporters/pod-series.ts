@@ -60,7 +60,7 @@ export function amountsAsSamples(
 const ofPods: readonly (readonly [string, string, (told: ExportedPod) => readonly Sample[]])[] = [
   [
     'kube_pod_info',
-    'The pod, its addresses and what made it; always 1.',
+    'Information about the pod, its addresses and its creator; always 1.',
     ({ pod, labels }) => {
       const owner = controllerOf(pod);
       const { podIP = '', hostIP = '' } = pod.status ?? {};
@@ -71,7 +71,7 @@ const ofPods: readonly (readonly [string, string, (told: ExportedPod) => readonl
   ],
   [
     'kube_pod_owner',
-    'What controls the pod; always 1.',
+    'The controller of the pod; always 1.',
     ({ pod, labels }) => {
       const { kind = '<none>', name = '<none>' } = controllerOf(pod) ?? {};
       const owner = { owner_kind: kind, owner_name: name };
@@ -100,7 +100,7 @@ const ofPods: readonly (readonly [string, string, (told: ExportedPod) => readonl
   ],
   [
     'kube_pod_start_time',
-    'When the pod was taken up, since the Unix epoch.',
+    'Start time of the pod, since the Unix epoch.',
     ({ pod, labels }) => {
       const startedMs = parseTimestamp(pod.status?.startTime);
       return startedMs === undefined ? [] : [{ labels, value: startedMs / 1_000 }];
@@ -137,7 +137,7 @@ const ofContainers: readonly OfContainer[] = [
   ],
   [
     'kube_pod_container_status_restarts_total',
-    'How often the container was started again.',
+    'Restarts of the container.',
     'counter',
     withStatus((labels, { restartCount }) => [{ labels, value: restartCount }]),
   ],
@@ -149,37 +149,37 @@ const ofContainers: readonly OfContainer[] = [
   ],
   [
     'kube_pod_container_status_running',
-    'Whether the container runs.',
+    'Whether the container is running.',
     'gauge',
     withStatus((labels, { state }) => [{ labels, value: flag(state?.running !== undefined) }]),
   ],
   [
     'kube_pod_container_status_waiting_reason',
-    'Why the container waits.',
+    'Why the container is waiting.',
     'gauge',
     withStatus((labels, { state }) => reason(labels, state?.waiting?.reason)),
   ],
   [
     'kube_pod_container_status_terminated_reason',
-    'Why the container has ended.',
+    'Why the container terminated.',
     'gauge',
     withStatus((labels, { state }) => reason(labels, state?.terminated?.reason)),
   ],
   [
     'kube_pod_container_status_last_terminated_reason',
-    'Why the container ended the last time, such as OOMKilled.',
+    'Why the container last terminated, such as OOMKilled.',
     'gauge',
     withStatus((labels, { lastState }) => reason(labels, lastState?.terminated?.reason)),
   ],
   [
     'kube_pod_container_resource_requests',
-    'What the container requests.',
+    'Resource requests of the container.',
     'gauge',
     ({ labels, spec }) => amountsAsSamples(spec.resources?.requests, labels),
   ],
   [
     'kube_pod_container_resource_limits',
-    'The most that the container gets.',
+    'Resource limits of the container.',
     'gauge',
     ({ labels, spec }) => amountsAsSamples(spec.resources?.limits, labels),
   ],

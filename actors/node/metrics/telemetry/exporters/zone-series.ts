@@ -32,23 +32,23 @@ const phases = (all: readonly string[], present: string | undefined): readonly S
   all.map((phase) => ({ labels: { phase }, value: phase === present ? 1 : 0 }));
 
 const deployments = told('Deployment', 'deployment', [
-  ['spec_replicas', 'Wanted pods.', ({ spec }) => spec?.replicas],
+  ['spec_replicas', 'Desired pods.', ({ spec }) => spec?.replicas],
   ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
-  ['status_replicas_available', 'Pods that serve.', ({ status }) => status?.availableReplicas ?? 0],
-  ['status_replicas_updated', 'Pods as wanted now.', ({ status }) => status?.updatedReplicas ?? 0],
-  ['metadata_generation', 'Version of what is wanted.', ({ metadata }) => metadata?.generation],
+  ['status_replicas_available', 'Available pods.', ({ status }) => status?.availableReplicas ?? 0],
+  ['status_replicas_updated', 'Pods with the current template.', ({ status }) => status?.updatedReplicas ?? 0],
+  ['metadata_generation', 'Generation of the desired state.', ({ metadata }) => metadata?.generation],
   [
     'status_observed_generation',
-    'Version that was taken up.',
+    'Generation observed by the controller.',
     ({ status }) => status?.observedGeneration,
   ],
 ]);
 
 const statefulSets = told('StatefulSet', 'statefulset', [
-  ['replicas', 'Wanted pods.', ({ spec }) => spec?.replicas],
+  ['replicas', 'Desired pods.', ({ spec }) => spec?.replicas],
   ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
   ['status_replicas_ready', 'Pods that are ready.', ({ status }) => status?.readyReplicas ?? 0],
-  ['status_replicas_updated', 'Pods as wanted now.', ({ status }) => status?.updatedReplicas ?? 0],
+  ['status_replicas_updated', 'Pods with the current template.', ({ status }) => status?.updatedReplicas ?? 0],
 ]);
 
 const daemonSets = told('DaemonSet', 'daemonset', [
@@ -59,28 +59,28 @@ const daemonSets = told('DaemonSet', 'daemonset', [
   ],
   [
     'status_current_number_scheduled',
-    'Those of them that do.',
+    'Nodes that should run a pod and do.',
     ({ status }) => status?.currentNumberScheduled,
   ],
   ['status_number_ready', 'Nodes whose pod is ready.', ({ status }) => status?.numberReady],
   [
     'status_number_unavailable',
-    'Nodes whose pod does not serve.',
+    'Nodes without an available pod.',
     ({ status }) => status?.numberUnavailable ?? 0,
   ],
 ]);
 
 const jobs = told('Job', 'job_name', [
-  ['status_active', 'Pods that run.', ({ status }) => status?.active ?? 0],
+  ['status_active', 'Active pods.', ({ status }) => status?.active ?? 0],
   ['status_succeeded', 'Pods that succeeded.', ({ status }) => status?.succeeded ?? 0],
   ['status_failed', 'Pods that failed.', ({ status }) => status?.failed ?? 0],
 ]);
 
 const autoscalers = told('HorizontalPodAutoscaler', 'horizontalpodautoscaler', [
-  ['spec_min_replicas', 'The fewest pods.', ({ spec }) => spec?.minReplicas ?? 1],
-  ['spec_max_replicas', 'The most pods.', ({ spec }) => spec?.maxReplicas],
+  ['spec_min_replicas', 'Minimum number of pods.', ({ spec }) => spec?.minReplicas ?? 1],
+  ['spec_max_replicas', 'Maximum number of pods.', ({ spec }) => spec?.maxReplicas],
   ['status_current_replicas', 'Pods.', ({ status }) => status?.currentReplicas ?? 0],
-  ['status_desired_replicas', 'Pods that are needed.', ({ status }) => status?.desiredReplicas],
+  ['status_desired_replicas', 'Desired pods.', ({ status }) => status?.desiredReplicas],
 ]);
 
 const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
@@ -91,7 +91,7 @@ const claims = told('PersistentVolumeClaim', 'persistentvolumeclaim', [
   ],
   [
     'resource_requests_storage_bytes',
-    'What the claim asks for.',
+    'Storage requested by the claim.',
     ({ spec }) => quantityUnits(spec?.resources?.requests?.['storage']),
   ],
 ]);

@@ -40,7 +40,7 @@ export function createExposition(options: ExpositionOptions): Exposition {
   const families = (counters: RequestCounters): readonly MetricFamily[] => [
     {
       name: 'skein_build_info',
-      help: 'The program that runs here; always 1.',
+      help: 'Build information of this peer; always 1.',
       type: 'gauge',
       samples: [{ labels: { version }, value: 1 }],
     },
@@ -52,7 +52,7 @@ export function createExposition(options: ExpositionOptions): Exposition {
     ...counterMetrics(counters),
     {
       name: 'skein_event_loop_lag_seconds',
-      help: 'By how much timers are late, looked at once a second.',
+      help: 'Delay of timers, sampled once a second.',
       type: 'histogram',
       samples: lags.samples(),
     },

@@ -33,16 +33,16 @@ export function replicaMetrics(self: string, status: StoreStatus): readonly Metr
     gauge('term', 'Term of this replica.', status.term),
     gauge(
       'applied_index',
-      'Last entry of the log that is committed and applied here.',
+      'Last Raft log entry that is committed and applied on this replica.',
       status.appliedIndex,
     ),
     gauge('revision', 'Newest resourceVersion that is readable here.', status.revision),
     gauge(
       'stale_seconds',
-      'Time since this replica was surely in touch with a quorum.',
+      'Time since this replica last had confirmed contact with a quorum.',
       staleMs / 1_000,
     ),
-    gauge('full_disks', 'Replicas without room, as known here.', status.fullDisks?.length ?? 0),
+    gauge('full_disks', 'Replicas known to have a full disk.', status.fullDisks?.length ?? 0),
     gauge(
       'lag_seconds',
       'Length of recurring stalls that timeouts and duty leases allow for.',
@@ -119,13 +119,13 @@ export const counterMetrics = (counters: RequestCounters): readonly MetricFamily
   single(
     'gauge',
     'apiserver_flowcontrol_current_executing_seats',
-    'Seats of requests that are being answered; a costly one holds several.',
+    'Seats held by executing requests; an expensive request holds several.',
     counters.seated,
   ),
   single(
     'gauge',
     'apiserver_flowcontrol_current_inqueue_requests',
-    'Requests that wait for their turn.',
+    'Requests waiting in a queue.',
     counters.waiting,
   ),
   {

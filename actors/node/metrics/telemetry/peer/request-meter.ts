@@ -57,7 +57,7 @@ export function createRequestMeter(): RequestMeter {
       },
       {
         name: 'apiserver_request_duration_seconds',
-        help: 'Time until the answer began; a watch has begun when its first events can be sent.',
+        help: 'Time until the response began; a watch has begun when its first events can be sent.',
         type: 'histogram',
         samples: [...rows.values()].flatMap(({ labels, durations }) => durations.samples(labels)),
       },
