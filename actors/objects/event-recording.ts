@@ -73,8 +73,8 @@ export async function writeEvent(
   occurrence: Omit<Occurrence, 'nowMs' | 'uid'>,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
 ): Promise<void> {
-  const moment = { nowMs: clock.wallMs(), uid: randomUuid(random) };
-  const write = recordEvent(objects.view, { ...occurrence, ...moment });
+  const stamp = { nowMs: clock.wallMs(), uid: randomUuid(random) };
+  const write = recordEvent(objects.view, { ...occurrence, ...stamp });
   if (write !== undefined) await objects.write([write]);
 }
 

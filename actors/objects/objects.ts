@@ -74,7 +74,7 @@ export interface ObjectView {
   /** The Services with this cluster address, or the slices with such an endpoint, in key order. */
   readonly listLeadingTo: <K extends RoutingKind>(
     kind: K,
-    place: RoutingTarget,
+    target: RoutingTarget,
   ) => readonly Stored<K>[];
   /** The pods that have succeeded or failed, in key order. */
   readonly endedPods: () => readonly Stored<'Pod'>[];

@@ -57,6 +57,6 @@ export function admitWrites(
     log: log.child({ part: 'admission' }),
     onCall,
   });
-  const parts = { objects: plain, store, admission, isSeen, node, clock, random };
-  return { objects: createAdmittedObjects(parts), admission, convert };
+  const deps = { objects: plain, store, admission, isSeen, node, clock, random };
+  return { objects: createAdmittedObjects(deps), admission, convert };
 }

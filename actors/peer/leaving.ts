@@ -41,7 +41,7 @@ export const evictThrough =
       kind: 'Eviction',
       metadata: { namespace, name },
     };
-    const answer = await gateway.handle({
+    const response = await gateway.handle({
       method: 'POST',
       path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
       query: new URLSearchParams(),
@@ -49,8 +49,8 @@ export const evictThrough =
       body: Buffer.from(JSON.stringify(eviction)),
       certificateUser: { name: `system:node:${node}`, groups: ['system:nodes'] },
     });
-    if (answer.status !== 429) return undefined;
-    const { message, details } = bodyOf(answer) as Partial<Status>;
+    if (response.status !== 429) return undefined;
+    const { message, details } = bodyOf(response) as Partial<Status>;
     return details?.causes?.[0]?.message ?? message;
   };
 
@@ -97,8 +97,7 @@ export async function leaveZone(
   const isKnown = work?.registered ?? Promise.resolve(true);
   const isLate = wait(clock, REGISTRATION_TIMEOUT_MS).then(() => false);
   if (!(await Promise.race([isKnown, isLate]))) {
-    const sentence =
-      'the Node of this peer is not registered yet: try again once it is Ready';
+    const sentence = 'the Node of this peer is not registered yet: try again once it is Ready';
     return failed(new SkeinError('unavailable', sentence));
   }
   const cordoned = await cordon(objects, name);

@@ -36,18 +36,18 @@ export interface OpenedNode extends Pick<RunningPeer, 'access' | 'streams'> {
 export async function openNode(
   options: PeerOptions,
   ports: PeerPorts,
-  parts: OpenedParts,
+  deps: OpenedParts,
   signal: AbortSignal,
 ): Promise<OpenedNode | undefined> {
   if (options.isWitness === true) {
-    const streams = createRemotePodStreams(options, parts);
+    const streams = createRemotePodStreams(options, deps);
     return { work: undefined, access: undefined, fencing: undefined, streams };
   }
   const { safeMode } = options;
-  const work = safeMode ? undefined : await openNodeParts(options, ports, parts, signal);
-  const access = safeMode ? await startSafeNode(options, safeMode, ports, parts, signal) : work;
+  const work = safeMode ? undefined : await openNodeParts(options, ports, deps, signal);
+  const access = safeMode ? await startSafeNode(options, safeMode, ports, deps, signal) : work;
   if (access === undefined) return undefined;
-  const fencing = await startFencing(options, ports, parts, access);
+  const fencing = await startFencing(options, ports, deps, access);
   return { work, access, fencing, streams: access.streams };
 }
 
@@ -72,29 +72,29 @@ export function runningNode(
 async function openNodeParts(
   options: PeerOptions,
   ports: PeerPorts,
-  parts: OpenedParts,
+  deps: OpenedParts,
   signal: AbortSignal,
 ): Promise<NodeParts | undefined> {
-  const { store, mesh } = parts;
-  const registration = registrationOf(ports, parts, signal);
+  const { store, mesh } = deps;
+  const registration = registrationOf(ports, deps, signal);
   const self = { name: options.name, peerId: mesh.self };
-  const place = await allocateNodeAddresses(registration, self);
+  const addresses = await allocateNodeAddresses(registration, self);
   await awaitFormerHolder({ view: store.view, node: self.name, peer: mesh.self }, ports, signal);
-  if (place === undefined || signal.aborted) return undefined;
-  mesh.setFacts({ nodeAddress: place.nodeAddress });
+  if (addresses === undefined || signal.aborted) return undefined;
+  mesh.setFacts({ nodeAddress: addresses.nodeAddress });
   const podNetwork = openPodNetwork(ports);
   // The driver may have logs for it as soon as it opens.
   const logs = ports.pods.openLogs?.();
-  const joined = joinPods(ports.pods.createDriver(place.loopbackRange), podNetwork);
-  const { driver, images } = await shareImages(joined, ports, parts);
-  const storage = openVolumes(options, ports, parts, { driver, place });
-  const devices = openDevices(options.name, ports, parts, driver);
-  const { reserved, ...serviceNetwork } = await openServiceNetwork(ports, parts);
-  const access = openPodAccess(options.name, parts, driver);
+  const joined = joinPods(ports.pods.createDriver(addresses.loopbackRange), podNetwork);
+  const { driver, images } = await shareImages(joined, ports, deps);
+  const storage = openVolumes(options, ports, deps, { driver, place: addresses });
+  const devices = openDevices(options.name, ports, deps, driver);
+  const { reserved, ...serviceNetwork } = await openServiceNetwork(ports, deps);
+  const access = openPodAccess(options.name, deps, driver);
   const { judge } = access;
   const node = maintainNode(registration, {
     ...self,
-    ...place,
+    ...addresses,
     zone: options.zone,
     version: options.version,
     labels: options.labels,
@@ -111,13 +111,13 @@ async function openNodeParts(
     ...storage,
     ...serviceNetwork,
     ...node,
-    place,
+    place: addresses,
     images,
     devices,
     logs,
     podNetwork,
     fronts: createListenerRegistry(),
-    proxy: ports.services.createProxy?.(place.nodeAddress),
-    probe: openProbe({ node: options.name, ...place, driver, judge }, ports, parts),
+    proxy: ports.services.createProxy?.(addresses.nodeAddress),
+    probe: openProbe({ node: options.name, ...addresses, driver, judge }, ports, deps),
   };
 }

@@ -229,12 +229,12 @@ export interface ApiPorts {
   /** Connects to this peer's own API over the network, for clients that come through other zones. */
   readonly enter?: () => Promise<Duplex | undefined>;
   /** Makes the backups of the schedule. Absent in a zone without an authority. */
-  readonly backups?: (parts: OpenedParts) => BackupWork;
+  readonly backups?: (deps: OpenedParts) => BackupWork;
   readonly audit?: ApiOptions['audit'];
   /** Orders certificates for Ingresses. Absent where no authority can be reached. */
   readonly acme?: AcmeClient;
   /** Sends notifications to alert receivers. Absent if none can be reached. */
   readonly tellReceiver?: NotifyReceiver;
   /** Creates the API resources that need the machine's keys or credentials. */
-  readonly extras: (parts: PeerParts) => ApiOptions['extras'];
+  readonly extras: (deps: PeerParts) => ApiOptions['extras'];
 }

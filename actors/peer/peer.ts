@@ -69,8 +69,8 @@ async function compose(
   const closing = new AbortController();
   options.signal?.addEventListener('abort', () => closing.abort(), { once: true });
   const known: LateParts & { ask?: CallService; streams?: PodStreams } = {};
-  const ask: CallService = (question) =>
-    known.ask?.(question) ?? Promise.resolve(failed(stillOpening()));
+  const ask: CallService = (request) =>
+    known.ask?.(request) ?? Promise.resolve(failed(stillOpening()));
   const readLog: PodStreams['logs'] = (...asked) =>
     known.streams?.logs(...asked) ?? Promise.resolve(failed(stillOpening()));
   const series = (): LeafSource => measuring.series;

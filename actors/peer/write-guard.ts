@@ -26,19 +26,19 @@ export interface WriteGuardDependencies {
   readonly log: Logger;
 }
 
-export function createPeerWriteGuard(parts: WriteGuardDependencies): ProposalGuard {
-  const { store, objects, clock, log } = parts;
-  const nodeOf = memberNames(store.view, parts.saidName);
-  const duties = new Map(parts.duties.map((duty) => [duty.name, duty]));
-  const users = createUserWriteGuard(parts.authorization, objects.view.kinds);
-  const context = { view: store.view, duties, nodeOf, authorization: parts.authorization };
+export function createPeerWriteGuard(deps: WriteGuardDependencies): ProposalGuard {
+  const { store, objects, clock, log } = deps;
+  const nodeOf = memberNames(store.view, deps.saidName);
+  const duties = new Map(deps.duties.map((duty) => [duty.name, duty]));
+  const users = createUserWriteGuard(deps.authorization, objects.view.kinds);
+  const context = { view: store.view, duties, nodeOf, authorization: deps.authorization };
   return createWriteGuard({
     store: store.view,
     view: objects.view,
     users: {
       ...users,
-      refuseWrite: (user, deed, object) =>
-        refuseAtMirror(object, store.view) ?? users.refuseWrite(user, deed, object),
+      refuseWrite: (user, action, object) =>
+        refuseAtMirror(object, store.view) ?? users.refuseWrite(user, action, object),
     },
     duties,
     nodeOf,

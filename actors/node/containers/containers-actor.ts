@@ -375,8 +375,8 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
 
 /** The pod fails here but stays in the store, and its controller replaces it. */
 function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: Doing): void {
-  const news = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
-  queueEvent(state, uid, news, ctx);
+  const event = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
+  queueEvent(state, uid, event, ctx);
   const failure = { reason: EVICTED, message };
   state.pods.get(uid)?.ref.tell({ type: 'happened', event: { type: 'end', graceMs, failure } });
 }

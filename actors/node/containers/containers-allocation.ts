@@ -34,6 +34,8 @@ export function handleAllocationReleased(
 ): void {
   state.isFreeing = false;
   if (outcome.ok) return releaseAllocation(state, ctx);
-  ctx.log.debug('failed to release the allocation of deleted pods; retrying', { why: outcome.error.message });
+  ctx.log.debug('failed to release the allocation of deleted pods; retrying', {
+    why: outcome.error.message,
+  });
   ctx.after('free-room', retryMs(state), { type: 'free-room' });
 }

@@ -81,7 +81,10 @@ export function handlePodLeft(
   if (entry === undefined) return;
   entry.isLeaving = false;
   if (!outcome.ok && outcome.error.code !== 'not-found') {
-    ctx.log.debug('failed to release a terminated pod; retrying', { pod: uid, why: outcome.error.message });
+    ctx.log.debug('failed to release a terminated pod; retrying', {
+      pod: uid,
+      why: outcome.error.message,
+    });
     return ctx.after(`leave ${uid}`, retryMs(state), { type: 'leave', uid });
   }
   state.pods.delete(uid);
@@ -115,13 +118,13 @@ export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
 /** Releases the volumes and devices of pods that have no sandbox. Returns one of the failures. */
 async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   let outcome: Result<void> = ok(undefined);
-  for (const kept of [state.devices, state.volumes]) {
-    const handlePodLeft = await kept?.pods();
+  for (const resources of [state.devices, state.volumes]) {
+    const handlePodLeft = await resources?.pods();
     for (const uid of handlePodLeft?.ok === true ? handlePodLeft.value : []) {
       if (isStaticUid(uid) && !state.statics.isRead) continue;
       const isKnown = state.pods.has(uid) || state.found.has(uid);
       if (isKnown || isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
-      const released = await kept?.release(uid);
+      const released = await resources?.release(uid);
       if (released?.ok === false) outcome = released;
     }
   }

@@ -171,10 +171,10 @@ export function handleInspected(
 export function queueEvent(
   state: ContainersState,
   uid: string,
-  news: PodEventMessage,
+  event: PodEventMessage,
   ctx: Doing,
 ): void {
-  state.news.push({ uid, news });
+  state.news.push({ uid, news: event });
   if (state.news.length > PENDING_EVENTS_LIMIT) state.news.shift();
   flushSoon(ctx);
 }

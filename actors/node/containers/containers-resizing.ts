@@ -28,9 +28,9 @@ const RETRY_SOON_MS = 200;
 
 function say(state: ContainersState, uid: string, resize: Resize, ctx: Doing): void {
   const entry = state.pods.get(uid)!;
-  const isNews = JSON.stringify(entry.resize) !== JSON.stringify(resize);
+  const isChanged = JSON.stringify(entry.resize) !== JSON.stringify(resize);
   entry.resize = resize;
-  if (!isNews) return;
+  if (!isChanged) return;
   state.dirty.add(uid);
   flushSoon(ctx);
   if (resize?.type !== 'pending') return;
@@ -160,8 +160,8 @@ export function handleResized(
   if (pod !== undefined)
     entry.ref.tell({ type: 'pod-changed', pod: withActualResources(pod, entry.given) });
   for (const name of names) entry.ref.tell({ type: 'happened', event: { type: 'outdated', name } });
-  const news = { type: 'Normal', reason: 'ResizeCompleted', container: '' } as const;
-  queueEvent(state, uid, { ...news, message: 'Pod resize completed' }, ctx);
+  const event = { type: 'Normal', reason: 'ResizeCompleted', container: '' } as const;
+  queueEvent(state, uid, { ...event, message: 'Pod resize completed' }, ctx);
   // The manifest may have changed again meanwhile.
   ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });
 }

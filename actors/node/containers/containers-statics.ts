@@ -69,7 +69,8 @@ export function staticsRead(
   for (const name of statics.files.keys()) if (!names.has(name)) statics.files.delete(name);
   for (const file of outcome.value) {
     if ('text' in file) readFile(state, file, ctx);
-    else ctx.log.warn('failed to read a static pod manifest; its running pods are kept', { ...file });
+    else
+      ctx.log.warn('failed to read a static pod manifest; its running pods are kept', { ...file });
   }
   const pods = [...statics.files.values()].flatMap((file) => file.pods);
   statics.pods = new Map(pods.map((pod) => [pod.metadata?.uid ?? '', pod]));
@@ -87,7 +88,8 @@ function readFile({ statics, nodeName }: ContainersState, file: StaticFile, ctx:
   const before = statics.files.get(name);
   if (isDeepStrictEqual(before?.text, text)) return;
   const read = readStaticPods(file, nodeName, ctx.clock.wallMs());
-  if (!read.ok) ctx.log.error('ignoring an invalid static pod manifest', { why: read.error.message });
+  if (!read.ok)
+    ctx.log.error('ignoring an invalid static pod manifest', { why: read.error.message });
   statics.files.set(name, { text, pods: read.ok ? read.value : (before?.pods ?? []) });
 }
 
@@ -142,14 +144,14 @@ function mirror(state: ContainersState, ctx: Doing): void {
 function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
   const { objects, statics, store, nodeName, pods } = state;
   const record = store.view.get(allocationKey(nodeName));
-  const wrong = objects.view.podsOnNode(nodeName).find((pod) => {
+  const stale = objects.view.podsOnNode(nodeName).find((pod) => {
     const uid = pod.metadata?.uid ?? '';
     if (!isMirror(pod)) return false;
     // Either a user deleted the mirror pod, which does not end the static pod, or the file was removed and the pod has
     // ended.
     return statics.pods.has(uid) ? pod.metadata?.deletionTimestamp !== undefined : !pods.has(uid);
   });
-  if (wrong !== undefined) return releaseTransaction({ pod: wrong, record });
+  if (stale !== undefined) return releaseTransaction({ pod: stale, record });
   const missing = [...statics.pods.values()].find(
     ({ metadata }) =>
       objects.view.get('Pod', metadata?.namespace ?? '', metadata?.name ?? '') === undefined,

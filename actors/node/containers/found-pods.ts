@@ -63,7 +63,10 @@ export async function haltAllPods(driver: ContainerDriver): Promise<Result<void>
 export async function haltLeftPods(driver: ContainerDriver, log: Logger): Promise<void> {
   const opened = await driver.open();
   const halted = opened.ok ? await haltAllPods(driver) : opened;
-  if (!halted.ok) log.error("failed to stop this peer's pods; they may still be running", { why: halted.error.message });
+  if (!halted.ok)
+    log.error("failed to stop this peer's pods; they may still be running", {
+      why: halted.error.message,
+    });
   await driver.close();
 }
 
@@ -74,7 +77,10 @@ export async function removeLeftPods(driver: ContainerDriver, log: Logger): Prom
     ? await Promise.all([...found.value.values()].map((pod) => endPod(driver, pod)))
     : [found];
   for (const each of ended) {
-    if (!each.ok) log.error("failed to stop this peer's pods; they may still be running", { why: each.error.message });
+    if (!each.ok)
+      log.error("failed to stop this peer's pods; they may still be running", {
+        why: each.error.message,
+      });
   }
   await driver.close();
 }

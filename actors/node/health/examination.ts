@@ -162,13 +162,13 @@ export async function examine({
   const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
     const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));
-    const question = (replyTo: DoctorMessage['replyTo']): DoctorMessage => ({
+    const request = (replyTo: DoctorMessage['replyTo']): DoctorMessage => ({
       type: 'account',
       replyTo,
     });
-    const answer = await system.ask<DoctorMessage, PeerReport>(ref, question, REPORT_TIMEOUT_MS);
-    if (!answer.ok) return { peer, reason: answer.error.message };
-    const account = readPeerReport(answer.value);
+    const response = await system.ask<DoctorMessage, PeerReport>(ref, request, REPORT_TIMEOUT_MS);
+    if (!response.ok) return { peer, reason: response.error.message };
+    const account = readPeerReport(response.value);
     // A peer can report only for itself.
     if (account?.peer !== peer) return { peer, reason: 'its response is invalid' };
     const answeredMs = clock.wallMs();
@@ -180,13 +180,13 @@ export async function examine({
   };
   const members = mesh.members();
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
-  const answers = await Promise.all(living.map(ask));
-  const peers = answers.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const responses = await Promise.all(living.map(ask));
+  const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));
   const names = new Set(listed.values());
   return {
     peers,
-    silent: answers.filter((answer): answer is UnreachablePeer => !isAnswer(answer)),
+    silent: responses.filter((response): response is UnreachablePeer => !isAnswer(response)),
     dead: members.filter(({ status }) => status === 'dead').map(({ peer }) => peer),
     nameOf: (peer) => mesh.member(peer)?.facts.name ?? listed.get(peer) ?? peer,
     zone: register && zoneOf(register, peers, mesh, view),

@@ -72,10 +72,10 @@ function keep<T>(known: Map<string, T>, key: string, value: T, limit: number): v
 }
 
 export function createExtensionMemory(clock: Clock): ExtensionMemory {
-  const troubles = new Map<string, Trouble & { readonly lastMs: number }>();
+  const failures = new Map<string, Trouble & { readonly lastMs: number }>();
   const certificates = new Map<string, Certificate & { readonly seenMs: number }>();
   const recent = (id: string) => {
-    const known = troubles.get(id);
+    const known = failures.get(id);
     return known === undefined || clock.monotonicMs() - known.lastMs > FAILURE_TTL_MS
       ? undefined
       : known;
@@ -84,36 +84,42 @@ export function createExtensionMemory(clock: Clock): ExtensionMemory {
   const answered = (id: string, failure: string | undefined, isIgnored: boolean): void => {
     const known = recent(id);
     if (failure === undefined) {
-      if (known !== undefined) troubles.set(id, { ...known, answersAgain: true });
+      if (known !== undefined) failures.set(id, { ...known, answersAgain: true });
       return;
     }
     const { sinceMs = clock.wallMs(), refused = 0, passed = 0 } = known ?? {};
     const counts = isIgnored ? { refused, passed: passed + 1 } : { refused: refused + 1, passed };
     const why = failure.slice(0, WHY_LENGTH);
     const lastMs = clock.monotonicMs();
-    const trouble = { id, sinceMs, ...counts, why, answersAgain: false, lastMs };
-    keep(troubles, id, trouble, WEBHOOKS_LIMIT);
+    const entry = { id, sinceMs, ...counts, why, answersAgain: false, lastMs };
+    keep(failures, id, entry, WEBHOOKS_LIMIT);
   };
 
-  const sawCertificate: CertificateObserver = (server, life) => {
-    const seen = { server, ...(life !== undefined && { life }), seenMs: clock.monotonicMs() };
+  const sawCertificate: CertificateObserver = (server, validity) => {
+    const seen = {
+      server,
+      ...(validity !== undefined && { life: validity }),
+      seenMs: clock.monotonicMs(),
+    };
     keep(certificates, server, seen, CERTIFICATES_LIMIT);
   };
 
-  const tell = (): ExtensionReport | undefined => {
+  const report = (): ExtensionReport | undefined => {
     const sinceMs = clock.monotonicMs() - CERTIFICATE_TTL_MS;
-    const told = {
-      webhooks: [...troubles.keys()].flatMap((id) => {
+    const summary = {
+      webhooks: [...failures.keys()].flatMap((id) => {
         const known = recent(id);
         if (known === undefined) return [];
-        const { lastMs: _, ...trouble } = known;
-        return [trouble];
+        const { lastMs: _, ...entry } = known;
+        return [entry];
       }),
       certificates: [...certificates.values()]
         .filter(({ seenMs }) => seenMs >= sinceMs)
-        .map(({ server, life }) => (life === undefined ? { server } : { server, life })),
+        .map(({ server, life: validity }) =>
+          validity === undefined ? { server } : { server, life: validity },
+        ),
     };
-    return told.webhooks.length + told.certificates.length === 0 ? undefined : told;
+    return summary.webhooks.length + summary.certificates.length === 0 ? undefined : summary;
   };
 
   return {
@@ -121,6 +127,6 @@ export function createExtensionMemory(clock: Clock): ExtensionMemory {
       answered(id, outcome.type === 'failed' ? outcome.why : undefined, isIgnored),
     onConversion: (definition, failure) => answered(converterId(definition), failure, false),
     sawCertificate,
-    tell,
+    tell: report,
   };
 }

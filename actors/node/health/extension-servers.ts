@@ -49,10 +49,10 @@ export function extensionServers(view: Pick<ObjectView, 'list'>): readonly Exten
     return client === undefined ? [] : [{ object, server: serverOf(client), webhook }];
   });
   const apis = view.list('APIService').flatMap((service) => {
-    const place = serviceOfServer(service);
+    const target = serviceOfServer(service);
     const object = `apiservice ${service.metadata?.name}`;
-    if (place === undefined) return [];
-    const server = serverOf({ service: place });
+    if (target === undefined) return [];
+    const server = serverOf({ service: target });
     const available = findCondition(service.status?.conditions ?? [], AVAILABLE);
     if (available?.status !== 'False') return [{ object, server }];
     const away = { since: available.lastTransitionTime, why: available.message };

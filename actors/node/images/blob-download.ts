@@ -44,20 +44,20 @@ export function startDownload(
   let attempt = 0;
   let asked: BlobSource | undefined;
   let waiting: (() => void)[] = [];
-  const tell = (): void => {
-    const told = waiting;
+  const notify = (): void => {
+    const waiters = waiting;
     waiting = [];
-    for (const go of told) go();
+    for (const go of waiters) go();
   };
   const change = (): Promise<void> => new Promise((resolve) => waiting.push(resolve));
 
   const readAgain = async (): Promise<void> => {
     while (hereBytes < file.firstBytes) {
       const most = Math.min(CHUNK_BYTES, file.firstBytes - hereBytes);
-      const piece = await file.read(hereBytes, most);
-      if (piece.length === 0) return;
-      hash.update(piece);
-      hereBytes += piece.length;
+      const chunk = await file.read(hereBytes, most);
+      if (chunk.length === 0) return;
+      hash.update(chunk);
+      hereBytes += chunk.length;
     }
   };
   const startOver = async (): Promise<void> => {
@@ -70,7 +70,7 @@ export function startDownload(
   const take = async (blob: OpenBlob): Promise<void> => {
     if (hereBytes > blob.sizeBytes) await startOver();
     sizeBytes = blob.sizeBytes;
-    tell();
+    notify();
     for await (const bytes of blob.bytes) {
       if (hereBytes + bytes.length > blob.sizeBytes) {
         throw new SkeinError('corrupt', 'the source sent more bytes than it announced');
@@ -78,7 +78,7 @@ export function startDownload(
       await file.write(bytes, hereBytes);
       hash.update(bytes);
       hereBytes += bytes.length;
-      tell();
+      notify();
     }
   };
   /** Returns whether the blob is now complete. Continues as long as the source makes progress. */
@@ -99,7 +99,10 @@ export function startDownload(
       }
       if (hereBytes === sizeBytes) {
         if (isRight()) return true;
-        failure = new SkeinError('corrupt', `${source.name} sent data that does not match ${digest}`);
+        failure = new SkeinError(
+          'corrupt',
+          `${source.name} sent data that does not match ${digest}`,
+        );
         await startOver();
       } else if (hereBytes > before) continue;
       else if (hereBytes === before) return false;
@@ -131,7 +134,7 @@ export function startDownload(
       failure = asSkeinError(error);
       phase = 'failed';
     })
-    .finally(tell);
+    .finally(notify);
 
   const read = async function* (offset: number): AsyncGenerator<Uint8Array> {
     const begun = attempt;
@@ -146,10 +149,10 @@ export function startDownload(
       // Many small reads would cost much more than their lower latency is worth.
       const leastBytes = isWhole ? 1 : CHUNK_BYTES;
       if (readyBytes - at >= leastBytes) {
-        const piece = await file.read(at, Math.min(CHUNK_BYTES, readyBytes - at));
+        const chunk = await file.read(at, Math.min(CHUNK_BYTES, readyBytes - at));
         if (attempt !== begun) continue;
-        at += piece.length;
-        yield piece;
+        at += chunk.length;
+        yield chunk;
       } else if (isWhole) {
         return;
       } else {

@@ -50,12 +50,12 @@ export async function requestBlob(
   try {
     const chunks = withIdleTimeout(stream, clock);
     const { line, rest } = await readLine(chunks);
-    const answer = JSON.parse(line) as Answer;
-    if ('sizeBytes' in answer) {
-      return ok({ sizeBytes: answer.sizeBytes, bytes: acknowledged(stream, chunks, rest) });
+    const response = JSON.parse(line) as Answer;
+    if ('sizeBytes' in response) {
+      return ok({ sizeBytes: response.sizeBytes, bytes: acknowledged(stream, chunks, rest) });
     }
     stream.destroy();
-    return failed(new SkeinError(answer.code, answer.why));
+    return failed(new SkeinError(response.code, response.why));
   } catch (error) {
     stream.destroy();
     return failed(asSkeinError(error));
@@ -66,7 +66,9 @@ export async function requestBlob(
 function withIdleTimeout(stream: Duplex, clock: Pick<Clock, 'setTimer'>): Chunks {
   const chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const giveUp = (): void =>
-    void stream.destroy(new SkeinError('timeout', 'timed out waiting for data from the other peer'));
+    void stream.destroy(
+      new SkeinError('timeout', 'timed out waiting for data from the other peer'),
+    );
   return {
     next: async () => {
       const timer = clock.setTimer(IDLE_TIMEOUT_MS, giveUp);
@@ -83,11 +85,13 @@ async function readLine(chunks: Chunks): Promise<{ readonly line: string; readon
   let held = Buffer.alloc(0);
   for (;;) {
     const next = await chunks.next();
-    if (next.done === true) throw new SkeinError('unavailable', 'the other peer closed the connection');
+    if (next.done === true)
+      throw new SkeinError('unavailable', 'the other peer closed the connection');
     held = Buffer.concat([held, next.value]);
     const end = held.indexOf(END_OF_LINE);
     if (end !== -1) return { line: held.toString('utf8', 0, end), rest: held.subarray(end + 1) };
-    if (held.length > LINE_LIMIT_BYTES) throw new SkeinError('too-large', 'the response header is too long');
+    if (held.length > LINE_LIMIT_BYTES)
+      throw new SkeinError('too-large', 'the response header is too long');
   }
 }
 
@@ -99,9 +103,9 @@ async function* acknowledged(
   let untold = 0;
   const took = (bytes: number): void => {
     untold += bytes;
-    const pieces = Math.floor(untold / CHUNK_BYTES);
-    untold -= pieces * CHUNK_BYTES;
-    if (pieces > 0 && stream.writable) stream.write(Buffer.alloc(pieces));
+    const wholeChunks = Math.floor(untold / CHUNK_BYTES);
+    untold -= wholeChunks * CHUNK_BYTES;
+    if (wholeChunks > 0 && stream.writable) stream.write(Buffer.alloc(wholeChunks));
   };
   try {
     if (rest.length > 0) yield rest;
@@ -130,8 +134,8 @@ export async function serveBlob(
     ? await find(asked.data).catch((error: unknown) => failed(asSkeinError(error)))
     : failed(new SkeinError('invalid', 'malformed blob request'));
   if (!found.ok) {
-    const answer: Answer = { code: found.error.code, why: found.error.message };
-    stream.end(`${JSON.stringify(answer)}\n`);
+    const response: Answer = { code: found.error.code, why: found.error.message };
+    stream.end(`${JSON.stringify(response)}\n`);
     stream.resume();
     return;
   }
@@ -166,9 +170,9 @@ async function sendWithinWindow(
         await new Promise<void>((resolve) => (wake = resolve));
       }
       if (stream.destroyed) return;
-      const piece = chunk.subarray(at, at + CHUNK_BYTES);
-      stream.write(piece);
-      untold += piece.length;
+      const slice = chunk.subarray(at, at + CHUNK_BYTES);
+      stream.write(slice);
+      untold += slice.length;
       if (untold < CHUNK_BYTES) continue;
       untold -= CHUNK_BYTES;
       sentAtMs.push(clock.monotonicMs());

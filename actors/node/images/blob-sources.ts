@@ -39,10 +39,10 @@ const rankPeers = (digest: string, peers: readonly string[]): readonly string[] 
 export const loadedImageHolders = (digest: string, peers: readonly string[]): readonly string[] =>
   rankPeers(digest, peers).slice(0, LOADED_IMAGE_REPLICAS);
 
-export function blobOrder(wish: BlobSourceInputs): readonly BlobStep[] {
-  const { digest, self, peers, isRegistryAway } = wish;
+export function blobOrder(inputs: BlobSourceInputs): readonly BlobStep[] {
+  const { digest, self, peers, isRegistryAway } = inputs;
   const living = new Set(peers);
-  const holders = wish.holders
+  const holders = inputs.holders
     .filter((peer) => peer !== self && living.has(peer))
     .slice(0, HOLDERS_LIMIT);
   const given = holders.map((peer) => ({ type: 'peer', peer, mayFetch: false }) as const);

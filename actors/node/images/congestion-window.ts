@@ -16,22 +16,22 @@ export interface CongestionWindow {
 }
 
 export function createCongestionWindow(): CongestionWindow {
-  let pieces = 2;
+  let chunks = 2;
   let shortestMs = Infinity;
   let shortestAtMs = 0;
   let halvedAtMs = -Infinity;
   return {
-    pieces: () => Math.floor(pieces),
+    pieces: () => Math.floor(chunks),
     taken: (tookMs, nowMs) => {
       if (tookMs <= shortestMs || nowMs - shortestAtMs > MIN_RTT_TTL_MS) {
         shortestMs = tookMs;
         shortestAtMs = nowMs;
       }
       if (tookMs - shortestMs <= TARGET_DELAY_MS) {
-        pieces = Math.min(CHUNKS_LIMIT, pieces + 1);
+        chunks = Math.min(CHUNKS_LIMIT, chunks + 1);
       } else if (nowMs - halvedAtMs > tookMs) {
         // Chunks already in flight will be late too, and carry no new signal.
-        pieces = Math.max(1, pieces / 2);
+        chunks = Math.max(1, chunks / 2);
         halvedAtMs = nowMs;
       }
     },

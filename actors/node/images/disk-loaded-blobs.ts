@@ -49,7 +49,9 @@ export function createDiskLoadedBlobs(directory: string): LoadedBlobs {
       for await (const bytes of readFrom(path, 0)) hash.update(bytes);
       if (`sha256:${hash.digest('hex')}` !== digest) {
         await rm(path);
-        return failed(new SkeinError('corrupt', `the data received for ${digest} has a different digest`));
+        return failed(
+          new SkeinError('corrupt', `the data received for ${digest} has a different digest`),
+        );
       }
       const file = await open(path, 'r');
       try {

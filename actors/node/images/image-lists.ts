@@ -24,14 +24,14 @@ export type ImageList = Readonly<z.infer<typeof list>>;
 
 export async function listImages(
   images: ImageStore,
-  kept: Pick<LoadedBlobs, 'size'>,
+  loadedBlobs: Pick<LoadedBlobs, 'size'>,
   all: readonly LoadedImage[],
 ): Promise<Result<ImageList>> {
   const [held, used] = await Promise.all([images.list(), images.usage()]);
   if (!held.ok) return held;
   const loaded: string[] = [];
   for (const { name, blobs } of all) {
-    const sizes = await Promise.all(blobs.map(({ digest }) => kept.size(digest)));
+    const sizes = await Promise.all(blobs.map(({ digest }) => loadedBlobs.size(digest)));
     if (!sizes.includes(undefined)) loaded.push(name);
   }
   return ok({
@@ -45,10 +45,10 @@ export async function listImages(
   });
 }
 
-export function serveImageList(stream: Duplex, told: Result<ImageList>): void {
+export function serveImageList(stream: Duplex, list: Result<ImageList>): void {
   stream.resume();
-  if (told.ok) stream.end(JSON.stringify(told.value));
-  else stream.destroy(told.error);
+  if (list.ok) stream.end(JSON.stringify(list.value));
+  else stream.destroy(list.error);
 }
 
 export async function requestImageList(
@@ -60,14 +60,15 @@ export async function requestImageList(
   const stream = opened.value;
   stream.end();
   try {
-    const pieces: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let bytes = 0;
-    for await (const piece of stream as AsyncIterable<Buffer>) {
-      bytes += piece.length;
-      if (bytes > LIST_LIMIT_BYTES) throw new SkeinError('too-large', 'its image list is too large');
-      pieces.push(piece);
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > LIST_LIMIT_BYTES)
+        throw new SkeinError('too-large', 'its image list is too large');
+      chunks.push(chunk);
     }
-    return ok(list.parse(JSON.parse(Buffer.concat(pieces).toString())));
+    return ok(list.parse(JSON.parse(Buffer.concat(chunks).toString())));
   } catch (error) {
     return failed(asSkeinError(error));
   }

@@ -19,24 +19,27 @@ export interface ImageChunk {
 }
 
 /** Returns how much of the blob is here. An empty chunk only queries that. */
-export async function receiveChunk(kept: LoadedBlobs, piece: ImageChunk): Promise<Result<number>> {
-  const { digest, sizeBytes, offset, bytes } = piece;
-  const whole = await kept.size(digest);
+export async function receiveChunk(blobs: LoadedBlobs, chunk: ImageChunk): Promise<Result<number>> {
+  const { digest, sizeBytes, offset, bytes } = chunk;
+  const whole = await blobs.size(digest);
   if (whole !== undefined) return ok(whole);
   if (offset + bytes.length > sizeBytes) {
     return failed(
       new SkeinError('invalid', `the upload exceeds the ${sizeBytes} bytes of ${digest}`),
     );
   }
-  const isQuestion = bytes.length === 0 && sizeBytes > 0;
-  const added = isQuestion ? ok(await kept.begun(digest)) : await kept.add(digest, offset, bytes);
+  const isQuery = bytes.length === 0 && sizeBytes > 0;
+  const added = isQuery ? ok(await blobs.begun(digest)) : await blobs.add(digest, offset, bytes);
   if (!added.ok || added.value < sizeBytes) return added;
-  const finished = await kept.finish(digest);
+  const finished = await blobs.finish(digest);
   return finished.ok ? added : finished;
 }
 
-async function manifestOf(kept: LoadedBlobs, digest: string): Promise<readonly Part[] | undefined> {
-  const opened = await kept.open(digest, 0);
+async function manifestOf(
+  blobs: LoadedBlobs,
+  digest: string,
+): Promise<readonly Part[] | undefined> {
+  const opened = await blobs.open(digest, 0);
   if (!opened.ok || opened.value.sizeBytes > MANIFEST_LIMIT_BYTES) return undefined;
   return partsOf((await readManifest(opened.value.bytes)).toString());
 }
@@ -46,26 +49,28 @@ async function manifestOf(kept: LoadedBlobs, digest: string): Promise<readonly P
  * Errors: invalid, which names what is missing; too-large.
  */
 export async function blobsOf(
-  kept: LoadedBlobs,
+  blobs: LoadedBlobs,
   root: string,
 ): Promise<Result<LoadedImage['blobs']>> {
   const found = new Map<string, number>();
   const waiting = [root];
   let [images, descriptors] = [0, 0];
   for (let digest = waiting.pop(); digest !== undefined; digest = waiting.pop()) {
-    const parts = await manifestOf(kept, digest).catch(asSkeinError);
+    const parts = await manifestOf(blobs, digest).catch(asSkeinError);
     if (parts instanceof SkeinError) return failed(parts);
     if (parts === undefined) {
-      return failed(new SkeinError('invalid', `the manifest ${digest} has not been uploaded: send it first`));
+      return failed(
+        new SkeinError('invalid', `the manifest ${digest} has not been uploaded: send it first`),
+      );
     }
     descriptors += parts.length;
     if (descriptors > DESCRIPTORS_LIMIT) {
       const why = `the manifests of ${root} name too many blobs, the limit is ${DESCRIPTORS_LIMIT}`;
       return failed(new SkeinError('too-large', why));
     }
-    found.set(digest, (await kept.size(digest))!);
+    found.set(digest, (await blobs.size(digest))!);
     for (const part of parts) {
-      const size = await kept.size(part.digest);
+      const size = await blobs.size(part.digest);
       if (size === undefined && part.isManifest) continue;
       if (size === undefined) {
         const why = `blob ${part.digest} of this image is missing: the file lacks it, or it was not sent`;

@@ -19,5 +19,5 @@ export interface ImageServer {
  * complete.
  */
 export type OpenImageServer = (
-  answer: (request: ImageServerRequest) => Promise<ImageServerResponse>,
+  handle: (request: ImageServerRequest) => Promise<ImageServerResponse>,
 ) => Promise<ImageServer>;

@@ -69,7 +69,8 @@ function logOnce(
   { log }: Context<LoadedImagesMessage>,
 ): void {
   const why = outcome.ok ? undefined : outcome.error.message;
-  if (why !== undefined && why !== state.told) log.warn('failed to replicate a loaded image to this peer; retrying', { why });
+  if (why !== undefined && why !== state.told)
+    log.warn('failed to replicate a loaded image to this peer; retrying', { why });
   state.told = why;
 }
 

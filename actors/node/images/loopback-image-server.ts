@@ -11,11 +11,11 @@ const HOST = '127.0.0.1';
 /** A fixed port if it is free, so that administrators can recognise it. */
 const DEFAULT_PORT = 7478;
 
-export const openLoopbackImageServer: OpenImageServer = async (answer) => {
+export const openLoopbackImageServer: OpenImageServer = async (handle) => {
   const server = createServer((request, response) => {
     const { authorization, range } = request.headers;
     const { method = '', url = '' } = request;
-    answer({ method, url, authorization, range })
+    handle({ method, url, authorization, range })
       .then((found) => send(request, response, found))
       .catch(() => response.destroy());
   });

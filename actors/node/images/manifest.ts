@@ -28,12 +28,11 @@ export async function readBody(
   // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
   let body = Buffer.alloc(0);
   let length = 0;
-  for await (const piece of bytes) {
-    const end = length + piece.length;
-    if (end > limitBytes)
-      throw new SkeinError('too-large', `${what} exceeds ${limitBytes} bytes`);
+  for await (const chunk of bytes) {
+    const end = length + chunk.length;
+    if (end > limitBytes) throw new SkeinError('too-large', `${what} exceeds ${limitBytes} bytes`);
     if (end > body.length) body = Buffer.concat([body], Math.min(2 * end, limitBytes));
-    body.set(piece, length);
+    body.set(chunk, length);
     length = end;
   }
   return body.subarray(0, length);

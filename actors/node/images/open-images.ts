@@ -59,8 +59,8 @@ export interface SharedImages {
   readonly close: () => void;
 }
 
-export async function openImages(parts: SharedImagesDependencies): Promise<SharedImages> {
-  const { engine, mesh, store, view, clock, log } = parts;
+export async function openImages(deps: SharedImagesDependencies): Promise<SharedImages> {
+  const { engine, mesh, store, view, clock, log } = deps;
   const settings = (): ReturnType<typeof imageSettings> => imageSettings(store.view);
   const peers = (): readonly string[] =>
     mesh
@@ -85,10 +85,10 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
       return peer ?? [];
     }),
   ];
-  const desk = await openPullServer({
-    ...parts,
+  const pullServer = await openPullServer({
+    ...deps,
     content: engine.content!,
-    arrivals: createBlobDownloads(parts.files, clock),
+    arrivals: createBlobDownloads(deps.files, clock),
     peers,
     holders,
     mirrors: (registry) => settings().mirrors[registry] ?? [],
@@ -103,8 +103,8 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
     },
   });
   const images = createSharedImages({
-    ...parts,
-    desk,
+    ...deps,
+    desk: pullServer,
     settings,
     hasOthers: () => peers().length > 1,
     lent: (image) => {
@@ -119,18 +119,19 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
       const transaction = rememberImage(store.view, image, digest, sources);
       if (transaction === undefined) return;
       void store.transact(transaction).then((written) => {
-        if (!written.ok) log.debug('failed to record the digest of an image', { why: written.error.message });
+        if (!written.ok)
+          log.debug('failed to record the digest of an image', { why: written.error.message });
       });
     },
   });
-  const list: SharedImages['list'] = () => listImages(engine, parts.kept, loadedImages(store.view));
-  const stopTelling = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
-    void list().then((told) => serveImageList(stream, told));
+  const list: SharedImages['list'] = () => listImages(engine, deps.kept, loadedImages(store.view));
+  const stopServing = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
+    void list().then((listed) => serveImageList(stream, listed));
   });
   return {
     images,
     list,
-    kept: parts.kept,
+    kept: deps.kept,
     ask: async (digest, offset) => {
       const around = { self: mesh.self, peers: peers(), holders: [], isRegistryAway: true };
       let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));
@@ -141,8 +142,8 @@ export async function openImages(parts: SharedImagesDependencies): Promise<Share
       return given;
     },
     close: () => {
-      stopTelling();
-      desk.close();
+      stopServing();
+      pullServer.close();
     },
   };
 }

@@ -46,7 +46,7 @@ interface OpenPull {
 }
 
 export interface PullServer {
-  readonly open: (wish: PullRequest) => OpenPull;
+  readonly open: (request: PullRequest) => OpenPull;
   readonly close: () => void;
 }
 
@@ -82,16 +82,16 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
   const pulls = new Map<string, Pull>();
 
   const sourceOf = (pull: Pull, { kind, digest }: RequestedBlob, step: BlobStep): BlobSource => {
-    const { place } = pull;
-    if (step.type === 'registry') return registrySource(registries, place, kind, digest);
-    const { registry, repository, credentials } = place;
+    const { place: location } = pull;
+    if (step.type === 'registry') return registrySource(registries, location, kind, digest);
+    const { registry, repository, credentials } = location;
     const from = { registry, repository, kind, credentials };
     return {
       name: `peer ${step.peer}`,
       isFetcher: step.mayFetch,
       open: async (offset) => {
-        const question = { digest, offset, ...(step.mayFetch && { from }) };
-        const given = await requestBlob(mesh, step.peer, question, clock);
+        const blobRequest = { digest, offset, ...(step.mayFetch && { from }) };
+        const given = await requestBlob(mesh, step.peer, blobRequest, clock);
         if (given.ok && !step.mayFetch) pull.giver = step.peer;
         return given;
       },
@@ -112,7 +112,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     return here.ok ? here : kept.open(digest, offset);
   };
 
-  const answer = async (request: ImageServerRequest): Promise<ImageServerResponse> => {
+  const handle = async (request: ImageServerRequest): Promise<ImageServerResponse> => {
     const pull = pulls.get(passwordOf(request));
     // Other programs of this machine must not read private images here.
     if (pull === undefined) {
@@ -142,8 +142,8 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
       const why = `no pod on the requesting node uses ${from.registry}/${from.repository}`;
       return failed(new SkeinError('forbidden', why));
     }
-    const place = { ...from, mirrors: options.mirrors(from.registry) };
-    const source = registrySource(registries, place, from.kind, digest);
+    const location = { ...from, mirrors: options.mirrors(from.registry) };
+    const source = registrySource(registries, location, from.kind, digest);
     return arrivals.follow(digest, [source], offset);
   };
 
@@ -157,21 +157,21 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     return true;
   };
 
-  const door = await options.openDoor(answer);
+  const server = await options.openDoor(handle);
   const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
     void serveBlob(stream, header, (asked) => give(peer, asked), clock);
   });
   return {
-    open: (wish) => {
+    open: (pullRequest) => {
       const password = randomHex(random, PASSWORD_BYTES);
       // If all peers used the same order, the first holder would have to serve the whole zone.
-      const holders = shuffled(random, options.holders(wish.digest));
-      const pull: Pull = { ...wish, holders, damaged: new Set() };
+      const holders = shuffled(random, options.holders(pullRequest.digest));
+      const pull: Pull = { ...pullRequest, holders, damaged: new Set() };
       pulls.set(password, pull);
-      const { registry, repository } = wish.place;
+      const { registry, repository } = pullRequest.place;
       return {
-        name: `${door.address}/${localImageName(registry, repository)}@${wish.digest}`,
-        credentials: { username: 'skein', password, server: `http://${door.address}` },
+        name: `${server.address}/${localImageName(registry, repository)}@${pullRequest.digest}`,
+        credentials: { username: 'skein', password, server: `http://${server.address}` },
         close: () => {
           pulls.delete(password);
           return [...pull.damaged];
@@ -180,7 +180,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     },
     close: () => {
       stopGiving();
-      door.close();
+      server.close();
       arrivals.close();
     },
   };
@@ -188,13 +188,13 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
 
 const registrySource = (
   registries: Registries,
-  place: RegistryLocation,
+  location: RegistryLocation,
   kind: RequestedBlob['kind'],
   digest: string,
 ): BlobSource => ({
-  name: place.registry,
+  name: location.registry,
   isFetcher: false,
-  open: (offset) => registries.open(place, kind, digest, offset),
+  open: (offset) => registries.open(location, kind, digest, offset),
 });
 
 async function manifestResponse(

@@ -36,6 +36,6 @@ export function passwordOf({ authorization = '' }: ImageServerRequest): string {
  * in the middle.
  */
 export const localImageName = (registry: string, repository: string): string => {
-  const place = registry.toLowerCase().replace(/[^a-z0-9.]+/g, '-');
-  return `${place.replace(/^[-.]+|[-.]+$/g, '')}/${repository}`;
+  const hostPart = registry.toLowerCase().replace(/[^a-z0-9.]+/g, '-');
+  return `${hostPart.replace(/^[-.]+|[-.]+$/g, '')}/${repository}`;
 };

@@ -18,9 +18,9 @@ export interface RegistryLocation {
  */
 export interface Registries {
   /** The digest that this tag or digest currently resolves to. */
-  readonly resolve: (place: RegistryLocation, reference: string) => Promise<Result<string>>;
+  readonly resolve: (location: RegistryLocation, reference: string) => Promise<Result<string>>;
   readonly open: (
-    place: RegistryLocation,
+    location: RegistryLocation,
     kind: 'manifests' | 'blobs',
     digest: string,
     offset: number,

@@ -68,11 +68,14 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   /** Registries that did not answer, by the time at which they are asked again. */
   const away = new Map<string, { readonly untilMs: number; readonly error: SkeinError }>();
   const noticed = new Set<string>();
-  const resolve = async (place: RegistryLocation, reference: string): Promise<Result<string>> => {
-    const last = away.get(place.registry);
+  const resolve = async (
+    location: RegistryLocation,
+    reference: string,
+  ): Promise<Result<string>> => {
+    const last = away.get(location.registry);
     if (last !== undefined && clock.monotonicMs() < last.untilMs) return failed(last.error);
-    const asked = await registries.resolve(place, reference);
-    away.delete(place.registry);
+    const asked = await registries.resolve(location, reference);
+    away.delete(location.registry);
     // A registry that fails for one image may still serve the next, and so may a mirror while the registry is
     // unreachable.
     if (
@@ -80,7 +83,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       asked.error.code === 'unavailable' &&
       asked.error.details['isHeard'] !== true
     ) {
-      away.set(place.registry, {
+      away.set(location.registry, {
         untilMs: clock.monotonicMs() + REGISTRY_RETRY_MS,
         error: asked.error,
       });
@@ -108,28 +111,28 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     );
     if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
   };
-  let told = '';
+  let lastLogged = '';
   /** An engine without support for this fails at every pull, but one log line is enough. */
-  const tellOnce = (image: string, why: string): void => {
-    if (why === told) return;
-    told = why;
+  const logOnce = (image: string, why: string): void => {
+    if (why === lastLogged) return;
+    lastLogged = why;
     log.info('the container engine pulls directly, without peer-to-peer sharing', { image, why });
   };
 
   const pullOnce = async (
     image: string,
     digest: string,
-    place: RegistryLocation,
+    location: RegistryLocation,
     isRegistryAway: boolean,
   ): Promise<Result<PulledImage>> => {
     const seen = await content.open(digest, 0);
     if (!seen.ok && seen.error.code === 'unsupported') return seen;
     for (let tried = 1; ; tried++) {
-      const pull = desk.open({ digest, place, isRegistryAway });
+      const pull = desk.open({ digest, place: location, isRegistryAway });
       const pulled = await engine.pull(pull.name, pull.credentials);
       const damaged = new Set([...pull.close(), ...wrongBlobs(pulled)]);
       if (pulled.ok) {
-        const { registry, repository } = place;
+        const { registry, repository } = location;
         const names = [`${registry}/${repository}@${digest}`, fullImageName(image)];
         const named = await content.rename(pull.name, [...new Set(names)]);
         if (!named.ok) return named;
@@ -153,14 +156,14 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
    * Pods that start together share one pull. Otherwise the first to finish would remove the temporary name that the
    * others need.
    */
-  const pullDigest: typeof pullOnce = (image, digest, place, isRegistryAway) => {
+  const pullDigest: typeof pullOnce = (image, digest, location, isRegistryAway) => {
     const key = JSON.stringify([fullImageName(image), digest, isRegistryAway]);
-    return pulling(key, () => pullOnce(image, digest, place, isRegistryAway));
+    return pulling(key, () => pullOnce(image, digest, location, isRegistryAway));
   };
 
   const pullWhileAway = async (
     image: string,
-    place: RegistryLocation,
+    location: RegistryLocation,
     shown: RegistryCredentials | undefined,
     mustBeNew: boolean,
     why: string,
@@ -174,13 +177,13 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (last === undefined || isRefused || !isOpen) return own;
     const first = await Promise.race([own, wait(clock, ENGINE_FIRST_MS)]);
     if (first?.ok === true) return first;
-    const given = await pullDigest(image, last.digest, place, true);
+    const given = await pullDigest(image, last.digest, location, true);
     if (!given.ok) {
       log.info('failed to pull an image from other peers', { image, why: given.error.message });
       return own;
     }
     if (image.includes('@')) return given;
-    const warning = `${place.registry} is unreachable, so "${image}" may be outdated: using ${last.digest}, its last known digest (${why})`;
+    const warning = `${location.registry} is unreachable, so "${image}" may be outdated: using ${last.digest}, its last known digest (${why})`;
     return ok({ ...given.value, warning });
   };
 
@@ -188,14 +191,14 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   const rememberFor = async (
     image: string,
     digest: string,
-    place: RegistryLocation,
+    location: RegistryLocation,
     shown: RegistryCredentials | undefined,
   ): Promise<void> => {
     const last = known(image);
     if (last?.digest === digest && isOpenTo(last, shown?.source)) return;
     const isOpen =
       shown === undefined ||
-      (await registries.resolve({ ...place, credentials: undefined }, digest)).ok;
+      (await registries.resolve({ ...location, credentials: undefined }, digest)).ok;
     options.remember(image, digest, isOpen ? [undefined] : [shown.source]);
   };
 
@@ -210,36 +213,36 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       const shown = own ?? options.lent(image);
       const reference = parseImageReference(image);
       if (reference === undefined) return engine.pull(image, shown);
-      const place = registryLocationOf(reference, settings(), shown);
-      const brought = options.loaded(image);
-      if (brought !== undefined) {
+      const location = registryLocationOf(reference, settings(), shown);
+      const loaded = options.loaded(image);
+      if (loaded !== undefined) {
         const before = await engine.find(image);
-        if (before.ok && isSame(before.value, brought.digest)) return ok(before.value);
-        const given = await pullDigest(image, brought.digest, place, true);
+        if (before.ok && isSame(before.value, loaded.digest)) return ok(before.value);
+        const given = await pullDigest(image, loaded.digest, location, true);
         if (given.ok) return given;
         // A registry may have an unrelated image of that name. Only an engine that cannot get the loaded image pulls
         // from there.
         if (given.error.code !== 'unsupported') return notHere(image, given.error);
       }
       if (await isEngineOnly(reference.registry)) {
-        tellOnce(image, `the source of ${reference.registry} depends on this machine`);
+        logOnce(image, `the source of ${reference.registry} depends on this machine`);
         return engine.pull(image, shown);
       }
       const { digest, tag = 'latest' } = reference;
-      const asked = await resolve(place, digest ?? tag);
+      const asked = await resolve(location, digest ?? tag);
       if (!asked.ok) {
         const { code, message } = asked.error;
         if (code !== 'unavailable') return engine.pull(image, shown);
-        return pullWhileAway(image, place, shown, mustBeNew, message);
+        return pullWhileAway(image, location, shown, mustBeNew, message);
       }
       if (!isDigest(asked.value)) return engine.pull(image, shown);
-      void rememberFor(image, asked.value, place, shown);
+      void rememberFor(image, asked.value, location, shown);
       const held = await engine.find(image);
       if (held.ok && isSame(held.value, asked.value)) return ok(held.value);
-      if (!options.hasOthers() && place.mirrors.length === 0) return engine.pull(image, shown);
-      const pulled = await pullDigest(image, asked.value, place, false);
+      if (!options.hasOthers() && location.mirrors.length === 0) return engine.pull(image, shown);
+      const pulled = await pullDigest(image, asked.value, location, false);
       if (pulled.ok) return pulled;
-      tellOnce(image, pulled.error.message);
+      logOnce(image, pulled.error.message);
       return engine.pull(image, shown);
     },
   };

@@ -52,7 +52,7 @@ export interface IngressOptions extends Pick<ServerReachability, 'frontOf'> {
   readonly ways?: PodPaths | undefined;
   readonly proxy: HttpProxy;
   /** `standing` is undefined if there is nothing to serve. */
-  readonly report: (standing: IngressReadiness | undefined) => void;
+  readonly report: (readiness: IngressReadiness | undefined) => void;
 }
 
 export type IngressMessage =
@@ -106,11 +106,11 @@ type Ctx = Context<IngressMessage>;
 
 export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> = {
   start: (options, ctx) => {
-    const news: PendingChanges = { ofRoutes: true, ofMembers: false, services: new Set() };
+    const pending: PendingChanges = { ofRoutes: true, ofMembers: false, services: new Set() };
     const noted = (): void => ctx.self.tell({ type: 'changed' });
     const state: IngressState = {
       ...options,
-      news,
+      news: pending,
       outlook: createEndpointHealthTracker(
         { node: options.nodeName },
         (node) => nodeHealthOf(options, node),
@@ -122,7 +122,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       rejections: [],
       logged: '',
       stops: [
-        ...watchChanges(options, news, noted),
+        ...watchChanges(options, pending, noted),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
       ],
       routes: undefined,
@@ -173,15 +173,15 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
 
 function watchChanges(
   { nodeName, view, store, mesh, ways }: IngressOptions,
-  news: PendingChanges,
+  pending: PendingChanges,
   noted: () => void,
 ): readonly (() => void)[] {
   const ofRoutes = (): void => {
-    news.ofRoutes = true;
+    pending.ofRoutes = true;
     noted();
   };
   const ofMembers = (): void => {
-    news.ofMembers = true;
+    pending.ofMembers = true;
     noted();
   };
   return [
@@ -194,7 +194,7 @@ function watchChanges(
     }),
     watchRouteInputs(store, view, ofRoutes),
     view.watch(['Service', 'EndpointSlice'], (change) => {
-      servicesOfChange(change).forEach((service) => news.services.add(service));
+      servicesOfChange(change).forEach((service) => pending.services.add(service));
       noted();
     }),
     view.watch(['Secret'], ({ key }) => {
@@ -237,11 +237,11 @@ function serve(state: IngressState, ctx: Ctx): void {
   news.services.clear();
   state.isStale = false;
   if (state.routes.doors.length === 0) return stopProxy(state, ctx);
-  const answers = challengeResponses(view);
+  const responses = challengeResponses(view);
   const rejections: Rejection[] = [];
   state.refused = new Set([...state.taken.keys()].map(portMark));
   const serversFor = (backend: HttpBackend): readonly ProxyServer[] => known(state, backend);
-  const site = siteOf(state.routes, serversFor, answers, refused, (mark, rejection) => {
+  const site = siteOf(state.routes, serversFor, responses, refused, (mark, rejection) => {
     state.refused.add(mark);
     rejections.push(rejection);
   });
@@ -294,7 +294,9 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
     // Everything else is served without the rejected parts.
     for (const mark of marks) state.refused.add(mark);
     if (state.logged !== error.message) {
-      ctx.log.warn('the proxy rejected a part of its configuration; continuing without that part', { why: error.message });
+      ctx.log.warn('the proxy rejected a part of its configuration; continuing without that part', {
+        why: error.message,
+      });
     }
     state.logged = error.message;
     state.isStale = true;
@@ -308,7 +310,9 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
   if (error.code === 'invalid' && state.isAnswering) {
     // No other node would do better: all proxies get the same configuration and reject it.
     if (reportStatus(state, statusWithOldConfiguration(error))) {
-      ctx.log.warn('failed to update the proxy; it keeps its previous configuration', { why: error.message });
+      ctx.log.warn('failed to update the proxy; it keeps its previous configuration', {
+        why: error.message,
+      });
     }
     ctx.after('look', RETRY_MS, { type: 'look' });
     return;
@@ -320,12 +324,12 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
 }
 
 /** Reports the status, and returns whether it has changed. */
-function reportStatus(state: IngressState, standing: IngressReadiness | undefined): boolean {
-  state.isAnswering = standing?.isReady === true;
-  const text = JSON.stringify(standing) ?? 'none';
+function reportStatus(state: IngressState, readiness: IngressReadiness | undefined): boolean {
+  state.isAnswering = readiness?.isReady === true;
+  const text = JSON.stringify(readiness) ?? 'none';
   if (text === state.told) return false;
   state.told = text;
-  state.report(standing);
+  state.report(readiness);
   return true;
 }
 
@@ -336,10 +340,10 @@ const ANSWERS: IngressReadiness = {
 };
 
 function currentStatus({ taken, rejections, view, nodeName }: IngressState): IngressReadiness {
-  const standing = taken.size === 0 ? ANSWERS : readinessWithout(taken);
-  if (rejections.length === 0) return standing;
-  const message = `${standing.message}; ${formatRejections(rejections, view, nodeName)}`;
-  return { ...standing, message };
+  const readiness = taken.size === 0 ? ANSWERS : readinessWithout(taken);
+  if (rejections.length === 0) return readiness;
+  const message = `${readiness.message}; ${formatRejections(rejections, view, nodeName)}`;
+  return { ...readiness, message };
 }
 
 const statusWithOldConfiguration = ({ message }: SkeinError): IngressReadiness => ({

@@ -37,7 +37,10 @@ const IDLE_TIMEOUT_LIMIT_SECONDS = 60;
 const HOSTS_PER_LINE = 200;
 
 /** The content of each file, by name. */
-export function filesOf(site: LoadedSite, place: ProxyEnvironment): ReadonlyMap<string, string> {
+export function filesOf(
+  site: LoadedSite,
+  environment: ProxyEnvironment,
+): ReadonlyMap<string, string> {
   const { maps, certificates, doors } = site;
   // The first certificate is the default for hosts that no other matches.
   const listAt = (port: number): string => {
@@ -69,19 +72,19 @@ export function filesOf(site: LoadedSite, place: ProxyEnvironment): ReadonlyMap<
             .join(''),
         ] as const,
     ),
-    [CONFIGURATION, configuration(site, place).join('\n')],
+    [CONFIGURATION, configuration(site, environment).join('\n')],
   ]);
 }
 
-function configuration(site: LoadedSite, place: ProxyEnvironment): readonly string[] {
-  const { user } = place;
+function configuration(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
+  const { user } = environment;
   const longest = site.sections.reduce(
     (most, section) => Math.max(most, idleTimeoutOf(section)),
     IDLE_TIMEOUT_LIMIT_SECONDS,
   );
   return [
     'global',
-    `  default-path origin ${quoted(place.directory)}`,
+    `  default-path origin ${quoted(environment.directory)}`,
     `  stats socket unix@${ADMIN_SOCKET} mode 600 level admin`,
     ...(user === undefined ? [] : [`  user ${user.name}`, `  gid ${user.group}`]),
     // Otherwise a second proxy could listen beside the first.
@@ -103,7 +106,7 @@ function configuration(site: LoadedSite, place: ProxyEnvironment): readonly stri
     `  timeout client ${Math.ceil(longest)}s`,
     `  timeout server ${IDLE_TIMEOUT_LIMIT_SECONDS}s`,
     '  timeout tunnel 1h',
-    ...(site.doors.some(isWeb) ? frontend(site, place) : []).map((line, i) =>
+    ...(site.doors.some(isWeb) ? frontend(site, environment) : []).map((line, i) =>
       i === 0 ? line : `  ${line}`,
     ),
     'backend nothing',
@@ -113,8 +116,9 @@ function configuration(site: LoadedSite, place: ProxyEnvironment): readonly stri
     ...streamParts({
       ...site,
       hosts: Object.keys(site.maps.hosts).map(parseSiteName),
-      listen: (port) => place.addresses.map((address) => bound(address, port, place.ports)),
-      own: ownSocket(place),
+      listen: (port) =>
+        environment.addresses.map((address) => bound(address, port, environment.ports)),
+      own: ownSocket(environment),
       certificates: certificateList,
     }),
     ...site.sections.filter(({ isStream }) => isStream === true).flatMap(sectionText),
@@ -128,7 +132,7 @@ const idleTimeoutOf = ({ lines }: LoadedSection): number =>
     ...lines.map((line) => Number(/^timeout server (\d+)ms$/.exec(line)?.[1] ?? 0) / 1_000),
   );
 
-const isWeb = (door: ListenPort): boolean => !isStreamListener(door);
+const isWeb = (listener: ListenPort): boolean => !isStreamListener(listener);
 
 /** The `bind` is named after the listener's port. */
 function bound(address: string, port: number, ports: ProxyEnvironment['ports']): string {
@@ -143,13 +147,15 @@ const ownSocket = ({ user }: ProxyEnvironment): string =>
 function httpListener(
   { port, type }: ListenPort,
   site: LoadedSite,
-  place: ProxyEnvironment,
+  environment: ProxyEnvironment,
 ): readonly string[] {
   const tls = type === 'https' ? ` ssl crt-list ${certificateList(port)} alpn h2,http/1.1` : '';
-  const isShared = site.doors.some((door) => door.port === port && isStreamListener(door));
+  const isShared = site.doors.some(
+    (listener) => listener.port === port && isStreamListener(listener),
+  );
   return isShared
-    ? [`bind ${webSocket(port)} accept-proxy ${ownSocket(place)} name ${port}${tls}`]
-    : place.addresses.map((address) => `${bound(address, port, place.ports)}${tls}`);
+    ? [`bind ${webSocket(port)} accept-proxy ${ownSocket(environment)} name ${port}${tls}`]
+    : environment.addresses.map((address) => `${bound(address, port, environment.ports)}${tls}`);
 }
 
 /** The port suffix in a URL for a listener. Default ports are omitted. */
@@ -168,10 +174,10 @@ function portVariables(site: LoadedSite, { ports }: ProxyEnvironment): readonly 
   // HAProxy would treat an empty string as a missing argument, and exit.
   return [
     ...doors
-      .filter((door) => isPortAsked && portSuffix(door, ports) !== '')
+      .filter((listener) => isPortAsked && portSuffix(listener, ports) !== '')
       .map(
-        (door) =>
-          `http-request set-var-fmt(txn.port) "${portSuffix(door, ports)}" if { so_name ${door.port} }`,
+        (listener) =>
+          `http-request set-var-fmt(txn.port) "${portSuffix(listener, ports)}" if { so_name ${listener.port} }`,
       ),
     ...(tls === undefined || !isAsked('txn.tls') || portSuffix(tls, ports) === ''
       ? []
@@ -229,12 +235,12 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
   ];
 }
 
-function frontend(site: LoadedSite, place: ProxyEnvironment): readonly string[] {
+function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
   const doors = site.doors.filter(isWeb);
   const challenge = `path,map_str(${mapFile('challenges')})`;
   return [
     'frontend web',
-    ...doors.flatMap((door) => httpListener(door, site, place)),
+    ...doors.flatMap((listener) => httpListener(listener, site, environment)),
     // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
     // Letters and digits never need percent-encoding, so this may be an attempt to bypass a protected route.
@@ -244,7 +250,7 @@ function frontend(site: LoadedSite, place: ProxyEnvironment): readonly string[] 
     'http-request disable-l7-retry unless { method GET HEAD OPTIONS }',
     // A path inside the Host header would select the route, while pods would get a different path.
     'http-request set-var(txn.host) req.hdr(host),host_only,lower,rtrim(.),field(1,/)',
-    ...portVariables(site, place),
+    ...portVariables(site, environment),
     'http-request set-header X-Forwarded-For %[src]',
     'http-request set-header X-Real-IP %[src]',
     'http-request set-header X-Forwarded-Host %[req.hdr(host)]',

@@ -183,13 +183,13 @@ const sourceLines = (name: string, ranges: readonly string[]): readonly string[]
 
 /** The options after a server's address. Its certificate is not verified, as with other Ingress controllers. */
 export function serverWords({ protocol = 'http' }: RouteSettings): string {
-  const words = {
+  const args = {
     http: '',
     https: ' ssl verify none',
     h2c: ' proto h2',
     h2: ' ssl verify none alpn h2',
   };
-  return words[protocol];
+  return args[protocol];
 }
 
 function headerWords({ type, name, value = '' }: HeaderChange): string {
@@ -252,7 +252,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
         : text.replaceAll(star + star, '[^/]+').replaceAll(star, '[^./]+');
     })
     .join('|');
-  const answers: readonly (readonly [string, string])[] = [
+  const responseHeaders: readonly (readonly [string, string])[] = [
     ['Access-Control-Allow-Origin', isOpen ? quoted('*') : quoted('%[var(txn.origin)]')],
     ...(withCredentials ? [['Access-Control-Allow-Credentials', 'true'] as const] : []),
     ...(exposed === undefined
@@ -274,14 +274,16 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
       : [['Access-Control-Allow-Headers', granted('Headers', headers)] as const]),
     ['Access-Control-Max-Age', String(maxAgeSeconds)],
   ];
-  const words = [...answers, ...before].map(([name, value]) => `hdr ${name} ${value}`).join(' ');
+  const args = [...responseHeaders, ...before]
+    .map(([name, value]) => `hdr ${name} ${value}`)
+    .join(' ');
   return [
     'http-request set-var(txn.origin) req.hdr(Origin)',
     `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${patternWord(`^(${pattern})$`)}`}`,
-    `http-request return status 204 ${words} if METH_OPTIONS may-read`,
+    `http-request return status 204 ${args} if METH_OPTIONS may-read`,
     // Answer CORS preflight requests here. If they reached the pods, those might allow the request.
     'http-request return status 204 if METH_OPTIONS { req.hdr(Access-Control-Request-Method) -m found }',
-    ...answers.map(([name, value]) =>
+    ...responseHeaders.map(([name, value]) =>
       name === 'Vary'
         ? `http-response add-header ${name} ${value}`
         : `http-response set-header ${name} ${value} if may-read`,

@@ -25,10 +25,10 @@ const PORT_LIMIT = 65_535;
 
 export function serversOf(
   backend: HttpBackend,
-  places: ServerReachability,
+  reachability: ServerReachability,
 ): readonly ProxyServer[] {
   const { namespace, service: name, port } = backend;
-  const { view, outlook } = places;
+  const { view, outlook } = reachability;
   const service = view.get('Service', namespace, name);
   if (service === undefined) return [];
   const clusterIP = service.spec?.clusterIP ?? 'None';
@@ -38,12 +38,15 @@ export function serversOf(
     (one) => one.port === port && one.protocol === 'TCP',
   );
   const endpoints = route?.endpoints ?? [];
-  const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, places));
-  const servers = direct.map((place) => ({ ...place, weight: 1 }));
+  const direct = endpoints.flatMap((endpoint) => serverAddressOf(endpoint, reachability));
+  const servers = direct.map((address) => ({ ...address, weight: 1 }));
   const left = endpoints.length - direct.length;
-  const front = left === 0 || clusterIP === 'None' ? undefined : places.frontOf(backend, clusterIP);
+  const listener =
+    left === 0 || clusterIP === 'None' ? undefined : reachability.frontOf(backend, clusterIP);
   // The Service's address stands in for all pods that are reachable only through it, and is weighted accordingly.
-  return front === undefined ? servers : [...servers, { ...front, weight: Math.min(left, 256) }];
+  return listener === undefined
+    ? servers
+    : [...servers, { ...listener, weight: Math.min(left, 256) }];
 }
 
 function serverAddressOf(

@@ -152,7 +152,7 @@ export function siteOf(
     patterns: [...patterns],
     maps: {
       ...maps,
-      hosts: Object.fromEntries(hosts.map((place) => [siteName(place), siteName(place)])),
+      hosts: Object.fromEntries(hosts.map((hostPort) => [siteName(hostPort), siteName(hostPort)])),
       challenges,
       ...(secured.length > 0 && {
         secured: Object.fromEntries(secured.map((host) => [host, '1'])),

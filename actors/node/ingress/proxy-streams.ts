@@ -48,14 +48,14 @@ export const STREAM_DEFAULTS: readonly string[] = [
   `  timeout server ${IDLE_TIMEOUT}`,
 ];
 
-export function streamParts(parts: StreamInputs): readonly string[] {
-  const doors = parts.doors.filter(isStreamListener);
+export function streamParts(inputs: StreamInputs): readonly string[] {
+  const doors = inputs.doors.filter(isStreamListener);
   if (doors.length === 0) return [];
   return [
     'backend closed',
     '  tcp-request content reject',
-    ...doors.flatMap((door) =>
-      door.type === 'tcp' ? plainPart(door, parts) : tlsPart(door, parts),
+    ...doors.flatMap((listener) =>
+      listener.type === 'tcp' ? plainPart(listener, inputs) : tlsPart(listener, inputs),
     ),
   ];
 }
@@ -69,11 +69,11 @@ function plainPart({ port }: ListenPort, { streams, listen }: StreamInputs): rea
   ];
 }
 
-function tlsPart({ port }: ListenPort, parts: StreamInputs): readonly string[] {
-  const { doors, hosts, listen, own, certificates } = parts;
-  const streams = parts.streams.filter((one) => one.port === port);
+function tlsPart({ port }: ListenPort, inputs: StreamInputs): readonly string[] {
+  const { doors, hosts, listen, own, certificates } = inputs;
+  const streams = inputs.streams.filter((one) => one.port === port);
   const opened = streams.filter(({ type }) => type === 'opened');
-  const hasWeb = doors.some((door) => door.port === port && door.type === 'https');
+  const hasWeb = doors.some((listener) => listener.port === port && listener.type === 'https');
   // A stream's wildcard may also match an HTTP host.
   const streamed = new Set(streams.map(({ host }) => host));
   const web = hosts

@@ -100,8 +100,8 @@ const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.s
 
 /** Twice as many slots as servers, so that few changes need more. */
 function withSpareSlots({ servers, ...section }: ProxySection): LoadedSection {
-  const room = Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(servers.length + 1)));
-  return { ...section, slots: Array.from({ length: room }, (_, i) => servers[i]) };
+  const capacity = Math.max(MIN_SLOTS, 2 ** Math.ceil(Math.log2(servers.length + 1)));
+  return { ...section, slots: Array.from({ length: capacity }, (_, i) => servers[i]) };
 }
 
 /** Servers stay in their slots, and new ones take free ones. Undefined when there are too few. */
@@ -110,14 +110,14 @@ function assignSlots(
   servers: readonly ProxyServer[],
 ): LoadedSection['slots'] | undefined {
   const left = new Map(servers.map((server) => [`${server.address} ${server.port}`, server]));
-  const kept = slots.map((slot) => {
+  const retained = slots.map((slot) => {
     const key = `${slot?.address} ${slot?.port}`;
     const server = left.get(key);
     left.delete(key);
     return server;
   });
   const added = [...left.values()];
-  const next = kept.map((server) => server ?? added.shift());
+  const next = retained.map((server) => server ?? added.shift());
   return added.length === 0 ? next : undefined;
 }
 
@@ -132,9 +132,9 @@ function slotCommands(
   return slots.flatMap((server, i) => {
     const before = old[i];
     if (isSame(before, server)) return [];
-    const set = (what: string, answer = ANY): ProxyCommand => ({
+    const set = (what: string, expected = ANY): ProxyCommand => ({
       text: `set server ${name}/${slotName(i)} ${what}`,
-      answer,
+      answer: expected,
     });
     if (server === undefined) return [set(END, /^\s*$/)];
     const { address, port, weight } = server;

@@ -34,13 +34,13 @@ export interface LogReplicaPaths extends ArchivePaths {
 }
 
 export const logReplicaPaths = (directory: string, peer: string): LogReplicaPaths => {
-  const place = join(replicasIn(directory), peer);
+  const root = join(replicasIn(directory), peer);
   return {
-    ...archivePaths(place),
+    ...archivePaths(root),
     peer,
-    place,
-    growing: growingIn(place),
-    about: join(place, 'about.json'),
+    place: root,
+    growing: growingIn(root),
+    about: join(root, 'about.json'),
   };
 };
 

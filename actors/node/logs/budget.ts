@@ -32,19 +32,19 @@ export const replicaBudget = (
 });
 
 export function beyondBudget(
-  pieces: readonly StoredSegment[],
+  segments: readonly StoredSegment[],
   budgetBytes: number,
   filesLimit = FILES_LIMIT,
 ): readonly StoredSegment[] {
-  const tooLarge = new Set(beyond(pieces, budgetBytes, ({ bytes }) => bytes));
-  const left = pieces.filter((piece) => !tooLarge.has(piece));
+  const tooLarge = new Set(beyond(segments, budgetBytes, ({ bytes }) => bytes));
+  const left = segments.filter((segment) => !tooLarge.has(segment));
   return [...tooLarge, ...beyond(left, filesLimit, () => 1)];
 }
 
 /** The namespaces that take most of the disk, the largest first. */
-export function largestNamespaces(pieces: readonly StoredSegment[]): readonly NamespaceBytes[] {
+export function largestNamespaces(segments: readonly StoredSegment[]): readonly NamespaceBytes[] {
   const totals = new Map<string, number>();
-  for (const { namespace, bytes } of pieces)
+  for (const { namespace, bytes } of segments)
     totals.set(namespace, (totals.get(namespace) ?? 0) + bytes);
   return [...totals]
     .sort((a, b) => b[1] - a[1])
@@ -54,38 +54,38 @@ export function largestNamespaces(pieces: readonly StoredSegment[]): readonly Na
 
 /** Orders segments so that each next one is from the group that is then the largest. Keeps the order within a group. */
 function largestFirst(
-  pieces: readonly StoredSegment[],
-  groupOf: (piece: StoredSegment) => string,
-  sizeOf: (piece: StoredSegment) => number,
+  segments: readonly StoredSegment[],
+  groupOf: (segment: StoredSegment) => string,
+  sizeOf: (segment: StoredSegment) => number,
 ): readonly StoredSegment[] {
   const sizes = new Map<string, number>();
-  return pieces
+  return segments
     .toReversed()
-    .map((piece) => {
+    .map((segment) => {
       // The size of the group when this segment is its next one.
-      const size = (sizes.get(groupOf(piece)) ?? 0) + sizeOf(piece);
-      sizes.set(groupOf(piece), size);
-      return { piece, size };
+      const size = (sizes.get(groupOf(segment)) ?? 0) + sizeOf(segment);
+      sizes.set(groupOf(segment), size);
+      return { piece: segment, size };
     })
     .toReversed()
     .sort((a, b) => b.size - a.size)
-    .map(({ piece }) => piece);
+    .map(({ piece: segment }) => segment);
 }
 
 function beyond(
-  pieces: readonly StoredSegment[],
+  segments: readonly StoredSegment[],
   most: number,
-  sizeOf: (piece: StoredSegment) => number,
+  sizeOf: (segment: StoredSegment) => number,
 ): readonly StoredSegment[] {
-  let total = pieces.reduce((sum, piece) => sum + sizeOf(piece), 0);
+  let total = segments.reduce((sum, segment) => sum + sizeOf(segment), 0);
   if (total <= most) return [];
-  const oldestFirst = pieces.toSorted((a, b) => a.endedMs - b.endedMs);
+  const oldestFirst = segments.toSorted((a, b) => a.endedMs - b.endedMs);
   const byWorkload = largestFirst(oldestFirst, ({ holder }) => holder, sizeOf);
   const gone: StoredSegment[] = [];
-  for (const piece of largestFirst(byWorkload, ({ namespace }) => namespace, sizeOf)) {
+  for (const segment of largestFirst(byWorkload, ({ namespace }) => namespace, sizeOf)) {
     if (total <= most) break;
-    total -= sizeOf(piece);
-    gone.push(piece);
+    total -= sizeOf(segment);
+    gone.push(segment);
   }
   return gone;
 }

@@ -65,9 +65,10 @@ export function lineTest({ contains, not, regexp }: Texts): LineTest {
   return {
     literals: literals.map(({ bytes }) => Buffer.from(bytes, 'latin1')),
     find: function* (block) {
-      const places = lead === undefined ? allLines(block) : linesWith(block, lead);
-      for (const place of places) {
-        if (!isTried || isWanted(block.toString('utf8', place.text, place.end))) yield place;
+      const positions = lead === undefined ? allLines(block) : linesWith(block, lead);
+      for (const position of positions) {
+        if (!isTried || isWanted(block.toString('utf8', position.text, position.end)))
+          yield position;
       }
     },
   };
@@ -76,9 +77,9 @@ export function lineTest({ contains, not, regexp }: Texts): LineTest {
 function* allLines(block: Buffer): Generator<LinePosition> {
   const lines = block.toString('latin1');
   for (let start = 0; start < lines.length;) {
-    const place = lineAt(lines, start);
-    yield place;
-    start = place.end + 1;
+    const position = lineAt(lines, start);
+    yield position;
+    start = position.end + 1;
   }
 }
 
@@ -91,11 +92,11 @@ function* linesWith(
   const searched = anyCase ? lines.toLowerCase() : lines;
   const sought = anyCase ? bytes.toLowerCase() : bytes;
   for (let at = searched.indexOf(sought); at !== -1;) {
-    const place = lineAt(lines, lines.lastIndexOf('\n', at) + 1);
-    const isInText = at >= place.text;
-    if (isInText) yield place;
+    const position = lineAt(lines, lines.lastIndexOf('\n', at) + 1);
+    const isInText = at >= position.text;
+    if (isInText) yield position;
     // A match before the text is only in the timestamp or the stream name.
-    at = searched.indexOf(sought, isInText ? place.end + 1 : place.text);
+    at = searched.indexOf(sought, isInText ? position.end + 1 : position.text);
   }
 }
 

@@ -50,7 +50,7 @@ export interface LogArchive {
    */
   readonly shrink: () => Promise<number>;
   /** Lines and the end of an answer, as in `found-line.ts`. */
-  readonly search: (question: PeerLogQuery, live: readonly LiveLog[]) => AsyncIterable<unknown>;
+  readonly search: (query: PeerLogQuery, live: readonly LiveLog[]) => AsyncIterable<unknown>;
   readonly losses: () => Promise<LogLosses>;
   /** The source for replication and export. Absent if logs are not archived. */
   readonly own?: OwnLogs | undefined;

@@ -81,11 +81,11 @@ const when = <T>(key: string, value: T | null | undefined): Record<string, T> =>
   value === undefined || value === null || value === '' ? {} : { [key]: value };
 
 export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQuery> {
-  const stray = [...query.keys()].find(
+  const unknown = [...query.keys()].find(
     (key) => ![...PARAMETERS, ...COMMON_PARAMETERS].includes(key),
   );
-  if (stray !== undefined) {
-    return refuse(`unknown parameter "${stray}": the parameters are ${PARAMETERS.join(', ')}`);
+  if (unknown !== undefined) {
+    return refuse(`unknown parameter "${unknown}": the parameters are ${PARAMETERS.join(', ')}`);
   }
   const texts = (name: string): string[] => query.getAll(name).filter((text) => text !== '');
   const [contains, not, regexp] = [texts('contains'), texts('not'), texts('regexp')];

@@ -24,7 +24,7 @@ const SEARCH_PROTOCOL = '/skein/log-search/1';
 const SEARCH_TIMEOUT_MS = 15_000;
 
 /** Searches the logs of this peer. */
-export type SearchHere = (question: PeerLogQuery) => AsyncIterable<unknown>;
+export type SearchHere = (query: PeerLogQuery) => AsyncIterable<unknown>;
 
 export interface LogSearchDependencies {
   /** The name of this peer's node. */
@@ -55,7 +55,7 @@ export interface LogSearch {
    * in the result. With `only`, just that node's logs count.
    */
   readonly search: (
-    question: PeerLogQuery,
+    query: PeerLogQuery,
     nodes: readonly string[],
     only?: string,
   ) => Promise<FoundLogs>;
@@ -71,20 +71,20 @@ interface OpenAnswer {
 
 type Part = FoundLine | ResultEnd;
 
-export function createLogSearch(parts: LogSearchDependencies): LogSearch {
-  const { mesh, clock, searchHere, copies } = parts;
-  const searchAny = (question: PeerLogQuery): AsyncIterable<unknown> | undefined =>
-    question.copyOf === undefined
-      ? searchHere?.(question)
-      : copies && searchReplica(copies, question, question.copyOf);
+export function createLogSearch(deps: LogSearchDependencies): LogSearch {
+  const { mesh, clock, searchHere, copies } = deps;
+  const searchAny = (query: PeerLogQuery): AsyncIterable<unknown> | undefined =>
+    query.copyOf === undefined
+      ? searchHere?.(query)
+      : copies && searchReplica(copies, query, query.copyOf);
   const close =
     searchHere === undefined
       ? () => undefined
       : mesh.handleStream(SEARCH_PROTOCOL, (_from, header, stream) =>
           answer(searchAny, header, stream),
         );
-  const open = async (asked: string, question: PeerLogQuery): Promise<OpenAnswer> => {
-    const here = asked === parts.node ? searchAny(question) : undefined;
+  const open = async (asked: string, query: PeerLogQuery): Promise<OpenAnswer> => {
+    const here = asked === deps.node ? searchAny(query) : undefined;
     if (here !== undefined) {
       const found = here[Symbol.asyncIterator]();
       return { parts: found, close: () => void found.return?.().catch(() => undefined) };
@@ -92,17 +92,17 @@ export function createLogSearch(parts: LogSearchDependencies): LogSearch {
     const member = mesh.memberNamed(asked);
     const why = troubleWith(member);
     if (member === undefined || why !== undefined) throw new SkeinError('unavailable', why!);
-    const stream = await mesh.openStream(member.peer, SEARCH_PROTOCOL, question);
+    const stream = await mesh.openStream(member.peer, SEARCH_PROTOCOL, query);
     if (!stream.ok) throw stream.error;
     const { value: answered } = stream;
     return { parts: jsonLines(answered), close: () => void answered.destroy() };
   };
 
   return {
-    search: async (question, nodes, only) => {
+    search: async (query, nodes, only) => {
       const opening: Promise<OpenAnswer>[] = [];
       // One more line than is wanted tells whether there are more.
-      const wanted = { ...question, limit: question.limit + 1 };
+      const wanted = { ...query, limit: query.limit + 1 };
       const begin = async (asked: string, about: PeerLogQuery): Promise<() => Promise<unknown>> => {
         const opened = open(asked, about);
         opening.push(opened);
@@ -113,18 +113,18 @@ export function createLogSearch(parts: LogSearchDependencies): LogSearch {
           throw new SkeinError('unavailable', 'its response was cut off');
         };
       };
-      const silent: { readonly node: string; readonly why: string }[] = [];
+      const unreachable: { readonly node: string; readonly why: string }[] = [];
       const found: ReplicaSource[] = [];
-      const answerOf = async (node: string, late: Deadline): Promise<readonly PeerResults[]> => {
+      const resultsOf = async (node: string, late: Deadline): Promise<readonly PeerResults[]> => {
         try {
           const next = await late.race(begin(node, wanted));
           return [begunWith(resultPart.parse(await late.race(next())), node, next)];
         } catch (error) {
-          silent.push({ node, why: (error as Error).message });
+          unreachable.push({ node, why: (error as Error).message });
           return [];
         }
       };
-      const copyOf = async (
+      const replicaResultsOf = async (
         { peer, node, from }: ReturnType<typeof findLogReplicas>[number],
         late: Deadline,
       ): Promise<readonly PeerResults[]> => {
@@ -147,19 +147,19 @@ export function createLogSearch(parts: LogSearchDependencies): LogSearch {
       };
       try {
         const first = deadline();
-        const living = (await Promise.all(nodes.map((node) => answerOf(node, first)))).flat();
+        const living = (await Promise.all(nodes.map((node) => resultsOf(node, first)))).flat();
         const rest = deadline();
         const answered = living.map(({ node }) => mesh.memberNamed(node)?.peer ?? '');
         // Events have no log replicas, since two peers archive each one.
-        const hasCopies = nodes.length > 0 && question.what === 'logs';
-        const held = hasCopies ? findLogReplicas(mesh.members(), answered, only) : [];
-        const copied = (await Promise.all(held.map((one) => copyOf(one, rest)))).flat();
+        const hasReplicas = nodes.length > 0 && query.what === 'logs';
+        const held = hasReplicas ? findLogReplicas(mesh.members(), answered, only) : [];
+        const copied = (await Promise.all(held.map((one) => replicaResultsOf(one, rest)))).flat();
         const inTime = [...living, ...copied].map(({ node, next }) => ({
           node,
           next: () => rest.race(next()),
         }));
-        const merged = await mergeResults(inTime, question.limit);
-        return { ...merged, silent: [...silent, ...merged.silent], copies: found };
+        const merged = await mergeResults(inTime, query.limit);
+        return { ...merged, silent: [...unreachable, ...merged.silent], copies: found };
       } finally {
         for (const { cancel } of deadlines) cancel();
         // Cancel the responses that are still open, including those that only begin now.
@@ -216,28 +216,28 @@ function troubleWith(member: Member | undefined): string | undefined {
 }
 
 async function* searchReplica(
-  copies: Pick<HeldLogReplicas, 'search' | 'writtenToMs'>,
-  question: PeerLogQuery,
+  replicas: Pick<HeldLogReplicas, 'search' | 'writtenToMs'>,
+  query: PeerLogQuery,
   peer: string,
 ): AsyncGenerator {
-  const writtenToMs = copies.writtenToMs(peer);
+  const writtenToMs = replicas.writtenToMs(peer);
   if (writtenToMs === undefined) {
     throw new SkeinError('not-found', 'this peer has no replica of its logs');
   }
   yield { writtenToMs };
-  yield* copies.search(peer, question);
+  yield* replicas.search(peer, query);
 }
 
 function answer(
-  search: (question: PeerLogQuery) => AsyncIterable<unknown> | undefined,
+  search: (query: PeerLogQuery) => AsyncIterable<unknown> | undefined,
   header: unknown,
   stream: Duplex,
 ): void {
-  const question = peerLogQuery.safeParse(header);
+  const query = peerLogQuery.safeParse(header);
   stream.on('error', () => undefined);
   // No more input is expected; reading only detects that the other side has gone.
   stream.resume();
-  const found = question.success ? search(question.data) : undefined;
+  const found = query.success ? search(query.data) : undefined;
   if (found === undefined) {
     stream.destroy(new SkeinError('invalid', 'malformed log query'));
     return;

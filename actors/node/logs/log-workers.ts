@@ -63,7 +63,10 @@ export function createLogWorkers(limit: number, isInBackground: boolean): LogWor
   const take = async (): Promise<Program> => {
     if (idle.length === 0 && all.size >= limit) {
       if (waiting.length >= WAITING_LIMIT) {
-        throw new SkeinError('overloaded', 'too many log searches are queued on this peer: try again soon');
+        throw new SkeinError(
+          'overloaded',
+          'too many log searches are queued on this peer: try again soon',
+        );
       }
       await new Promise<void>((free) => waiting.push(free));
     }
@@ -114,9 +117,7 @@ export function createLogWorkers(limit: number, isInBackground: boolean): LogWor
           const { done, value } = await program.answers.next();
           clearTimeout(timer);
           if (done === true) {
-            throw (
-              overrun ?? new SkeinError('unavailable', 'the log worker has exited')
-            );
+            throw overrun ?? new SkeinError('unavailable', 'the log worker has exited');
           }
           if (isTaskEnd(value)) {
             isAnswered = true;

@@ -46,33 +46,33 @@ function isDuplicate({ answer, line }: Head, taken: readonly Head[]): boolean {
 }
 
 export async function mergeResults(
-  answers: readonly PeerResults[],
+  results: readonly PeerResults[],
   limit: number,
 ): Promise<MergedResults> {
-  const silent: { node: string; why: string }[] = [];
+  const unreachable: { node: string; why: string }[] = [];
   const late: { node: string; searchedToMs: number }[] = [];
   let isCut = false;
   /** Whether lines with the oldest timestamp may be missing. */
   let isSplit = false;
-  const advance = async (answer: PeerResults): Promise<Head | undefined> => {
-    const { node } = answer;
+  const advance = async (peerResults: PeerResults): Promise<Head | undefined> => {
+    const { node } = peerResults;
     try {
-      const part = await answer.next();
-      if (!('end' in part)) return { answer, line: part };
+      const part = await peerResults.next();
+      if (!('end' in part)) return { answer: peerResults, line: part };
       const { searchedToMs } = part;
       if (searchedToMs !== undefined) late.push({ node, searchedToMs });
       // Older lines from other peers would hide that this peer's lines are missing in between.
       if (part.isCut) isCut = isSplit = true;
     } catch (error) {
-      silent.push({ node, why: (error as Error).message });
+      unreachable.push({ node, why: (error as Error).message });
     }
     return undefined;
   };
   const isHead = (head: Head | undefined): head is Head => head !== undefined;
-  let heads = (await Promise.all(answers.map(advance))).filter(isHead);
+  let heads = (await Promise.all(results.map(advance))).filter(isHead);
   const lines: NodeLine[] = [];
   const taken: Head[] = [];
-  const nodes = answers.map(({ node }) => node);
+  const nodes = results.map(({ node }) => node);
   const hasOthers = new Set(nodes.filter((node, index) => nodes.indexOf(node) !== index));
   let found = 0;
   let length = 0;
@@ -96,7 +96,7 @@ export async function mergeResults(
   return {
     lines: (isSplit ? dropOldestTimestamp(lines) : lines).toReversed(),
     isCut,
-    silent,
+    silent: unreachable,
     late,
   };
 }

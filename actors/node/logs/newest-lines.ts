@@ -31,7 +31,7 @@ export function createNewestLines<T extends PositionedLine>(
   limit: number,
   limitBytes: number,
 ): NewestLines<T> {
-  let kept: T[] = [];
+  let retained: T[] = [];
   let [fresh, freshBytes] = [0, 0];
   let floorMs = -Infinity;
   let isCut = false;
@@ -39,16 +39,16 @@ export function createNewestLines<T extends PositionedLine>(
   const settle = (): void => {
     if (fresh === 0) return;
     [fresh, freshBytes] = [0, 0];
-    kept.sort(newerFirst);
+    retained.sort(newerFirst);
     let bytes = 0;
-    const fits = kept.findIndex((line, index) => {
+    const fits = retained.findIndex((line, index) => {
       bytes += line.size;
       return index >= limit || (bytes > limitBytes && index > 0);
     });
     if (fits === -1) return;
-    kept = kept.slice(0, fits);
+    retained = retained.slice(0, fits);
     isCut = true;
-    floorMs = kept.at(-1)!.atMs;
+    floorMs = retained.at(-1)!.atMs;
   };
   return {
     add: (line) => {
@@ -56,18 +56,18 @@ export function createNewestLines<T extends PositionedLine>(
         isCut = true;
         return;
       }
-      kept.push(line);
+      retained.push(line);
       // Sorting occasionally is cheaper than keeping the lines sorted.
       freshBytes += line.size;
       if (++fresh > limit || freshBytes > limitBytes) settle();
     },
     floorMs: () => {
-      if (kept.length > limit) settle();
+      if (retained.length > limit) settle();
       return floorMs;
     },
     lines: () => {
       settle();
-      return kept;
+      return retained;
     },
     isCut: () => {
       settle();

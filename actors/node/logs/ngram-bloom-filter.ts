@@ -16,8 +16,8 @@ const FIELDS = 3;
 const lower = Uint8Array.from({ length: 256 }, (_, c) => (c >= 0x41 && c <= 0x5a ? c + 32 : c));
 
 /** `mask` is the number of bits, a power of two, minus one. */
-const bitOf = (letters: number, mask: number): number => {
-  const hash = Math.imul(letters, 0x9e3779b1);
+const bitOf = (gram: number, mask: number): number => {
+  const hash = Math.imul(gram, 0x9e3779b1);
   return (hash ^ (hash >>> 15)) & mask;
 };
 
@@ -30,7 +30,7 @@ const sizeFor = (bytes: number): number => {
 export function filterOf(lines: Uint8Array): Uint8Array {
   const filter = new Uint8Array(sizeFor(lines.length));
   const mask = filter.length * 8 - 1;
-  let letters = 0;
+  let gram = 0;
   let count = 0;
   let fields = 0;
   for (let at = 0; at < lines.length; at++) {
@@ -41,9 +41,9 @@ export function filterOf(lines: Uint8Array): Uint8Array {
     } else if (fields < FIELDS) {
       if (byte === SPACE) fields++;
     } else {
-      letters = (letters << 8) | lower[byte]!;
+      gram = (gram << 8) | lower[byte]!;
       if (++count < 4) continue;
-      const bit = bitOf(letters, mask);
+      const bit = bitOf(gram, mask);
       filter[bit >> 3]! |= 1 << (bit & 7);
     }
   }
@@ -53,11 +53,11 @@ export function filterOf(lines: Uint8Array): Uint8Array {
 /** False if no line has this text. */
 export function mayContain(filter: Uint8Array, text: Uint8Array): boolean {
   const mask = filter.length * 8 - 1;
-  let letters = 0;
+  let gram = 0;
   for (let at = 0; at < text.length; at++) {
-    letters = (letters << 8) | lower[text[at]!]!;
+    gram = (gram << 8) | lower[text[at]!]!;
     if (at < 3) continue;
-    const bit = bitOf(letters, mask);
+    const bit = bitOf(gram, mask);
     if ((filter[bit >> 3]! & (1 << (bit & 7))) === 0) return false;
   }
   return true;

@@ -16,28 +16,28 @@ export function literalIn(pattern: string): string {
     run = '';
   };
   for (let at = 0; at < pattern.length; at++) {
-    const letter = pattern[at]!;
-    if (letter === '[') {
+    const character = pattern[at]!;
+    if (character === '[') {
       end();
       // A closing bracket in first position is literal.
       const first = pattern[at + 1] === '^' ? at + 2 : at + 1;
       at = closing(pattern, first + 1);
-    } else if (letter === '\\') {
+    } else if (character === '\\') {
       const next = pattern[++at] ?? '';
       // \Q quotes what follows; the others specify a character by its code, or a class in braces.
       if (/[QpPx0-9]/.test(next)) return '';
       if (ESCAPED.test(next) && depth === 0) run += next;
       else end();
-    } else if (letter === '(' || letter === ')') {
+    } else if (character === '(' || character === ')') {
       end();
-      depth += letter === '(' ? 1 : -1;
-    } else if (letter === '*' || letter === '?' || letter === '{') {
+      depth += character === '(' ? 1 : -1;
+    } else if (character === '*' || character === '?' || character === '{') {
       // The quantifier may make the previous character optional.
       run = run.slice(0, -1);
       end();
-      if (letter === '{') at = Math.max(at, pattern.indexOf('}', at));
-    } else if (PLAIN.test(letter) && depth === 0) {
-      run += letter;
+      if (character === '{') at = Math.max(at, pattern.indexOf('}', at));
+    } else if (PLAIN.test(character) && depth === 0) {
+      run += character;
     } else {
       end();
     }

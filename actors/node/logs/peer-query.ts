@@ -47,8 +47,8 @@ export const peerLogQuery = z.object({
 export type PeerLogQuery = Readonly<z.infer<typeof peerLogQuery>>;
 
 /** Whether the query selects this pod's logs, and the caller may read them. */
-export function matchesQuery(question: PeerLogQuery, record: PodRecord): boolean {
-  const { what, scope, namespace, pod, owner, selector } = question;
+export function matchesQuery(query: PeerLogQuery, record: PodRecord): boolean {
+  const { what, scope, namespace, pod, owner, selector } = query;
   return (
     record.what === what &&
     isInScope(scope, record) &&

@@ -136,15 +136,15 @@ async function scrapeAll(
   return failures;
 }
 
-export function createCollector(parts: CollectorDependencies): Collector {
-  const { readOwn, scrape, clock } = parts;
+export function createCollector(deps: CollectorDependencies): Collector {
+  const { readOwn, scrape, clock } = deps;
   const descriptions = createDescriptions();
   let failures: ReadonlyMap<string, Failure> = new Map();
   let state: Omit<MetricsState, 'diskTrouble'> = { ownRefused: 0, usage: [], problems: [] };
   let store: SeriesStore | undefined;
 
   const collect: Collector['collect'] = async (signal) => {
-    store = await parts.store();
+    store = await deps.store();
     const head = store.head();
     const atMs = clock.wallMs();
     const turn = { head, quota: createSeriesQuota(head), descriptions, scrape, clock, signal };
@@ -156,7 +156,7 @@ export function createCollector(parts: CollectorDependencies): Collector {
       own.push(reading.value);
     }
     let unknown: unknown;
-    const plan = await parts.targets().catch((error: unknown): ScrapePlan => {
+    const plan = await deps.targets().catch((error: unknown): ScrapePlan => {
       unknown = error;
       return { targets: [], problems: [] };
     });

@@ -29,7 +29,7 @@ export interface Descriptions {
   readonly learn: (table: SeriesTable, text: string, hasNewSeries: boolean) => void;
   /** Forgets the namespaces and targets that reported nothing in this cycle. */
   readonly endTurn: () => void;
-  readonly of: (name: string, teller: Teller) => MetricDescription | undefined;
+  readonly of: (name: string, source: Teller) => MetricDescription | undefined;
 }
 
 const ownerOf = ({ labels, isOwn }: Teller): string =>
@@ -56,8 +56,8 @@ export function createDescriptions(): Descriptions {
       for (const owner of known.keys()) if (!owners.has(owner)) known.delete(owner);
       [before, now] = [now, new Map()];
     },
-    of: (name, teller) => {
-      const its = known.get(ownerOf(teller));
+    of: (name, source) => {
+      const its = known.get(ownerOf(source));
       return its?.get(name) ?? its?.get(name.replace(/_(total|bucket|sum|count)$/, ''));
     },
   };

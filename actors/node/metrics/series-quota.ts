@@ -55,13 +55,13 @@ interface Account {
 function refuseNew(account: Account, share: number): void {
   for (const offered of account.offered.toReversed()) {
     if (account.weight <= share) return;
-    const kept = offered.added.toReversed().filter(([text]) => {
+    const accepted = offered.added.toReversed().filter(([text]) => {
       if (account.weight <= share || isHealth(text)) return true;
       account.weight -= weightOf(text);
       account.dropped++;
       return false;
     });
-    offered.added = kept.toReversed();
+    offered.added = accepted.toReversed();
   }
 }
 
@@ -69,12 +69,13 @@ function refuseNew(account: Account, share: number): void {
 function forEachLive(
   head: SeriesHead,
   { offered }: Account,
-  visit: (text: string, values: Float64Array, place: number) => void,
+  visit: (text: string, values: Float64Array, position: number) => void,
 ): void {
   const age = ({ table }: Offered): number => head.tableAt.get(table.key)!;
   for (const { table, known } of offered.toSorted((a, b) => age(a) - age(b))) {
-    for (let place = 0; place < known.length; place++) {
-      if (known[place] !== NO_VALUE) visit(head.texts[table.series[place]!]!, known, place);
+    for (let position = 0; position < known.length; position++) {
+      if (known[position] !== NO_VALUE)
+        visit(head.texts[table.series[position]!]!, known, position);
     }
   }
 }
@@ -91,11 +92,11 @@ function demandOf(head: SeriesHead, account: Account): { total: number; fixed: n
 }
 
 /** Stops recording the newest series beyond `room`. */
-function dropLive(head: SeriesHead, account: Account, room: number): void {
-  let left = room;
-  forEachLive(head, account, (text, values, place) => {
+function dropLive(head: SeriesHead, account: Account, capacity: number): void {
+  let left = capacity;
+  forEachLive(head, account, (text, values, position) => {
     if (isHealth(text) || (left -= weightOf(text)) >= 0) return;
-    values[place] = NO_VALUE;
+    values[position] = NO_VALUE;
     account.dropped++;
   });
 }

@@ -50,13 +50,13 @@ export function createEndpointHealthTracker(
   zone: () => string | undefined,
 ): EndpointHealthTracker {
   const known = new Map<string, NodeHealth>();
-  const look = (at: string): NodeHealth => {
-    const standing = known.get(at) ?? nodeHealthOf(at);
-    known.set(at, standing);
-    return standing;
+  const healthAt = (at: string): NodeHealth => {
+    const health = known.get(at) ?? nodeHealthOf(at);
+    known.set(at, health);
+    return health;
   };
   // This machine's rules stay in place while its own peer starts, so its own pods stay endpoints too.
-  const isLedTo = (at: string, { isReachable, isStarting }: NodeHealth): boolean =>
+  const isRoutable = (at: string, { isReachable, isStarting }: NodeHealth): boolean =>
     isReachable && (at === node || !isStarting);
   return {
     ...more,
@@ -64,17 +64,17 @@ export function createEndpointHealthTracker(
     get zone() {
       return zone();
     },
-    isReachable: (at) => isLedTo(at, look(at)),
-    isDoubted: (at, podUid) => look(at).unready.includes(podUid),
+    isReachable: (at) => isRoutable(at, healthAt(at)),
+    isDoubted: (at, podUid) => healthAt(at).unready.includes(podUid),
     renew: () =>
       [...known].flatMap(([at, old]): readonly RoutingTarget[] => {
         const next = nodeHealthOf(at);
         known.set(at, next);
-        if (isLedTo(at, next) !== isLedTo(at, old)) return [{ node: at }];
-        const isNews = (pod: string): boolean =>
+        if (isRoutable(at, next) !== isRoutable(at, old)) return [{ node: at }];
+        const isChanged = (pod: string): boolean =>
           next.unready.includes(pod) !== old.unready.includes(pod);
         return [...new Set([...old.unready, ...next.unready])]
-          .filter(isNews)
+          .filter(isChanged)
           .map((pod) => ({ pod }));
       }),
   };

@@ -52,25 +52,25 @@ export function listenerStatusesOf(
     readonly routes: RouteTable;
     readonly elsewhere: Pick<RemoteZoneRouter, 'zones'>;
   },
-  placesOf: (route: Route) => readonly Frontend[] = () => [],
+  frontendsOf: (route: Route) => readonly Frontend[] = () => [],
 ): readonly ListenerStatus[] {
-  const frontAt = (route: Route, address: string): ListenerStatus => {
+  const listenerAt = (route: Route, address: string): ListenerStatus => {
     const { namespace, service, portName, port, endpoints } = route;
     const away = elsewhere.zones(route).reduce((sum, { pods }) => sum + pods, 0);
-    const front = { namespace, service, portName, port, address, endpoints: endpoints.length };
-    return { ...front, ...(away > 0 && { elsewhere: away }) };
+    const listener = { namespace, service, portName, port, address, endpoints: endpoints.length };
+    return { ...listener, ...(away > 0 && { elsewhere: away }) };
   };
   const open = [...slots.values()].flatMap(({ socket, listening }) => {
     const route = routes.get(socket.routeKey);
     if (route === undefined || listening === undefined || socket.takes !== 'connections') return [];
-    return [frontAt(route, `${socket.host}:${listening.port}`)];
+    return [listenerAt(route, `${socket.host}:${listening.port}`)];
   });
-  const led = routes.all().flatMap((route) =>
-    placesOf(route)
+  const proxied = routes.all().flatMap((route) =>
+    frontendsOf(route)
       .filter(({ isNear }) => !isNear)
-      .map(({ address, port }) => frontAt(route, textOf(address, port))),
+      .map(({ address, port }) => listenerAt(route, textOf(address, port))),
   );
-  return [...open, ...led];
+  return [...open, ...proxied];
 }
 
 const textOf = (host: string, port: number): string =>

@@ -33,7 +33,7 @@ export interface ProxySocket {
 /** `isKernel` means that the kernel routes all Service addresses except the one on loopback. */
 export function socketsOf(
   route: Route,
-  places: ListenAddresses,
+  addresses: ListenAddresses,
   isKernel: boolean,
 ): readonly ProxySocket[] {
   const { key: routeKey, port, protocol, nodePort, clusterIP, clusterIPs, outside } = route;
@@ -56,15 +56,15 @@ export function socketsOf(
   });
   const { healthPort } = outside;
   const health =
-    healthPort === undefined || !places.hasClusterAddresses
+    healthPort === undefined || !addresses.hasClusterAddresses
       ? []
       : [
-          socket(` health ${healthPort}`, places.nodeAddress, healthPort, {
+          socket(` health ${healthPort}`, addresses.nodeAddress, healthPort, {
             protocol: 'TCP',
             takes: 'health',
           }),
         ];
-  const own = socket('', places.frontAddress, port, { isMovable: true });
+  const own = socket('', addresses.frontAddress, port, { isMovable: true });
   if (isKernel) {
     const sides = outside.isLocal ? (['inside', 'outside'] as const) : (['inside'] as const);
     const rests = clusterIPs.flatMap((host) =>
@@ -79,8 +79,8 @@ export function socketsOf(
     own,
     ...(nodePort === undefined
       ? []
-      : [socket(` nodePort ${nodePort}`, places.nodeAddress, nodePort, atNode)]),
-    ...(places.hasClusterAddresses && clusterIP !== ''
+      : [socket(` nodePort ${nodePort}`, addresses.nodeAddress, nodePort, atNode)]),
+    ...(addresses.hasClusterAddresses && clusterIP !== ''
       ? [socket(` clusterIP ${clusterIP}`, clusterIP, port)]
       : []),
     ...health,

@@ -97,7 +97,7 @@ export interface EndpointHealth extends NodeLocation {
 export function routesOf(
   service: Stored<'Service'>,
   slices: readonly Stored<'EndpointSlice'>[],
-  outlook: EndpointHealth,
+  health: EndpointHealth,
 ): readonly Route[] {
   const { type, clusterIP = '', sessionAffinity, ports = [], ...spec } = service.spec ?? {};
   if (type === 'ExternalName' || clusterIP === 'None') return [];
@@ -110,12 +110,12 @@ export function routesOf(
     sources: sourceRangesOf(service),
   };
   return ports.map(({ name: portName = '', port, nodePort, protocol = 'TCP' }, index) => {
-    const found = slices.flatMap((slice) => candidatesOf(service, slice, portName, outlook));
+    const found = slices.flatMap((slice) => candidatesOf(service, slice, portName, health));
     const candidates = joinFamilies(found);
-    const all = nearestEndpoints(candidates, outlook);
+    const all = nearestEndpoints(candidates, health);
     const isLocal = spec.externalTrafficPolicy === 'Local';
     const isInnerLocal = spec.internalTrafficPolicy === 'Local';
-    const here = isLocal || isInnerLocal ? endpointsHere(candidates, outlook) : [];
+    const here = isLocal || isInnerLocal ? endpointsHere(candidates, health) : [];
     return {
       key: `${namespace}/${name}:${port}${protocol === 'TCP' ? '' : `/${protocol}`}`,
       namespace,
@@ -134,7 +134,7 @@ export function routesOf(
         isLocal,
         endpoints: isLocal ? here : all,
         healthPort: isLocal && index === asked ? spec.healthCheckNodePort : undefined,
-        readyHere: isLocal ? readyAt(outlook.node, candidates) : 0,
+        readyHere: isLocal ? readyAt(health.node, candidates) : 0,
       },
       // A killed peer refuses connections at once, but other peers notice only a moment later.
       ...(isApi(service) && { isRetried: true }),
@@ -173,7 +173,7 @@ function candidatesOf(
   service: Stored<'Service'>,
   slice: Stored<'EndpointSlice'>,
   portName: string,
-  outlook: EndpointHealth,
+  health: EndpointHealth,
 ): readonly Candidate<Endpoint>[] {
   const port = slice.ports?.find(({ name = '' }) => name === portName)?.port;
   if (port === undefined) return [];
@@ -183,7 +183,7 @@ function candidatesOf(
     const { addresses, conditions, nodeName: node, targetRef } = one;
     const isEnding = conditions?.ready === false;
     if (isEnding && !(conditions.serving === true && conditions.terminating === true)) return [];
-    if (node !== undefined && !outlook.isReachable(node)) return [];
+    if (node !== undefined && !health.isReachable(node)) return [];
     const [text = ''] = addresses;
     const ip = canonicalAddress(text);
     // EndpointSlices may contain host names, which only the userspace proxy can resolve.
@@ -191,14 +191,12 @@ function candidatesOf(
     const candidate = (endpoint: Endpoint) => [{ endpoint, node, isEnding, hints: hintsOf(one) }];
     const podUid = targetRef?.uid;
     if (podUid === undefined) {
-      return mayRouteTo(service, address, node === outlook.node)
-        ? candidate({ address, port })
-        : [];
+      return mayRouteTo(service, address, node === health.node) ? candidate({ address, port }) : [];
     }
     // Terminating pods are reported as not ready too, so the report is ignored for them.
-    const isServing = isAlwaysReady || isEnding || !outlook.isDoubted(node ?? '', podUid);
+    const isServing = isAlwaysReady || isEnding || !health.isDoubted(node ?? '', podUid);
     if (node === undefined || !isServing) return [];
-    const isDirect = ip !== undefined && outlook.isDirect?.(node, ip) === true;
+    const isDirect = ip !== undefined && health.isDirect?.(node, ip) === true;
     return candidate({ node, podUid, port, ...(isDirect && { addresses: [address] }) });
   });
 }

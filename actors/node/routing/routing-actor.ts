@@ -100,13 +100,13 @@ interface RoutingState extends RoutingOptions {
 export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> = {
   start: (options, ctx) => {
     const { view, nodeName } = options;
-    const news: PendingChanges = {
+    const pending: PendingChanges = {
       services: new Set(allServices(view)),
       ofMembers: false,
       isTold: false,
     };
     const { kernel } = options;
-    const tellFirst = kernel?.begin() ?? (() => undefined);
+    const markSynced = kernel?.begin() ?? (() => undefined);
     const zone = (): string | undefined =>
       view.get('Node', '', nodeName)?.metadata?.labels?.[ZONE_LABEL];
     const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
@@ -121,15 +121,15 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         (node) => nodeHealthOf(options, node),
         zone,
       ),
-      news,
+      news: pending,
       slots: new Map(),
       refused: new Map(),
       stops: [
-        ...watchChanges(options, news, () => ctx.self.tell({ type: 'changed' })),
+        ...watchChanges(options, pending, () => ctx.self.tell({ type: 'changed' })),
         ...[stopPorts, pods?.stop].filter((stop) => stop !== undefined),
       ],
       first: new Set(),
-      tellFirst,
+      tellFirst: markSynced,
       isSettling: false,
     };
     options.fronts.show(() =>
@@ -193,37 +193,37 @@ const allServices = (view: ObjectView): readonly string[] =>
 /** Collects changes, and sends the actor one message for them. */
 function watchChanges(
   { view, mesh, ways, elsewhere }: RoutingOptions,
-  news: PendingChanges,
-  tell: () => void,
+  pending: PendingChanges,
+  notify: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {
-    if (!news.isTold) tell();
-    news.isTold = true;
+    if (!pending.isTold) notify();
+    pending.isTold = true;
   };
   const changed = (change: ObjectChange): void => {
     if (change.kind !== 'Node') {
-      for (const service of servicesOfChange(change)) news.services.add(service);
+      for (const service of servicesOfChange(change)) pending.services.add(service);
     } else if (peerOfNode(change.object) === peerOfNode(change.previous)) return;
-    else news.ofMembers = true;
+    else pending.ofMembers = true;
     noted();
   };
-  const waysChanged = (nodes: readonly string[]): void => {
+  const pathsChanged = (nodes: readonly string[]): void => {
     const slices = nodes.flatMap((node) => view.listLeadingTo('EndpointSlice', { node }));
-    for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
+    for (const service of slices.flatMap(serviceOfSlice)) pending.services.add(service);
     noted();
   };
   return [
     view.watch(['Service', 'EndpointSlice', 'Node'], changed),
     mesh.onMember((event) => {
       if (!changesNodeHealth(event)) return;
-      news.ofMembers = true;
+      pending.ofMembers = true;
       noted();
     }),
     elsewhere.onShared(() => {
-      for (const service of allServices(view)) news.services.add(service);
+      for (const service of allServices(view)) pending.services.add(service);
       noted();
     }),
-    ...(ways === undefined ? [] : [ways.onChange(waysChanged)]),
+    ...(ways === undefined ? [] : [ways.onChange(pathsChanged)]),
   ];
 }
 
@@ -231,7 +231,7 @@ function watchChanges(
 function refresh(state: RoutingState, ctx: Ctx): void {
   const { view, news, routes, outlook, slots } = state;
   if (news.ofMembers) {
-    const slices = outlook.renew().flatMap((place) => view.listLeadingTo('EndpointSlice', place));
+    const slices = outlook.renew().flatMap((target) => view.listLeadingTo('EndpointSlice', target));
     for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
     news.ofMembers = false;
   }
@@ -241,12 +241,12 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   const sockets = (route: Route): readonly ProxySocket[] =>
     socketsOf(route, state, isKernel).filter((one) => listenerOf(state, one) !== undefined);
   const wanted = changes.flatMap(({ next }) => (next === undefined ? [] : sockets(next)));
-  const kept = new Set(wanted.map(({ name }) => name));
+  const wantedNames = new Set(wanted.map(({ name }) => name));
   // Sockets are closed first, because another Service may need the same address.
   for (const { old, next } of changes) {
     if (old === undefined) continue;
     if (next === undefined) state.balancer.forget(old.key);
-    for (const { name } of sockets(old)) if (!kept.has(name)) close(state, name);
+    for (const { name } of sockets(old)) if (!wantedNames.has(name)) close(state, name);
   }
   for (const socket of wanted) if (!slots.has(socket.name)) open(state, ctx, socket);
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
@@ -257,7 +257,10 @@ function syncKernelRoute(state: RoutingState, key: string): void {
   const { kernel, routes, slots } = state;
   if (kernel === undefined) return;
   const route = routes.get(key);
-  const frontOf = ({ address, side }: Frontend): ReturnType<Parameters<typeof kernel.put>[2]> => {
+  const listenerOf = ({
+    address,
+    side,
+  }: Frontend): ReturnType<Parameters<typeof kernel.put>[2]> => {
     const host = route?.clusterIPs.find((one) => familyOf(one) === familyOf(address));
     if (route === undefined || host === undefined) return undefined;
     // Both groups of endpoints are the same unless the policy is `Local`.
@@ -265,7 +268,7 @@ function syncKernelRoute(state: RoutingState, key: string): void {
     if (listening === undefined) return withoutProxy(route, side, host);
     return { address: host, port: listening.port };
   };
-  kernel.put(key, route === undefined ? [] : ownedFrontends(state, route), frontOf);
+  kernel.put(key, route === undefined ? [] : ownedFrontends(state, route), listenerOf);
 }
 
 /** Gives each port that is or was contested to its owner. */
@@ -282,9 +285,9 @@ function reassignPorts(state: RoutingState): void {
 
 function routesNow({ view, outlook, elsewhere }: RoutingState, key: string): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];
-  const led = proxiedService(view, namespace, name);
-  if (led === undefined) return [];
-  const routes = routesOf(led.service, led.slices, outlook);
+  const proxied = proxiedService(view, namespace, name);
+  if (proxied === undefined) return [];
+  const routes = routesOf(proxied.service, proxied.slices, outlook);
   if (!elsewhere.isShared(namespace)) return routes;
   return routes.map((route) => ({ ...route, isShared: true }));
 }
@@ -357,11 +360,17 @@ function handleOpened(
   }
   const isTaken = outcome.error.code === 'conflict' || outcome.error.code === 'forbidden';
   if (isTaken && slot.socket.isMovable && wanted !== 0) {
-    ctx.log.info('the port of a proxy listener is in use; choosing another', { front: name, why: outcome.error.message });
+    ctx.log.info('the port of a proxy listener is in use; choosing another', {
+      front: name,
+      why: outcome.error.message,
+    });
     return listen(state, ctx, slot.socket, 0);
   }
   if (!state.refused.has(name)) {
-    ctx.log.warn('failed to open a proxy listener; retrying', { front: name, why: outcome.error.message });
+    ctx.log.warn('failed to open a proxy listener; retrying', {
+      front: name,
+      why: outcome.error.message,
+    });
   }
   state.refused.set(name, slot.socket);
   state.slots.delete(name);

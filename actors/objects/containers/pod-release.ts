@@ -12,14 +12,14 @@ export function releasePods(
   const key = allocationKey(node);
   const record = records.get(key);
   const held = Object.entries(readAllocation(record));
-  const kept = held.filter(([uid]) => !uids.includes(uid));
-  if (record === undefined || kept.length === held.length) return { compare: [], success: [] };
+  const remaining = held.filter(([uid]) => !uids.includes(uid));
+  if (record === undefined || remaining.length === held.length) return { compare: [], success: [] };
   return {
     compare: [{ target: 'mod', key, is: '=', to: record.modRevision }],
     success: [
-      kept.length === 0
+      remaining.length === 0
         ? { type: 'delete', key }
-        : { type: 'put', key, value: JSON.stringify(Object.fromEntries(kept)) },
+        : { type: 'put', key, value: JSON.stringify(Object.fromEntries(remaining)) },
     ],
   };
 }

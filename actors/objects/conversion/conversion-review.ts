@@ -23,8 +23,8 @@ const isFields = (value: unknown): value is Fields =>
 const wrong = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
 
 /** The body of the request. */
-export function reviewOf(question: ConversionRequest): Result<string> {
-  const { uid, reviewVersions, apiVersion, objects } = question;
+export function reviewOf(request: ConversionRequest): Result<string> {
+  const { uid, reviewVersions, apiVersion, objects } = request;
   const version = REVIEW_VERSIONS.find((one) => reviewVersions.includes(one));
   if (version === undefined) {
     return wrong(`it supports ${reviewVersions.join(', ')}; v1 or v1beta1 is needed`);
@@ -43,13 +43,13 @@ export function readReview(
   { uid, apiVersion, objects }: ConversionRequest,
   body: string,
 ): Result<readonly KubernetesObject[]> {
-  let said: unknown;
+  let parsed: unknown;
   try {
-    said = JSON.parse(body);
+    parsed = JSON.parse(body);
   } catch {
     return wrong('the response is not JSON');
   }
-  const response = isFields(said) ? said['response'] : undefined;
+  const response = isFields(parsed) ? parsed['response'] : undefined;
   if (!isFields(response)) return wrong('the ConversionReview has no response');
   if (response['uid'] !== uid) return wrong('the response has the uid of another request');
   const result = isFields(response['result']) ? response['result'] : {};
@@ -77,9 +77,9 @@ function metadataOf(
   { metadata }: KubernetesObject,
   original: KubernetesObject,
 ): NonNullable<KubernetesObject['metadata']> {
-  const { labels: _labels, annotations: _annotations, ...kept } = original.metadata ?? {};
+  const { labels: _labels, annotations: _annotations, ...retained } = original.metadata ?? {};
   return {
-    ...kept,
+    ...retained,
     ...(metadata?.labels === undefined ? {} : { labels: metadata.labels }),
     ...(metadata?.annotations === undefined ? {} : { annotations: metadata.annotations }),
   };

@@ -27,7 +27,7 @@ export interface ConverterRequest {
 }
 
 export type CallConverter = (
-  question: ConverterRequest,
+  request: ConverterRequest,
 ) => Promise<Result<{ readonly status: number; readonly body: Buffer }>>;
 
 /** Returns the objects in the version of `kind`, in the same order. Errors: unavailable, with the reason. */
@@ -76,21 +76,22 @@ export function createConversion(
     objects: readonly KubernetesObject[],
   ): Promise<Result<readonly KubernetesObject[]>> => {
     const { conversionReviewVersions, clientConfig } = kind.converter!;
-    const question = {
+    const request = {
       uid: randomUuid(random),
       reviewVersions: conversionReviewVersions,
       apiVersion: apiVersionOf(kind.names),
       objects,
     };
-    const body = reviewOf(question);
+    const body = reviewOf(request);
     if (!body.ok) return body;
     const client = clientConfig ?? {};
     const id = `conversion ${kind.id}`;
-    const answer = await ask({ id, client, body: body.value, timeoutMs: TIMEOUT_MS });
-    if (!answer.ok) return answer;
-    const { status } = answer.value;
-    if (status !== 200) return failed(new SkeinError('unavailable', `it responded with status ${status}`));
-    return readReview(question, answer.value.body.toString());
+    const response = await ask({ id, client, body: body.value, timeoutMs: TIMEOUT_MS });
+    if (!response.ok) return response;
+    const { status } = response.value;
+    if (status !== 200)
+      return failed(new SkeinError('unavailable', `it responded with status ${status}`));
+    return readReview(request, response.value.body.toString());
   };
 
   return async (kind, objects) => {
@@ -115,13 +116,13 @@ export function createConversion(
     const open = results.flatMap((result, at) => (result === undefined ? [at] : []));
     let next = 0;
     for (const part of inParts(open.map((at) => objects[at]!))) {
-      const answer = await askFor(kind, part);
-      hear(id, answer.ok ? undefined : answer.error.message);
-      if (!answer.ok) {
-        const why = `conversion webhook for ${id} failed: ${answer.error.message}`;
+      const response = await askFor(kind, part);
+      hear(id, response.ok ? undefined : response.error.message);
+      if (!response.ok) {
+        const why = `conversion webhook for ${id} failed: ${response.error.message}`;
         return failed(new SkeinError('unavailable', why));
       }
-      for (const object of answer.value.map(shaped)) {
+      for (const object of response.value.map(shaped)) {
         const at = open[next++]!;
         results[at] = object;
         const mark = markOf(objects[at]!);

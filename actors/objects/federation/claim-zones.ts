@@ -74,12 +74,12 @@ function deploymentZones(
   const zones = new Set<string>();
   for (const { metadata } of deploymentsMounting(view, namespace, name)) {
     const shared = { resource: 'deployments', namespace, name: metadata?.name ?? '' } as const;
-    const shares = distributionOf(records, shared);
-    if (shares === undefined) return undefined;
-    const isPinned = shares.claims !== undefined;
-    if (isPinned && shares.claims[name] !== creationOf(claim)) return undefined;
+    const distribution = distributionOf(records, shared);
+    if (distribution === undefined) return undefined;
+    const isPinned = distribution.claims !== undefined;
+    if (isPinned && distribution.claims[name] !== creationOf(claim)) return undefined;
     // A home zone of 0.2.0 pins nothing, and lists all zones.
-    for (const [zone, count] of Object.entries(shares.copies)) {
+    for (const [zone, count] of Object.entries(distribution.copies)) {
       if (isPinned || count > 0) zones.add(zone);
     }
   }

@@ -41,7 +41,7 @@ interface CrossZoneRequest {
 
 /** Connects to a Service or to the API of another zone. Errors: not-found, unavailable, timeout. */
 export function connectToZone(
-  ties: Pick<FederationLinks, 'open'>,
+  links: Pick<FederationLinks, 'open'>,
   clock: Clock,
   { zone, passage, withinMs }: CrossZoneRequest,
 ): Promise<Result<Duplex>> {
@@ -55,7 +55,7 @@ export function connectToZone(
       resolve(failed(new SkeinError('timeout', why)));
     });
     const enter = async (): Promise<Result<Duplex>> => {
-      const opened = await ties.open(zone, 'connect', passage);
+      const opened = await links.open(zone, 'connect', passage);
       if (!opened.ok) return opened;
       stream = opened.value;
       // The caller will listen for the stream's errors. Until then they must not crash the peer.
@@ -63,7 +63,9 @@ export function connectToZone(
       if (isLate) stream.destroy();
       if (await isConnected(stream)) return opened;
       hangUp(stream);
-      return failed(new SkeinError('unavailable', `no endpoint in zone ${zone} accepted the connection`));
+      return failed(
+        new SkeinError('unavailable', `no endpoint in zone ${zone} accepted the connection`),
+      );
     };
     const settle = (result: Result<Duplex>): void => {
       timer.cancel();
@@ -77,46 +79,46 @@ export function connectToZone(
 const isConnected = (stream: Duplex): Promise<boolean> =>
   new Promise((resolve) => {
     const settle = (isIn: boolean): void => {
-      stream.off('readable', look).off('end', refuse).off('close', refuse);
+      stream.off('readable', poll).off('end', refuse).off('close', refuse);
       resolve(isIn);
     };
     const refuse = (): void => settle(false);
-    const look = (): void => {
+    const poll = (): void => {
       const first = stream.read(1) as Uint8Array | null;
       if (first !== null) settle(first[0] === CONNECTED);
     };
-    stream.on('readable', look).on('end', refuse).on('close', refuse);
+    stream.on('readable', poll).on('end', refuse).on('close', refuse);
     if (stream.destroyed) refuse();
   });
 
 /** Closes the stream gracefully, so that the last bytes arrive. */
-function hangUp(stream: Duplex, lastWord?: Uint8Array): void {
-  stream.end(lastWord);
+function hangUp(stream: Duplex, lastBytes?: Uint8Array): void {
+  stream.end(lastBytes);
   stream.resume();
 }
 
 /** The handlers for incoming cross-zone connections. A handler refuses a connection by returning undefined. */
 export interface CrossZoneHandlers {
-  readonly service: (from: string, passage: ServiceTarget) => Promise<Duplex | undefined>;
+  readonly service: (from: string, target: ServiceTarget) => Promise<Duplex | undefined>;
   readonly api?: () => Promise<Duplex | undefined>;
 }
 
 /** Accepts connections from other zones. Returns a function that stops accepting them. */
 export const acceptCrossZoneConnections = (
-  ties: Pick<FederationLinks, 'handle'>,
+  links: Pick<FederationLinks, 'handle'>,
   entrances: CrossZoneHandlers,
 ): (() => void) =>
-  ties.handle('connect', (from, header, guest) => {
-    guest.on('error', () => guest.destroy());
-    const refuse = (): void => hangUp(guest, Uint8Array.of(REFUSED));
-    const passage = crossZoneTargetSchema.safeParse(header);
-    if (!passage.success) return refuse();
-    const { data } = passage;
+  links.handle('connect', (from, header, remote) => {
+    remote.on('error', () => remote.destroy());
+    const refuse = (): void => hangUp(remote, Uint8Array.of(REFUSED));
+    const target = crossZoneTargetSchema.safeParse(header);
+    if (!target.success) return refuse();
+    const { data } = target;
     const entering = data.to === 'api' ? entrances.api?.() : entrances.service(from, data);
     Promise.resolve(entering).then((inner) => {
       if (inner === undefined) return refuse();
-      if (guest.destroyed) return void inner.destroy();
-      guest.write(Uint8Array.of(CONNECTED));
-      joinStreams(guest, inner);
+      if (remote.destroyed) return void inner.destroy();
+      remote.write(Uint8Array.of(CONNECTED));
+      joinStreams(remote, inner);
     }, refuse);
   });

@@ -23,10 +23,10 @@ export const absencesOf = (view: Records, zones: readonly string[], order = ''):
 function absenceOf(view: Records, zone: string, order: string): Absence | undefined {
   const entry = charterOf(view)?.zones[zone];
   if (entry === undefined) return { state: 'silent', covered: 1 };
-  const standing = failoverStateOf(view, zone);
-  const isLater = standing?.wave !== undefined && order > standing.wave.upTo;
-  const covered = isLater ? 0 : (standing?.covered ?? 0);
-  if (standing?.state === 'silent') return { state: 'silent', covered };
+  const state = failoverStateOf(view, zone);
+  const isLater = state?.wave !== undefined && order > state.wave.upTo;
+  const failedOver = isLater ? 0 : (state?.covered ?? 0);
+  if (state?.state === 'silent') return { state: 'silent', covered: failedOver };
   if (entry.isDrained === true) return { state: 'drained', covered: 1 };
-  return covered === 0 ? undefined : { state: 'returning', covered };
+  return failedOver === 0 ? undefined : { state: 'returning', covered: failedOver };
 }

@@ -25,17 +25,17 @@ export interface RunningReplicas {
 
 /** Removes a replica only once its replacement is available. */
 export function localReplicas(
-  shares: ReplicaDistribution,
+  distribution: ReplicaDistribution,
   self: string,
   absences: Absences,
   { here, availableIn }: RunningReplicas,
 ): number {
-  const division = divideReplicas(shares, self, absences);
+  const division = divideReplicas(distribution, self, absences);
   const wanted = division.get(self) ?? 0;
   if (here <= wanted) return wanted;
   let missing = 0;
-  for (const [zone, copies] of division) {
-    if (zone !== self) missing += Math.max(0, copies - availableIn(zone));
+  for (const [zone, replicas] of division) {
+    if (zone !== self) missing += Math.max(0, replicas - availableIn(zone));
   }
   return Math.min(here, wanted + missing);
 }
@@ -50,11 +50,11 @@ export function divideReplicas(
   if (claims !== undefined) return new Map(Object.entries(copies).filter(([, count]) => count > 0));
   const zones = Object.keys(copies);
   const stateOf = (zone: string) => absences.get(zone)?.state;
-  const heard = zones.filter((zone) => zone === self || stateOf(zone) !== 'silent');
-  const open = heard.filter((zone) => stateOf(zone) !== 'drained');
+  const reachable = zones.filter((zone) => zone === self || stateOf(zone) !== 'silent');
+  const open = reachable.filter((zone) => stateOf(zone) !== 'drained');
   // Running on drained machines is better than not running at all.
-  const running = new Set(open.length > 0 ? open : heard);
-  const coveredOf = (zone: string): number => {
+  const running = new Set(open.length > 0 ? open : reachable);
+  const failedOverOf = (zone: string): number => {
     if (!running.has(zone)) return stateOf(zone) === 'silent' ? absences.get(zone)!.covered : 1;
     return zone !== self && stateOf(zone) === 'returning' ? absences.get(zone)!.covered : 0;
   };
@@ -63,7 +63,7 @@ export function divideReplicas(
   const give = (count: number, [zone, ...next]: readonly string[]): void => {
     if (count === 0 || zone === undefined) return;
     if (running.has(zone)) division.set(zone, (division.get(zone) ?? 0) + count);
-    give(Math.ceil(count * coveredOf(zone)), next);
+    give(Math.ceil(count * failedOverOf(zone)), next);
   };
   for (const zone of zones) {
     const own = copies[zone]!;
@@ -71,16 +71,16 @@ export function divideReplicas(
     const names = listed.map(([name]) => name);
     const others = zones.filter((name) => name !== zone && !names.includes(name));
     if (running.has(zone)) give(own, [zone]);
-    const covered = coveredOf(zone);
+    const failedOver = failedOverOf(zone);
     let left = own;
     listed.forEach(([, count], at) => {
       const part = Math.min(left, count);
       left -= part;
       const order = [...names.slice(at), ...names.slice(0, at), ...others];
-      give(Math.ceil(part * covered), order);
+      give(Math.ceil(part * failedOver), order);
     });
     // These replicas have no failover target.
-    give(Math.ceil(left * covered), [...names, ...others]);
+    give(Math.ceil(left * failedOver), [...names, ...others]);
   }
   return division;
 }

@@ -72,8 +72,9 @@ export function watchClaimRecords(
   return watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
     events: (events) => {
       for (const { kv } of events) {
-        const [, ofReport, ofShares] = CLAIM_RECORD.exec(kv.key.slice(zonesPrefix.length)) ?? [];
-        const namespace = ofReport ?? ofShares;
+        const [, ofReport, ofDistribution] =
+          CLAIM_RECORD.exec(kv.key.slice(zonesPrefix.length)) ?? [];
+        const namespace = ofReport ?? ofDistribution;
         if (namespace !== undefined || kv.key === charterKey) changed(namespace);
       }
     },

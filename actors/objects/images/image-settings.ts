@@ -29,7 +29,10 @@ export function imageSettings(records: Pick<StoreView, 'get'>): ImageSettings {
 
 const mirror = z
   .url({ protocol: /^https?$/, error: 'write a URL such as https://mirror.example' })
-  .refine((url) => !/[?#@]/.test(url), 'a mirror URL must not have credentials, a query or a fragment')
+  .refine(
+    (url) => !/[?#@]/.test(url),
+    'a mirror URL must not have credentials, a query or a fragment',
+  )
   .max(512);
 
 const REGISTRY = /^([a-zA-Z0-9.-]+|\[[0-9a-fA-F:]+\])(:\d+)?$/;

@@ -62,6 +62,8 @@ export const loadedImagesRule: RecordRule = {
       return 'images can be loaded only through their resource';
     }
     if (value === undefined) return undefined;
-    return schema.safeParse(JSON.parse(value)).success ? undefined : 'the value is not a valid image record';
+    return schema.safeParse(JSON.parse(value)).success
+      ? undefined
+      : 'the value is not a valid image record';
   },
 };

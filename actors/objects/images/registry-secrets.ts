@@ -35,9 +35,11 @@ function entriesOf({ data, metadata }: Readonly<Secret>): readonly Entry[] {
   const whole = fieldsOf(parsed(data?.['.dockerconfigjson']));
   const auths =
     data?.['.dockerconfigjson'] === undefined ? parsed(data?.['.dockercfg']) : whole['auths'];
-  return Object.entries(fieldsOf(auths)).flatMap(([place, entry]) => {
+  return Object.entries(fieldsOf(auths)).flatMap(([pattern, entry]) => {
     const credentials = credentialsOf(fieldsOf(entry));
-    return credentials === undefined ? [] : [{ place, credentials: { ...credentials, ...from } }];
+    return credentials === undefined
+      ? []
+      : [{ place: pattern, credentials: { ...credentials, ...from } }];
   });
 }
 
@@ -73,10 +75,10 @@ const DOCKER_HUB = ['docker.io', 'index.docker.io', 'registry-1.docker.io'];
  * Whether an entry covers an image: each part of the host (`*` for any), the port, and the beginning of the path must
  * match.
  */
-function isFor(place: string, image: string): boolean {
+function isFor(pattern: string, image: string): boolean {
   const reference = parseImageReference(image);
   if (reference === undefined) return false;
-  const bare = place.replace(/^https?:\/\//, '').replace(/\/(v[12]\/?)?$/, '');
+  const bare = pattern.replace(/^https?:\/\//, '').replace(/\/(v[12]\/?)?$/, '');
   const slash = bare.indexOf('/');
   const host = slash === -1 ? bare : bare.slice(0, slash);
   const path = slash === -1 ? '' : bare.slice(slash + 1);

@@ -14,9 +14,9 @@ export function challengeResponses(
 ): Readonly<Record<string, string>> {
   const data = view.get('Secret', ACME_NAMESPACE, CHALLENGES_SECRET)?.data ?? {};
   return Object.fromEntries(
-    Object.entries(data).map(([token, answer]) => [
+    Object.entries(data).map(([token, response]) => [
       `${CHALLENGE_PATH}${token}`,
-      Buffer.from(answer, 'base64').toString('latin1'),
+      Buffer.from(response, 'base64').toString('latin1'),
     ]),
   );
 }

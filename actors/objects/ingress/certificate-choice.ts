@@ -6,8 +6,8 @@ import { ownerKey, ownerName, hostPortKey, wildcardOf } from './http-routes.ts';
 import type { Certificate, HostPort, RouteOwner, RouteProblem } from './http-routes.ts';
 
 /** Declared also while the Secret is missing, so that the claim keeps its ticket. */
-export const certificateClaim = (claims: Claims, owner: RouteOwner, place: HostPort): Claim =>
-  claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${hostPortKey(place)}`);
+export const certificateClaim = (claims: Claims, owner: RouteOwner, hostPort: HostPort): Claim =>
+  claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${hostPortKey(hostPort)}`);
 
 interface Choice {
   readonly certificate: Certificate;
@@ -25,8 +25,12 @@ export function chooseCertificates(
 ): readonly Certificate[] {
   const all = candidates.flatMap((certificate) =>
     certificate.hosts.map((host): Choice => {
-      const place = { port: certificate.port, host };
-      return { certificate, place, claim: certificateClaim(claims, certificate.owner, place) };
+      const hostPort = { port: certificate.port, host };
+      return {
+        certificate,
+        place: hostPort,
+        claim: certificateClaim(claims, certificate.owner, hostPort),
+      };
     }),
   );
   const chosen = new Map<string, Choice>();
@@ -37,26 +41,28 @@ export function chooseCertificates(
     }
   }
   for (const { claim } of chosen.values()) claim.take();
-  for (const { certificate, place } of all) {
-    const [{ owner }, first] = [certificate, chosen.get(hostPortKey(place))!.certificate];
+  for (const { certificate, place: hostPort } of all) {
+    const [{ owner }, first] = [certificate, chosen.get(hostPortKey(hostPort))!.certificate];
     if (first.owner.namespace === owner.namespace) continue;
-    const message = `${place.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
+    const message = `${hostPort.host || 'any host'} keeps the certificate of ${ownerName(first.owner)}, which claimed it first`;
     problems.push({ owner, reason: 'CertificateTaken', message });
   }
   // A host that is served with the default certificate keeps it when another namespace adds a wildcard certificate.
-  for (const place of served) {
-    const at = (host: string): Choice | undefined => chosen.get(hostPortKey({ ...place, host }));
-    const [wildcard, standard] = [at(wildcardOf(place.host)), at('')];
-    if (at(place.host) !== undefined || wildcard === undefined || standard === undefined) continue;
-    const hostOwner = owners.ownerOf(place) ?? '';
+  for (const hostPort of served) {
+    const at = (host: string): Choice | undefined => chosen.get(hostPortKey({ ...hostPort, host }));
+    const [wildcard, standard] = [at(wildcardOf(hostPort.host)), at('')];
+    if (at(hostPort.host) !== undefined || wildcard === undefined || standard === undefined)
+      continue;
+    const hostOwner = owners.ownerOf(hostPort) ?? '';
     const { namespace } = wildcard.certificate.owner;
-    const since = Math.max(owners.ticketOf(hostOwner, place), standard.claim.ticket);
+    const since = Math.max(owners.ticketOf(hostOwner, hostPort), standard.claim.ticket);
     const isForeign = ![hostOwner, standard.certificate.owner.namespace].includes(namespace);
     if (isForeign && !wildcard.claim.isInherited && wildcard.claim.ticket > since) {
-      chosen.set(hostPortKey(place), { ...standard, place });
+      chosen.set(hostPortKey(hostPort), { ...standard, place: hostPort });
     }
   }
   const hosts = new Map(candidates.map((certificate) => [certificate, [] as string[]]));
-  for (const { certificate, place } of chosen.values()) hosts.get(certificate)!.push(place.host);
+  for (const { certificate, place: hostPort } of chosen.values())
+    hosts.get(certificate)!.push(hostPort.host);
   return [...hosts].flatMap(([one, own]) => (own.length === 0 ? [] : { ...one, hosts: own }));
 }

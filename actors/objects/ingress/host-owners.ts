@@ -14,23 +14,23 @@ export interface HostRefusal {
 
 export interface HostOwners {
   /** All claims must be made before the first query. */
-  readonly claim: (namespace: string, place: HostPort) => void;
+  readonly claim: (namespace: string, hostPort: HostPort) => void;
   /** Infinity if the namespace has not claimed the host. */
-  readonly ticketOf: (namespace: string, place: HostPort) => number;
-  readonly ownerOf: (place: HostPort) => string | undefined;
+  readonly ticketOf: (namespace: string, hostPort: HostPort) => number;
+  readonly ownerOf: (hostPort: HostPort) => string | undefined;
   /** The owner of the host, or of a wildcard for it, if that is another namespace that came first. */
-  readonly rivalOf: (namespace: string, place: HostPort) => string | undefined;
+  readonly rivalOf: (namespace: string, hostPort: HostPort) => string | undefined;
   /** A Gateway gets no host of another namespace, except for a route of that namespace. */
   readonly refuseGateway: (
     gatewayNamespace: string,
     routeNamespace: string,
-    place: HostPort,
+    hostPort: HostPort,
   ) => HostRefusal | undefined;
 }
 
 /** Ports 80 and 443 are claimed together, as are the wildcards of Ingresses and Gateways. */
 export const hostKey = ({ port, host }: HostPort): string =>
-  `${DEFAULT_LISTEN_PORTS.some((door) => door.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
+  `${DEFAULT_LISTEN_PORTS.some((listener) => listener.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
 
 /** Refuses a host that is reserved for none of these namespaces. */
 export function refuseReserved(
@@ -46,22 +46,23 @@ export function refuseReserved(
 
 export function createHostOwners(claims: Claims, reservations: Reservations): HostOwners {
   const sites = new Map<string, { first: string; readonly claims: Map<string, Claim> }>();
-  const claimOf = (namespace: string, place: HostPort): Claim | undefined =>
-    sites.get(hostKey(place))?.claims.get(namespace);
-  const ticketOf: HostOwners['ticketOf'] = (namespace, place) =>
-    claimOf(namespace, place)?.ticket ?? Infinity;
-  const rivalOf: HostOwners['rivalOf'] = (namespace, place) => {
-    if (place.host === '' || reservedFor(reservations, place.host) !== undefined) return undefined;
-    const first = sites.get(hostKey(place))?.first ?? namespace;
+  const claimOf = (namespace: string, hostPort: HostPort): Claim | undefined =>
+    sites.get(hostKey(hostPort))?.claims.get(namespace);
+  const ticketOf: HostOwners['ticketOf'] = (namespace, hostPort) =>
+    claimOf(namespace, hostPort)?.ticket ?? Infinity;
+  const rivalOf: HostOwners['rivalOf'] = (namespace, hostPort) => {
+    if (hostPort.host === '' || reservedFor(reservations, hostPort.host) !== undefined)
+      return undefined;
+    const first = sites.get(hostKey(hostPort))?.first ?? namespace;
     if (first !== namespace) return first;
-    const wildcard = { port: place.port, host: wildcardOf(place.host) };
+    const wildcard = { port: hostPort.port, host: wildcardOf(hostPort.host) };
     const wider = sites.get(hostKey(wildcard))?.first ?? namespace;
-    const isEarlier = ticketOf(wider, wildcard) < ticketOf(namespace, place);
+    const isEarlier = ticketOf(wider, wildcard) < ticketOf(namespace, hostPort);
     return wider !== namespace && isEarlier ? wider : undefined;
   };
   return {
-    claim: (namespace, place) => {
-      const name = hostKey(place);
+    claim: (namespace, hostPort) => {
+      const name = hostKey(hostPort);
       const site = sites.get(name) ?? { first: namespace, claims: new Map<string, Claim>() };
       sites.set(name, site);
       if (site.claims.has(namespace)) return;
@@ -70,14 +71,20 @@ export function createHostOwners(claims: Claims, reservations: Reservations): Ho
       if (claim.take() < site.claims.get(site.first)!.ticket) site.first = namespace;
     },
     ticketOf,
-    ownerOf: (place) => reservedFor(reservations, place.host) ?? sites.get(hostKey(place))?.first,
+    ownerOf: (hostPort) =>
+      reservedFor(reservations, hostPort.host) ?? sites.get(hostKey(hostPort))?.first,
     rivalOf,
-    refuseGateway: (gatewayNamespace, routeNamespace, place) => {
-      const reserved = refuseReserved(reservations, [gatewayNamespace, routeNamespace], place.host);
-      if (reserved !== undefined || claimOf(gatewayNamespace, place)?.isInherited) return reserved;
-      const rival = rivalOf(gatewayNamespace, place);
+    refuseGateway: (gatewayNamespace, routeNamespace, hostPort) => {
+      const reserved = refuseReserved(
+        reservations,
+        [gatewayNamespace, routeNamespace],
+        hostPort.host,
+      );
+      if (reserved !== undefined || claimOf(gatewayNamespace, hostPort)?.isInherited)
+        return reserved;
+      const rival = rivalOf(gatewayNamespace, hostPort);
       if (rival === undefined || rival === routeNamespace) return undefined;
-      const message = `${place.host.replace('**', '*')} is not served: namespace ${rival} claimed it first`;
+      const message = `${hostPort.host.replace('**', '*')} is not served: namespace ${rival} claimed it first`;
       return { reason: 'HostnameTaken', message };
     },
   };

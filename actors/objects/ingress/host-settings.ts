@@ -51,13 +51,13 @@ export function applyHostSettings(
   const add = (from: HostSettings, name: SettingName, host: string): void => {
     if (host === '') return;
     const { namespace } = from.owner;
-    const [key, place] = [`${name} ${host}`, { port: 80, host }];
+    const [key, hostPort] = [`${name} ${host}`, { port: 80, host }];
     const claim = claims.declare(namespace, `${ownerKey(from.owner)} ${key}`);
     if (claim.isInherited) claim.take();
-    const ticket = claim.isInherited ? -Infinity : owners.ticketOf(namespace, place);
+    const ticket = claim.isInherited ? -Infinity : owners.ticketOf(namespace, hostPort);
     if (ticket < (earliest.get(key)?.ticket ?? Infinity)) earliest.set(key, { from, ticket });
     if (!ofNamespaces.has(`${namespace} ${key}`)) ofNamespaces.set(`${namespace} ${key}`, from);
-    const mayRedirect = claim.isInherited || owners.rivalOf(namespace, place) === undefined;
+    const mayRedirect = claim.isInherited || owners.rivalOf(namespace, hostPort) === undefined;
     if (name === 'tls' && mayRedirect) tlsHosts.add(host);
   };
   for (const one of all.filter(({ isCanary }) => !isCanary)) {

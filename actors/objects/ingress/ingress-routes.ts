@@ -140,7 +140,10 @@ function reportAnnotations(
   }
   if (idle.length > 0) report('WithoutEffect', `annotations: ${idle.join('; ')}`);
   if (missingGuards.length === 0) return;
-  report('Closed', `all requests are denied, because this access restriction cannot be enforced: ${missingGuards.join(', ')}`);
+  report(
+    'Closed',
+    `all requests are denied, because this access restriction cannot be enforced: ${missingGuards.join(', ')}`,
+  );
 }
 
 function settingsOf(

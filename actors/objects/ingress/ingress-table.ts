@@ -47,9 +47,9 @@ export function ingressTable(
   const certifiableHosts = new Map(
     ingresses.map(({ owner, tlsHosts: named }) => {
       const mayCertify = (host: string): boolean => {
-        const place = { port: TLS_PORT, host };
-        const claim = certificateClaim(claims, owner, place);
-        return claim.isInherited || owners.ownerOf(place) === owner.namespace;
+        const hostPort = { port: TLS_PORT, host };
+        const claim = certificateClaim(claims, owner, hostPort);
+        return claim.isInherited || owners.ownerOf(hostPort) === owner.namespace;
       };
       return [ownerKey(owner), new Set(['', ...named.filter(mayCertify)])];
     }),

@@ -87,7 +87,7 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
   const answerSeconds = Math.max(...silences.map((seconds) => seconds ?? 0));
   const allowed = [...list('whitelist-source-range'), ...list('allowlist-source-range')];
   const refused = text('denylist-source-range', itemsOf) ?? [];
-  const wrong = [...allowed, ...refused].filter((range) => rangeOf(range).length === 0);
+  const invalidRanges = [...allowed, ...refused].filter((range) => rangeOf(range).length === 0);
   const crossOrigin = flag('enable-cors') === true ? crossOriginOf(reader) : undefined;
   const cookie = cookieOf(reader);
   const home = path('app-root');
@@ -106,8 +106,10 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
   const isTlsOnly = forcesTls ? true : allowsHttp ? false : undefined;
   const missingGuards = [
     ...unsupportedGuards(annotations),
-    ...[...reader.invalid].filter((name) => RESTRICTIONS.test(name)).map((name) => `invalid ${name}`),
-    ...(wrong.length > 0 ? [`invalid source ranges (${wrong.join(', ')})`] : []),
+    ...[...reader.invalid]
+      .filter((name) => RESTRICTIONS.test(name))
+      .map((name) => `invalid ${name}`),
+    ...(invalidRanges.length > 0 ? [`invalid source ranges (${invalidRanges.join(', ')})`] : []),
   ];
   idle.push(
     ...reader

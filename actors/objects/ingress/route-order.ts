@@ -36,7 +36,7 @@ export const pathClaim = (claims: Claims, route: HttpRoute): Claim =>
 /** `candidates` has the oldest object first. The hosts of `places` are in the result even without routes. */
 export function arrangeRoutes(
   candidates: readonly HttpRoute[],
-  places: readonly HostPort[],
+  hostPorts: readonly HostPort[],
   claims: Claims,
   owners: HostOwners,
   problems: RouteProblem[],
@@ -47,15 +47,23 @@ export function arrangeRoutes(
     if (!hosts.has(key)) hosts.set(key, { port, host, contenders: [] });
     return hosts.get(key)!.contenders;
   };
-  places.forEach(contendersAt);
+  hostPorts.forEach(contendersAt);
   for (const [index, route] of candidates.entries()) {
     const { owner, path, gatewayNamespace: party = owner.namespace } = route;
     const claim = pathClaim(claims, route);
     const hostOwner = owners.ownerOf(route);
-    const isGuest = !claim.isInherited && hostOwner !== party && hostOwner !== owner.namespace;
+    const isForeign = !claim.isInherited && hostOwner !== party && hostOwner !== owner.namespace;
     const hostTicket = claims.isInheriting ? 0 : owners.ticketOf(party, route);
-    const length = isGuest ? literalLength(path) : path.path.length;
-    contendersAt(route).push({ route, index, claim, party, hostTicket, isGuest, length });
+    const length = isForeign ? literalLength(path) : path.path.length;
+    contendersAt(route).push({
+      route,
+      index,
+      claim,
+      party,
+      hostTicket,
+      isGuest: isForeign,
+      length,
+    });
   }
   return [...hosts.values()]
     .map(({ port, host, contenders }) => ({

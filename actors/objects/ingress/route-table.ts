@@ -125,7 +125,9 @@ function reservedHostPorts(
 ): readonly HostPort[] {
   if (reservations.hosts.size === 0) return [];
   const wildcards = new Set(routes.map(({ host }) => host.replace('**', '*')));
-  const usual = doors.filter(({ port }) => DEFAULT_LISTEN_PORTS.some((door) => door.port === port));
+  const usual = doors.filter(({ port }) =>
+    DEFAULT_LISTEN_PORTS.some((listener) => listener.port === port),
+  );
   return [...reservations.hosts].flatMap(([host, namespace]) => {
     const wildcard = wildcardOf(host);
     const isCovered =
@@ -182,20 +184,22 @@ function streamsBeside(
 
 /** One for HTTP and one for streams. */
 const distinctPorts = (doors: readonly ListenPort[]): readonly ListenPort[] =>
-  [...new Map(doors.toReversed().map((door) => [`${door.port} ${door.type}`, door])).values()].sort(
-    (a, b) => a.port - b.port || (a.type < b.type ? -1 : 1),
-  );
+  [
+    ...new Map(
+      doors.toReversed().map((listener) => [`${listener.port} ${listener.type}`, listener]),
+    ).values(),
+  ].sort((a, b) => a.port - b.port || (a.type < b.type ? -1 : 1));
 
 const PROBLEMS_PER_REASON_LIMIT = 5;
 const MESSAGE_LIMIT = 1_000;
 
 /** Each problem once, and only a few for each object, parent and reason. */
 function boundProblems(problems: readonly RouteProblem[]): readonly RouteProblem[] {
-  const told = new Map<string, string[]>();
+  const messagesByOwner = new Map<string, string[]>();
   return problems.flatMap((problem) => {
     const key = `${ownerKey(problem.owner)} ${problem.parent} ${problem.reason}`;
-    const messages = told.get(key) ?? [];
-    told.set(key, messages);
+    const messages = messagesByOwner.get(key) ?? [];
+    messagesByOwner.set(key, messages);
     if (messages.length === PROBLEMS_PER_REASON_LIMIT) return [];
     const message = problem.message.slice(0, MESSAGE_LIMIT);
     if (messages.includes(message)) return [];

@@ -10,8 +10,8 @@ const NEWLINE = 0x0a;
 export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncGenerator {
   let held: Buffer[] = [];
   let length = 0;
-  for await (const piece of stream as AsyncIterable<Uint8Array>) {
-    const chunk = Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength);
+  for await (const received of stream as AsyncIterable<Uint8Array>) {
+    const chunk = Buffer.from(received.buffer, received.byteOffset, received.byteLength);
     let from = 0;
     for (let at = chunk.indexOf(NEWLINE); at !== -1; at = chunk.indexOf(NEWLINE, from)) {
       const line = Buffer.concat([...held, chunk.subarray(from, at)]);

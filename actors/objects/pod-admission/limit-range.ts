@@ -108,21 +108,21 @@ function boundsOf(item: LimitRangeItem, requests: Amounts, limits: Amounts): rea
     compareQuantities(parseQuantity(text) ?? NONE, parseQuantity(bound) ?? NONE) * sign > 0;
   const problems: string[] = [];
   const bound = (
-    word: 'minimum' | 'maximum',
+    boundName: 'minimum' | 'maximum',
     name: string,
     least: string,
     first: readonly ['request' | 'limit', string | undefined],
     second: readonly ['request' | 'limit', string | undefined],
   ): void => {
-    const sign = word === 'maximum' ? 1 : -1;
-    const start = `${word} ${name} usage per ${type} is ${least}`;
+    const sign = boundName === 'maximum' ? 1 : -1;
+    const start = `${boundName} ${name} usage per ${type} is ${least}`;
     const [what, text] = first;
     if (text === undefined) {
       problems.push(`${start}.  No ${what} is specified`);
       return;
     }
-    const wrong = [first, second].find(([, one]) => isOver(one, least, sign));
-    if (wrong !== undefined) problems.push(`${start}, but ${wrong[0]} is ${wrong[1]}`);
+    const violation = [first, second].find(([, one]) => isOver(one, least, sign));
+    if (violation !== undefined) problems.push(`${start}, but ${violation[0]} is ${violation[1]}`);
   };
   for (const [name, least] of Object.entries(item.min ?? {})) {
     bound('minimum', name, least, ['request', requests[name]], ['limit', limits[name]]);

@@ -108,8 +108,8 @@ export function chargeQuotas(
     const name = quota.metadata?.name ?? '';
     const requested = new Map<string, Quantity>();
     for (const creation of creations) {
-      const silent = unspecifiedResources(quota, creation);
-      if (silent !== '') return refused(`failed quota: ${name}: must specify ${silent}`);
+      const unspecified = unspecifiedResources(quota, creation);
+      if (unspecified !== '') return refused(`failed quota: ${name}: must specify ${unspecified}`);
       add(requested, Object.keys(hard), quota, creation);
       const { kind, before } = creation;
       if (before !== undefined) {
@@ -165,12 +165,12 @@ function unspecifiedResources(quota: Stored<'ResourceQuota'>, { kind, object }: 
     .flatMap((name) => {
       const [, part = 'requests', resource = ''] = COMPUTE.exec(name) ?? [];
       if (resource === '') return [];
-      const silent = [...containers, ...initContainers].filter(
+      const unspecified = [...containers, ...initContainers].filter(
         ({ resources }) => resources?.[part as 'requests' | 'limits']?.[resource] === undefined,
       );
-      return silent.length === 0
+      return unspecified.length === 0
         ? []
-        : [`${name} for: ${silent.map((container) => container.name).join(',')}`];
+        : [`${name} for: ${unspecified.map((container) => container.name).join(',')}`];
     })
     .join('; ');
 }

@@ -58,7 +58,7 @@ function blockOf(text: string): Block | undefined {
     const bits = range.address.toByteArray().length * 8;
     return { first: firstAddress(range), count: 2 ** (bits - range.bits) };
   }
-  const [first, last, ...more] = text.split('-').map((word) => parseAddress(word.trim()));
+  const [first, last, ...more] = text.split('-').map((part) => parseAddress(part.trim()));
   if (first === undefined || more.length > 0) return undefined;
   if (!text.includes('-')) return { first, count: 1 };
   if (last?.kind() !== first.kind()) return undefined;
@@ -66,8 +66,8 @@ function blockOf(text: string): Block | undefined {
   return count < 1 ? undefined : { first, count };
 }
 
-const addressIn = ({ first }: Block, place: number): string =>
-  formatAddress(addressAt({ address: first, bits: first.toByteArray().length * 8 }, place));
+const addressIn = ({ first }: Block, index: number): string =>
+  formatAddress(addressAt({ address: first, bits: first.toByteArray().length * 8 }, index));
 
 /** Returns what is wrong with the pool, as a sentence that says what to do. */
 export function poolProblem({ pool, services, pods }: ZoneNetwork): string | undefined {
@@ -96,8 +96,8 @@ export function isInPool(pool: readonly string[], address: string): boolean {
   return pool.some((text) => {
     const block = blockOf(text);
     if (block === undefined || asked?.kind() !== block.first.kind()) return false;
-    const place = numberOf(asked) - numberOf(block.first);
-    return place >= 0n && place < BigInt(block.count);
+    const index = numberOf(asked) - numberOf(block.first);
+    return index >= 0n && index < BigInt(block.count);
   });
 }
 
@@ -110,8 +110,8 @@ export function firstFreePoolAddress(
   for (const text of pool) {
     const block = blockOf(text);
     if (block === undefined || familyOf(formatAddress(block.first)) !== family) continue;
-    for (let place = 0; place < block.count; place++) {
-      const address = addressIn(block, place);
+    for (let index = 0; index < block.count; index++) {
+      const address = addressIn(block, index);
       if (!isTaken(address)) return address;
     }
   }

@@ -46,8 +46,8 @@ export function freeNodeRange(
   isTaken: (range: string) => boolean,
 ): string | undefined {
   for (const range of pods.filter((one) => familyOf(one) === family)) {
-    const room = nodeCapacityOf(range);
-    for (let index = 0; index < room; index++) {
+    const capacity = nodeCapacityOf(range);
+    for (let index = 0; index < capacity; index++) {
       const part = partOf(range, index);
       if (!isTaken(part)) return part;
     }
@@ -58,10 +58,10 @@ export function freeNodeRange(
 /** How many more nodes can get a range. */
 export function freeNodeRanges(pods: readonly string[], held: ReadonlyMap<string, string>): number {
   const free = (family: IpFamily): number => {
-    const room = pods
+    const capacity = pods
       .filter((range) => familyOf(range) === family)
       .reduce((sum, range) => sum + nodeCapacityOf(range), 0);
-    return room - [...held.keys()].filter((range) => familyOf(range) === family).length;
+    return capacity - [...held.keys()].filter((range) => familyOf(range) === family).length;
   };
   return Math.min(...[...new Set(pods.map(familyOf))].map(free));
 }

@@ -90,16 +90,16 @@ const FLAGS = { services: '--service-range', pods: '--pod-range' } as const;
  * which would become unreachable.
  */
 export function chooseRanges(
-  wish: RangeRequest,
+  request: RangeRequest,
   used: readonly UsedNetwork[],
   random: Random,
 ): Ranges {
-  const named = wish.services ?? wish.pods;
-  const families = wish.families ?? named?.map(familyOf) ?? ['IPv4'];
+  const named = request.services ?? request.pods;
+  const families = request.families ?? named?.map(familyOf) ?? ['IPv4'];
   const unique = uniqueRanges(random);
   const all = [...used];
   const chosen = (of: keyof Ranges): readonly string[] =>
-    wish[of] ??
+    request[of] ??
     families.map((family) => {
       if (family === 'IPv6') return unique[of];
       const range = freeRange(of, all);
@@ -110,15 +110,15 @@ export function chooseRanges(
       );
     });
   const taken = (of: keyof Ranges): void =>
-    (wish[of] ?? []).forEach((network) => all.push({ network, at: FLAGS[of] }));
+    (request[of] ?? []).forEach((network) => all.push({ network, at: FLAGS[of] }));
   taken('services');
   taken('pods');
   const services = chosen('services');
   const ranges = { services, pods: chosen('pods') };
-  const problem = rangeProblem(ranges, wish.families);
+  const problem = rangeProblem(ranges, request.families);
   if (problem !== undefined) throw new SkeinError('invalid', problem);
   for (const of of ['services', 'pods'] as const) {
-    for (const range of wish[of] ?? []) refuseUsed(of, range, used);
+    for (const range of request[of] ?? []) refuseUsed(of, range, used);
   }
   return ranges;
 }

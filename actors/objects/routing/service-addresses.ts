@@ -222,7 +222,7 @@ function allocatePort(
   taken: ReadonlySet<string>,
 ): { readonly port: number; readonly key: string; readonly allocation: Allocation } {
   if ((asked ?? 0) === 0) {
-    const keyOf = (place: number): string => nodePortKey(FIRST_NODE_PORT + place);
+    const keyOf = (offset: number): string => nodePortKey(FIRST_NODE_PORT + offset);
     const found = search(context, NODE_PORT_COUNT, NODE_PORT_COUNT, keyOf, taken);
     if (found === undefined) throw refuse(field, 'no node port is free');
     const { index, allocation } = found;
@@ -287,10 +287,10 @@ const keysOf = (spec: ServiceSpec | undefined): ReadonlySet<string> => {
 /** Releases what the old spec has and the new one lacks; `kept` is undefined for a deleted Service. */
 export function releaseAddresses(
   old: ServiceSpec | undefined,
-  kept: ServiceSpec | undefined,
+  previous: ServiceSpec | undefined,
   context: Pick<AllocationContext, 'view' | 'uid'>,
 ): Allocation {
-  const still = keysOf(kept);
+  const still = keysOf(previous);
   const freed = [...keysOf(old)].filter((key) => !still.has(key));
   const mine = freed.filter((key) => context.view.get(key)?.value === context.uid);
   return {

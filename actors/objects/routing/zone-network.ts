@@ -48,5 +48,5 @@ export const apiAddressOf = (network: ZoneNetwork): string => serviceAddress(net
 /** The address of the cluster's DNS server. */
 export const dnsAddressOf = (network: ZoneNetwork): string => serviceAddress(network, 10);
 
-const serviceAddress = ({ services }: ZoneNetwork, place: number): string =>
-  formatAddress(addressAt(parseCidr(services[0]!)!, place));
+const serviceAddress = ({ services }: ZoneNetwork, index: number): string =>
+  formatAddress(addressAt(parseCidr(services[0]!)!, index));

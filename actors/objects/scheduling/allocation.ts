@@ -82,21 +82,24 @@ export function insufficientResources(
   allocation: NodeAllocation,
   wanted: readonly PodAllocation[],
 ): readonly string[] {
-  const room = nodeAllocatable(node);
+  const allocatable = nodeAllocatable(node);
   const all = total([...Object.values(allocation), ...wanted]);
   const reasons: string[] = [];
-  if (all.pods > room.pods) reasons.push('Too many pods');
-  if (all.cpuMillis > room.cpuMillis && wanted.some(({ cpuMillis }) => cpuMillis > 0)) {
+  if (all.pods > allocatable.pods) reasons.push('Too many pods');
+  if (all.cpuMillis > allocatable.cpuMillis && wanted.some(({ cpuMillis }) => cpuMillis > 0)) {
     reasons.push('Insufficient cpu');
   }
-  if (all.memoryBytes > room.memoryBytes && wanted.some(({ memoryBytes }) => memoryBytes > 0)) {
+  if (
+    all.memoryBytes > allocatable.memoryBytes &&
+    wanted.some(({ memoryBytes }) => memoryBytes > 0)
+  ) {
     reasons.push('Insufficient memory');
   }
-  if (all.storageBytes > room.storageBytes && wanted.some((pod) => pod.storageBytes)) {
+  if (all.storageBytes > allocatable.storageBytes && wanted.some((pod) => pod.storageBytes)) {
     reasons.push('Insufficient ephemeral-storage');
   }
   for (const name of new Set(wanted.flatMap(({ others = {} }) => Object.keys(others)))) {
-    if (all.others[name]! > (room.others[name] ?? 0)) reasons.push(`Insufficient ${name}`);
+    if (all.others[name]! > (allocatable.others[name] ?? 0)) reasons.push(`Insufficient ${name}`);
   }
   if (lacksPorts(Object.values(allocation), wanted)) reasons.push(PORTS_TAKEN);
   return reasons;
@@ -238,8 +241,8 @@ export function releaseTransaction({ pod, record, status }: Release): ObjectTran
 
 /** Only the node itself maintains the mirror pods of its static pods. */
 function endOf(pod: Stored<'Pod'>): ObjectWrite {
-  const isKept = isEnding(pod) && finalizersOf(pod).length > 0 && !isMirror(pod);
-  if (!isKept) return { type: 'delete', kind: 'Pod', object: pod };
+  const isRetained = isEnding(pod) && finalizersOf(pod).length > 0 && !isMirror(pod);
+  if (!isRetained) return { type: 'delete', kind: 'Pod', object: pod };
   const metadata = { ...pod.metadata, deletionGracePeriodSeconds: 0 };
   return { type: 'update', kind: 'Pod', object: { ...pod, metadata } };
 }

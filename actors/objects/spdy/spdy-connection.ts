@@ -37,13 +37,13 @@ export interface SpdyClient extends SpdyConnection {
 type Opened = (headers: SpdyHeaders, stream: Duplex) => void;
 
 /** `opened` is called with each new stream of the client. */
-export const serveSpdy = (wire: Duplex, clock: Clock, opened: Opened): SpdyConnection =>
-  join('server', wire, clock, opened);
+export const serveSpdy = (socket: Duplex, clock: Clock, opened: Opened): SpdyConnection =>
+  join('server', socket, clock, opened);
 
-export const connectSpdy = (wire: Duplex, clock: Clock): SpdyClient =>
-  join('client', wire, clock, () => undefined);
+export const connectSpdy = (socket: Duplex, clock: Clock): SpdyClient =>
+  join('client', socket, clock, () => undefined);
 
-function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyClient {
+function join(side: SpdySide, socket: Duplex, clock: Clock, opened: Opened): SpdyClient {
   const session = createSpdySession(side);
   const streams = new Map<number, Duplex>();
   /** Streams whose readers are slow. */
@@ -51,12 +51,12 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
   let why: string | undefined;
 
   const send = (bytes: Buffer | undefined, done?: () => void): void => {
-    if (bytes === undefined || !wire.writable) done?.();
-    else wire.write(bytes, () => done?.());
+    if (bytes === undefined || !socket.writable) done?.();
+    else socket.write(bytes, () => done?.());
   };
   const pace = (): void => {
-    if (full.size > 0 || wire.writableLength > HIGH_WATER_BYTES) wire.pause();
-    else wire.resume();
+    if (full.size > 0 || socket.writableLength > HIGH_WATER_BYTES) socket.pause();
+    else socket.resume();
   };
   const streamOf = (streamId: number): Duplex => {
     const caughtUp = (): void => {
@@ -114,25 +114,25 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
         return;
       case 'broken':
         why = event.why;
-        wire.end(event.bytes, () => wire.destroy());
+        socket.end(event.bytes, () => socket.destroy());
         return;
     }
   };
 
-  wire.on('data', (chunk: Buffer) => {
+  socket.on('data', (chunk: Buffer) => {
     for (const event of session.receive(chunk)) take(event);
     pace();
   });
-  wire.on('drain', pace);
+  socket.on('drain', pace);
   let fault: Error | undefined;
   let isClosing = false;
-  wire.on('error', (error) => {
+  socket.on('error', (error) => {
     // Once everything was sent, it is no error if the other side disconnects first.
     if (!isClosing) fault = error;
-    wire.destroy();
+    socket.destroy();
   });
   // The other side sends no more frames, so it is gone.
-  wire.on('end', () => wire.destroy());
+  socket.on('end', () => socket.destroy());
   const ping = (): void => {
     // While a client's reader is behind, the server may have closed: a ping would cost the rest of its data.
     if (side === 'server' || full.size === 0) send(session.ping());
@@ -140,7 +140,7 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
   };
   let timer = clock.setTimer(PING_INTERVAL_MS, ping);
   const closed = new Promise<string | undefined>((resolve) => {
-    wire.once('close', () => {
+    socket.once('close', () => {
       timer.cancel();
       for (const stream of streams.values()) {
         if (side === 'server' || fault !== undefined) stream.destroy(fault);
@@ -163,14 +163,14 @@ function join(side: SpdySide, wire: Duplex, clock: Clock, opened: Opened): SpdyC
       isClosing = true;
       // Engines may wait for the end of streams that a client has left, so they are reset, as Kubernetes' clients do.
       if (side === 'client') for (const id of streams.keys()) send(session.reset(id));
-      if (wire.writable) wire.end(session.goAway(), () => wire.destroy());
+      if (socket.writable) socket.end(session.goAway(), () => socket.destroy());
     },
     finish: (limitMs) => {
-      if (!wire.writable) return;
+      if (!socket.writable) return;
       isClosing = true;
       timer.cancel();
-      timer = clock.setTimer(limitMs, () => wire.destroy());
-      wire.end(session.goAway());
+      timer = clock.setTimer(limitMs, () => socket.destroy());
+      socket.end(session.goAway());
     },
   };
 }

@@ -24,7 +24,8 @@ function parsePairs(block: Buffer): SpdyHeaders {
   };
   const text = (): string => {
     const length = number();
-    if (length > block.length - at) throw malformed(`the block ends inside a string of ${length} bytes`);
+    if (length > block.length - at)
+      throw malformed(`the block ends inside a string of ${length} bytes`);
     at += length;
     return block.toString('utf8', at - length, at);
   };
@@ -33,7 +34,8 @@ function parsePairs(block: Buffer): SpdyHeaders {
   const headers = new Map<string, string>();
   for (let i = 0; i < count; i++) {
     const name = text().toLowerCase();
-    if (name === '' || headers.has(name)) throw malformed(`the name ${JSON.stringify(name)} is empty or repeated`);
+    if (name === '' || headers.has(name))
+      throw malformed(`the name ${JSON.stringify(name)} is empty or repeated`);
     headers.set(name, text());
   }
   if (at !== block.length) throw malformed(`${block.length - at} bytes follow the last header`);

@@ -15,8 +15,8 @@ import {
 
 /** Undefined for a node that provides no local volumes. */
 export const localCapacityBytes = ({ metadata }: Stored<'Node'>): number | undefined => {
-  const said = metadata?.annotations?.[LOCAL_STORAGE_KEY];
-  return said === undefined ? undefined : quantityUnits(said);
+  const annotation = metadata?.annotations?.[LOCAL_STORAGE_KEY];
+  return annotation === undefined ? undefined : quantityUnits(annotation);
 };
 
 /** By node: the size of existing volumes, and of those that are planned there. */

@@ -47,7 +47,7 @@ export type ReplicaDecision =
 /** Whether a machine is lost, and no single writer can still be running on it. */
 export type IsLost = (node: string) => boolean;
 
-type Decide = (copies: VolumeReplicas, node: string, isLost: IsLost) => Result<VolumeReplicas>;
+type Decide = (replicas: VolumeReplicas, node: string, isLost: IsLost) => Result<VolumeReplicas>;
 
 const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
 
@@ -57,10 +57,10 @@ const nodesOf = ({ copies }: VolumeReplicas): string[] => copies.map(({ node }) 
 
 /** The result is in the order of the replicas. */
 const withNode = (
-  copies: VolumeReplicas,
+  replicas: VolumeReplicas,
   nodes: readonly string[] | undefined,
   node: string,
-): string[] => nodesOf(copies).filter((one) => one === node || nodes?.includes(one) === true);
+): string[] => nodesOf(replicas).filter((one) => one === node || nodes?.includes(one) === true);
 
 const behindWhom = ({ current }: VolumeReplicas, node: string): Result<never> =>
   refuse(
@@ -68,71 +68,71 @@ const behindWhom = ({ current }: VolumeReplicas, node: string): Result<never> =>
   );
 
 const DECISIONS: Readonly<Record<ReplicaDecision, Decide>> = {
-  take: (copies, node, isLost) => {
-    const { writer = node } = copies;
+  take: (replicas, node, isLost) => {
+    const { writer = node } = replicas;
     if (writer !== node && !isLost(writer))
       return refuse(`a pod on ${writer} is still using the volume`);
     // Without data, any replica will do.
-    if (!copies.isFormatted) return ok({ ...copies, current: nodesOf(copies), writer: node });
-    if (!isCurrent(copies, node)) return behindWhom(copies, node);
-    return ok({ ...copies, current: writer === node ? copies.current : [node], writer: node });
+    if (!replicas.isFormatted) return ok({ ...replicas, current: nodesOf(replicas), writer: node });
+    if (!isCurrent(replicas, node)) return behindWhom(replicas, node);
+    return ok({ ...replicas, current: writer === node ? replicas.current : [node], writer: node });
   },
-  release: ({ writer, ...copies }, node) =>
-    writer === node ? ok(copies) : refuse(`${node} is not the writer of the volume`),
-  alone: (copies, node) => {
-    if (!isCurrent(copies, node)) return behindWhom(copies, node);
-    const { writer = node } = copies;
+  release: ({ writer, ...replicas }, node) =>
+    writer === node ? ok(replicas) : refuse(`${node} is not the writer of the volume`),
+  alone: (replicas, node) => {
+    if (!isCurrent(replicas, node)) return behindWhom(replicas, node);
+    const { writer = node } = replicas;
     return writer === node
-      ? ok({ ...copies, current: [node] })
+      ? ok({ ...replicas, current: [node] })
       : refuse(`the writer of the volume is ${writer}`);
   },
-  complete: (copies, node) =>
-    isCurrent(copies, node)
-      ? ok({ ...copies, current: nodesOf(copies) })
-      : behindWhom(copies, node),
-  behind: (copies, node) => {
-    const current = copies.current.filter((one) => one !== node);
+  complete: (replicas, node) =>
+    isCurrent(replicas, node)
+      ? ok({ ...replicas, current: nodesOf(replicas) })
+      : behindWhom(replicas, node),
+  behind: (replicas, node) => {
+    const current = replicas.current.filter((one) => one !== node);
     return current.length > 0
-      ? ok({ ...copies, current })
+      ? ok({ ...replicas, current })
       : refuse(`the replica on ${node} is the only current one`);
   },
-  formatted: (copies, node) =>
-    copies.writer === node
-      ? ok({ ...copies, isFormatted: true })
+  formatted: (replicas, node) =>
+    replicas.writer === node
+      ? ok({ ...replicas, isFormatted: true })
       : refuse(`${node} is not the writer of the volume`),
-  filled: ({ source, ...copies }, node) =>
-    source !== undefined && isCurrent(copies, node)
-      ? ok(copies)
+  filled: ({ source, ...replicas }, node) =>
+    source !== undefined && isCurrent(replicas, node)
+      ? ok(replicas)
       : refuse(`the volume has no data source to copy on ${node}`),
-  enlarged: ({ full = [], ...copies }, node) => {
-    if (copies.growsTo === undefined) return refuse('the volume is not being expanded');
+  enlarged: ({ full = [], ...replicas }, node) => {
+    if (replicas.growsTo === undefined) return refuse('the volume is not being expanded');
     const left = full.filter((one) => one !== node);
-    const grown = withNode(copies, copies.grown, node);
-    return ok({ ...copies, grown, ...(left.length > 0 && { full: left }) });
+    const grown = withNode(replicas, replicas.grown, node);
+    return ok({ ...replicas, grown, ...(left.length > 0 && { full: left }) });
   },
-  full: (copies, node) =>
-    copies.growsTo === undefined || copies.grown?.includes(node) === true
+  full: (replicas, node) =>
+    replicas.growsTo === undefined || replicas.grown?.includes(node) === true
       ? refuse(`the replica on ${node} needs no expansion`)
-      : ok({ ...copies, full: withNode(copies, copies.full, node) }),
-  extended: ({ growsTo, grown = [], ...copies }, node) =>
-    growsTo !== undefined && grown.length === copies.copies.length && copies.writer === node
-      ? ok({ ...copies, sizeBytes: growsTo })
+      : ok({ ...replicas, full: withNode(replicas, replicas.full, node) }),
+  extended: ({ growsTo, grown = [], ...replicas }, node) =>
+    growsTo !== undefined && grown.length === replicas.copies.length && replicas.writer === node
+      ? ok({ ...replicas, sizeBytes: growsTo })
       : refuse('the replicas have not been expanded yet'),
 };
 
 /** A replica that is behind may be recreated, at its old size. */
-function withoutLostGrowth({ grown = [], ...copies }: VolumeReplicas): VolumeReplicas {
-  const left = grown.filter((node) => isCurrent(copies, node));
-  return left.length === 0 ? copies : { ...copies, grown: left };
+function withoutLostGrowth({ grown = [], ...replicas }: VolumeReplicas): VolumeReplicas {
+  const left = grown.filter((node) => isCurrent(replicas, node));
+  return left.length === 0 ? replicas : { ...replicas, grown: left };
 }
 
 export const decide = (
   decision: ReplicaDecision,
-  copies: VolumeReplicas,
+  replicas: VolumeReplicas,
   node: string,
   isLost: IsLost,
 ): Result<VolumeReplicas> => {
-  const next = DECISIONS[decision](copies, node, isLost);
+  const next = DECISIONS[decision](replicas, node, isLost);
   return next.ok ? ok(withoutLostGrowth(next.value)) : next;
 };
 
@@ -154,13 +154,13 @@ export const volumeReplicasRule = (records: Pick<StoreView, 'get'>): RecordRule 
   prefix: VOLUME_REPLICAS_PREFIX,
   refuse: ({ before, isPinned, value }, { behalf, node, view }) => {
     if (behalf?.type === 'duty' && behalf.duty === VOLUME_REPLICAS_DUTY) return undefined;
-    const copies = before && decodeVolumeReplicas(before.value);
-    if (behalf !== undefined || node === undefined || copies === undefined || !isPinned) {
+    const replicas = before && decodeVolumeReplicas(before.value);
+    if (behalf !== undefined || node === undefined || replicas === undefined || !isPinned) {
       return 'only nodes may change volume replicas, with a precondition on the state that they read';
     }
     const isLost = lostIn(view, records);
     const isAllowed = (Object.keys(DECISIONS) as ReplicaDecision[]).some((one) => {
-      const next = decide(one, copies, node, isLost);
+      const next = decide(one, replicas, node, isLost);
       return next.ok && encodeVolumeReplicas(next.value) === value;
     });
     return isAllowed ? undefined : `node ${node} may not make this change to volume replicas`;

@@ -77,7 +77,7 @@ export interface VolumeAttacher {
     readonly refresh?: (
       volume: AttachedVolume,
       asked: RequestedVolume,
-      place: AttachedPath,
+      attached: AttachedPath,
     ) => Promise<Result<void>>;
   };
   /** Called when the peer stops. The pods' volumes stay attached. */

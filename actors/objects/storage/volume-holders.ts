@@ -32,7 +32,7 @@ export const holdersOf = (volume: StorageVolume): readonly string[] => namesIn(v
 export function withHolders(volume: StorageVolume, nodes: readonly string[]): StorageVolume {
   const {
     [MOUNTED_ON]: _before,
-    [MACHINE_OFF]: _said,
+    [MACHINE_OFF]: _dropped,
     ...others
   } = volume.metadata?.annotations ?? {};
   const annotations = nodes.length === 0 ? others : { ...others, [MOUNTED_ON]: nodes.join() };

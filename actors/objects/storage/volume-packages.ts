@@ -26,5 +26,5 @@ const PROGRAM_DIRECTORIES = ['/sbin', '/usr/sbin', '/usr/bin'];
 /** The types whose program is missing. */
 export const unmountableTypes = (isThere: (path: string) => boolean): string[] =>
   Object.entries(VOLUME_PACKAGES).flatMap(([type, { program }]) =>
-    PROGRAM_DIRECTORIES.some((place) => isThere(`${place}/${program}`)) ? [] : [type],
+    PROGRAM_DIRECTORIES.some((directory) => isThere(`${directory}/${program}`)) ? [] : [type],
   );

@@ -48,8 +48,8 @@ export interface ReadVolumeReplicas {
 export const volumeReplicasKey = (volume: string): string => `${VOLUME_REPLICAS_PREFIX}${volume}`;
 
 /** Canonical encoding: the same content gives the same text, whichever peer writes it. */
-export const encodeVolumeReplicas = (copies: VolumeReplicas): string =>
-  JSON.stringify(schema.parse(copies));
+export const encodeVolumeReplicas = (replicas: VolumeReplicas): string =>
+  JSON.stringify(schema.parse(replicas));
 
 export function decodeVolumeReplicas(value: string): VolumeReplicas | undefined {
   try {
@@ -64,8 +64,8 @@ export function readVolumeReplicas(
   volume: string,
 ): ReadVolumeReplicas | undefined {
   const kv = records.get(volumeReplicasKey(volume));
-  const copies = kv && decodeVolumeReplicas(kv.value);
-  return copies && { copies, revision: kv.modRevision };
+  const replicas = kv && decodeVolumeReplicas(kv.value);
+  return replicas && { copies: replicas, revision: kv.modRevision };
 }
 
 /** All replicated volumes of the zone, by name. */
@@ -74,8 +74,8 @@ export const allVolumeReplicas = (
 ): ReadonlyMap<string, ReadVolumeReplicas> =>
   new Map(
     records.range(VOLUME_REPLICAS_PREFIX, prefixEnd(VOLUME_REPLICAS_PREFIX)).kvs.flatMap((kv) => {
-      const copies = decodeVolumeReplicas(kv.value);
-      const read = copies && { copies, revision: kv.modRevision };
+      const replicas = decodeVolumeReplicas(kv.value);
+      const read = replicas && { copies: replicas, revision: kv.modRevision };
       return read === undefined ? [] : [[kv.key.slice(VOLUME_REPLICAS_PREFIX.length), read]];
     }),
   );

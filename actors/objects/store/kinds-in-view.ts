@@ -33,12 +33,12 @@ function headOf({ metadata, spec, ...rest }: Definition): Definition {
 
 /** `definitions` are the texts of all definitions, in the order of their keys. */
 export function createKindsInView(definitions: () => readonly KeyValue[]): KindsInView {
-  let brought = new Map<string, DefinedKinds>();
+  let defined = new Map<string, DefinedKinds>();
   let present: { readonly table: ServedKinds; readonly heads: readonly Definition[] } | undefined;
 
   /** The kinds of a definition are cached until it changes, and so are its compiled schemas. */
-  const broughtBy = (kv: KeyValue): DefinedKinds => {
-    const known = brought.get(kv.key);
+  const definedBy = (kv: KeyValue): DefinedKinds => {
+    const known = defined.get(kv.key);
     if (known?.modRevision === kv.modRevision) return known;
     const read = (): Definition => parseObject(kv) as Definition;
     const definition = read();
@@ -48,8 +48,8 @@ export function createKindsInView(definitions: () => readonly KeyValue[]): Kinds
 
   const now = (): NonNullable<typeof present> => {
     if (present !== undefined) return present;
-    brought = new Map(definitions().map((kv) => [kv.key, broughtBy(kv)]));
-    const all = [...brought.values()];
+    defined = new Map(definitions().map((kv) => [kv.key, definedBy(kv)]));
+    const all = [...defined.values()];
     const custom = all.flatMap(({ kinds }) => kinds);
     const table =
       custom.length === 0 ? builtInKinds : servedKindsOf([...builtInKinds.all, ...custom]);

@@ -73,7 +73,7 @@ interface IndexSlot {
 type SortedSlots = InstanceType<typeof sortedBtree.default<string, IndexSlot>>;
 
 export function createObjectIndex(): ObjectIndex {
-  const places = new Map<string, IndexSlot>();
+  const slots = new Map<string, IndexSlot>();
   const uids = new Map<string, IndexEntry>();
   const owners = new Map<string, Set<string>>();
   const nodes = new Map<string, Set<string>>();
@@ -94,7 +94,7 @@ export function createObjectIndex(): ObjectIndex {
   };
 
   const inKeyOrder = (keys: ReadonlySet<string> | undefined): readonly IndexEntry[] =>
-    keys === undefined ? [] : [...keys].sort().map((key) => places.get(key)!.entry);
+    keys === undefined ? [] : [...keys].sort().map((key) => slots.get(key)!.entry);
 
   const unlinkAll = (entry: IndexEntry): void => {
     const { key } = entry.kv;
@@ -106,7 +106,7 @@ export function createObjectIndex(): ObjectIndex {
   };
 
   return {
-    get: (key) => places.get(key)?.entry,
+    get: (key) => slots.get(key)?.entry,
     ofKind: (kind, prefix) => {
       const found: IndexEntry[] = [];
       kinds.get(kind)?.forRange(prefix, prefixEnd(prefix), false, (_key, { entry }) => {
@@ -121,14 +121,14 @@ export function createObjectIndex(): ObjectIndex {
     oldestEvents: (limit) => events.toArray(limit).map(([entry]) => entry),
     put: (entry) => {
       const { key } = entry.kv;
-      const place = places.get(key);
-      if (place === undefined) {
+      const slot = slots.get(key);
+      if (slot === undefined) {
         const found = { entry };
-        places.set(key, found);
+        slots.set(key, found);
         ofThisKind(entry.kind).set(key, found);
       } else {
-        unlinkAll(place.entry);
-        place.entry = entry;
+        unlinkAll(slot.entry);
+        slot.entry = entry;
       }
       if (entry.uid !== '') uids.set(entry.uid, entry);
       for (const uid of [entry.ownerUid, ...entry.otherOwnerUids]) link(owners, uid, key);
@@ -137,13 +137,13 @@ export function createObjectIndex(): ObjectIndex {
       if (entry.eventMs !== undefined) events.set(entry, undefined);
     },
     delete: (key) => {
-      const entry = places.get(key)?.entry;
+      const entry = slots.get(key)?.entry;
       if (entry === undefined) return;
-      places.delete(key);
+      slots.delete(key);
       unlinkAll(entry);
       ofThisKind(entry.kind).delete(key);
     },
-    keys: () => places.keys(),
+    keys: () => slots.keys(),
   };
 }
 

@@ -146,7 +146,10 @@ function refuse(prepared: readonly PreparedWrite[]): SkeinError | undefined {
   const seen = new Set<string>();
   for (const { key, storeKey: at } of prepared) {
     if (seen.has(at)) {
-      return new SkeinError('invalid', `${formatObjectKey(key)} is written twice in one transaction`);
+      return new SkeinError(
+        'invalid',
+        `${formatObjectKey(key)} is written twice in one transaction`,
+      );
     }
     seen.add(at);
   }

@@ -146,8 +146,8 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
         objectsAt<K>(selections.selecting(kind, namespace, labels)).filter((object) =>
           matchesLabels(ownSelector(kind, object as KubernetesObject), labels),
         ),
-      listLeadingTo: <K extends RoutingKind>(kind: K, place: RoutingTarget) =>
-        objectsAt<K>(selections.leadingTo(kind, place)),
+      listLeadingTo: <K extends RoutingKind>(kind: K, target: RoutingTarget) =>
+        objectsAt<K>(selections.leadingTo(kind, target)),
       endedPods: () => index.ended().map((entry) => objectOf<'Pod'>(entry)),
       oldestEvents: (limit) => index.oldestEvents(limit).map((entry) => objectOf<'Event'>(entry)),
       listContaining: <K extends KindId>(kind: K, strings: readonly string[], namespace?: string) =>

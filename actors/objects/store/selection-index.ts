@@ -45,7 +45,7 @@ export interface SelectionIndex {
   /** The store keys of candidates, which include all objects whose selector matches. */
   readonly selecting: (kind: SelectingKind, namespace: string, labels: Labels) => readonly string[];
   /** The store keys of exactly the objects that have this target. */
-  readonly leadingTo: (kind: RoutingKind, place: RoutingTarget) => readonly string[];
+  readonly leadingTo: (kind: RoutingKind, target: RoutingTarget) => readonly string[];
 }
 
 /** The kinds whose selector is a plain map of labels. */
@@ -75,8 +75,8 @@ const labelTerm = (kind: KindId, namespace: string, label: string, value: string
 /** The term for selectors that require no value of a label, which may match anything. */
 const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespace}/`;
 
-const targetTerm = (kind: KindId, place: RoutingTarget): string => {
-  const [[what, name]] = Object.entries(place) as [[string, string]];
+const targetTerm = (kind: KindId, target: RoutingTarget): string => {
+  const [[what, name]] = Object.entries(target) as [[string, string]];
   return `${kind} ${what} ${name}`;
 };
 
@@ -102,7 +102,7 @@ function targetsOf(kind: KindId, object: Stored<KindId>): readonly RoutingTarget
 export function createSelectionIndex(): SelectionIndex {
   const labels = createTermIndex();
   const selectors = createTermIndex();
-  const places = createTermIndex();
+  const targets = createTermIndex();
 
   /** The terms of the requirement with the fewest keys. Every matching object has one of these terms. */
   const rarest = (
@@ -142,12 +142,12 @@ export function createSelectionIndex(): SelectionIndex {
           selectors.put(at, rarest(selectors, kind, namespace, selector) ?? any);
         }
       }
-      const leads = targetsOf(kind, object).map((place) => targetTerm(kind, place));
-      if (leads.length > 0) places.put(at, leads);
-      else places.delete(at);
+      const leads = targetsOf(kind, object).map((target) => targetTerm(kind, target));
+      if (leads.length > 0) targets.put(at, leads);
+      else targets.delete(at);
     },
     delete: (at) => {
-      for (const index of [labels, selectors, places]) index.delete(at);
+      for (const index of [labels, selectors, targets]) index.delete(at);
     },
     selected: (kind, namespace, selector) =>
       rarest(labels, kind, namespace, selector)?.flatMap((term) => [...labels.keysOf(term)]),
@@ -157,6 +157,6 @@ export function createSelectionIndex(): SelectionIndex {
         ...selectors.keysOf(labelTerm(kind, namespace, label, value)),
       ]),
     ],
-    leadingTo: (kind, place) => [...places.keysOf(targetTerm(kind, place))],
+    leadingTo: (kind, target) => [...targets.keysOf(targetTerm(kind, target))],
   };
 }

@@ -33,23 +33,23 @@ const isText = (value: unknown): value is string => typeof value === 'string';
 
 /** Undefined for text that this version does not know. */
 export function parseBehalf(text: string): Behalf | undefined {
-  let said: Partial<Record<string, unknown>> | null;
+  let parsed: Partial<Record<string, unknown>> | null;
   try {
-    said = JSON.parse(text) as typeof said;
+    parsed = JSON.parse(text) as typeof parsed;
   } catch {
     return undefined;
   }
-  switch (said?.['type']) {
+  switch (parsed?.['type']) {
     case 'leader':
     case 'authority':
-      return { type: said['type'] };
+      return { type: parsed['type'] };
     case 'duty':
-      return isText(said['duty']) ? { type: 'duty', duty: said['duty'] } : undefined;
+      return isText(parsed['duty']) ? { type: 'duty', duty: parsed['duty'] } : undefined;
     case 'user': {
-      const { user, deed } = said as { user?: Partial<Requester>; deed?: Partial<UserAction> };
+      const { user, deed } = parsed as { user?: Partial<Requester>; deed?: Partial<UserAction> };
       const isUser =
         isText(user?.name) && Array.isArray(user.groups) && user.groups.every((one) => isText(one));
-      const isDeed = [
+      const isAction = [
         deed?.verb,
         deed?.group,
         deed?.resource,
@@ -57,7 +57,7 @@ export function parseBehalf(text: string): Behalf | undefined {
         deed?.namespace,
         deed?.name,
       ].every((one) => isText(one));
-      return isUser && isDeed ? (said as unknown as Behalf) : undefined;
+      return isUser && isAction ? (parsed as unknown as Behalf) : undefined;
     }
     default:
       return undefined;

@@ -29,10 +29,13 @@ export function backups(ports: BackupPorts): ExtraResource {
     if (!lock.success) {
       return refuse('invalid', 'spec.lock must be derived from a passphrase, as skein backup does');
     }
-    const elsewhere = ports.authority() === undefined ? ports.holderApi() : undefined;
-    if (elsewhere !== undefined) return ok({ elsewhere });
+    const holderApi = ports.authority() === undefined ? ports.holderApi() : undefined;
+    if (holderApi !== undefined) return ok({ elsewhere: holderApi });
     if (underWay >= AT_ONCE_LIMIT) {
-      return refuse('overloaded', `this peer is already sending ${underWay} backups: try again later`);
+      return refuse(
+        'overloaded',
+        `this peer is already sending ${underWay} backups: try again later`,
+      );
     }
     underWay++;
     const taken = await takeBackup(ports, lock.data);

@@ -18,7 +18,7 @@ export function withIdleTimeout(
     const sentence = `the client has read nothing for ${limitMs / 1_000} s`;
     stream.destroy(new SkeinError('timeout', sentence));
   };
-  const pieces = async function* () {
+  const chunks = async function* () {
     for await (const chunk of source) {
       for (let at = 0; at < chunk.length; at += CHUNK_BYTES) {
         timer = clock.setTimer(limitMs, giveUp);
@@ -27,6 +27,6 @@ export function withIdleTimeout(
       }
     }
   };
-  const stream = Readable.from(pieces(), { objectMode: false });
+  const stream = Readable.from(chunks(), { objectMode: false });
   return stream.once('close', () => timer?.cancel());
 }

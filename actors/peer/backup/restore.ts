@@ -47,18 +47,18 @@ const nameOf = ({ cluster, createdAt }: BackupLabel): string => `${cluster} ${cr
  * conflict, and then nothing was written.
  */
 export async function restoreZone(
-  wish: RestoreRequest,
+  request: RestoreRequest,
   { file, passphrase = '' }: NonNullable<HostOptions['restore']>,
 ): Promise<Credentials> {
-  const { identity, issuer, clock, random } = wish;
+  const { identity, issuer, clock, random } = request;
   const disk = nodeDisk();
   const backup = await openBackup<BackupManifest>(disk, file, passphrase);
   try {
     const { label, manifest } = backup;
-    checkRequest(wish, label);
+    checkRequest(request, label);
     const authority = authorityIn(manifest);
-    const name = wish.name ?? hostLabel();
-    const founder = { identity, name, zone: label.zone, addresses: wish.addresses };
+    const name = request.name ?? hostLabel();
+    const founder = { identity, name, zone: label.zone, addresses: request.addresses };
     // If the zone has other ranges, the certificate is renewed as soon as its log is open.
     const apiAddress = apiAddressOf(FIRST_NETWORK);
     const founded = await founderCredentials(
@@ -70,7 +70,7 @@ export async function restoreZone(
     );
     const epoch = await refoundLog({
       disk,
-      directory: wish.logDirectory,
+      directory: request.logDirectory,
       state: backup.state,
       term: manifest.term,
       random,
@@ -86,9 +86,9 @@ export async function restoreZone(
       },
     });
     const credentials = { ...founded, restored: nameOf(label) };
-    await writeCredentials(wish.path, credentials);
+    await writeCredentials(request.path, credentials);
     const { cluster, revision, createdAt } = label;
-    wish.log.warn('restoring the zone from a backup', { cluster, revision, createdAt, epoch });
+    request.log.warn('restoring the zone from a backup', { cluster, revision, createdAt, epoch });
     return credentials;
   } finally {
     await backup.close();

@@ -53,8 +53,8 @@ export function asNew({ key, object }: BackedUpObject): KubernetesObject {
     readonly status?: unknown;
   };
   const { name, namespace, labels, annotations, finalizers } = metadata ?? {};
-  const kept = { name, namespace, labels, annotations, finalizers };
-  const given = Object.entries(kept).filter(([, value]) => value !== undefined);
+  const retained = { name, namespace, labels, annotations, finalizers };
+  const given = Object.entries(retained).filter(([, value]) => value !== undefined);
   return { ...rest, metadata: Object.fromEntries(given) };
 }
 

@@ -56,24 +56,28 @@ export interface DriversPlace {
 type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
 
 /** Throws `unavailable` when an engine is asked for and none answers. */
-export async function hostDrivers(asked: Asked, place: DriversPlace): Promise<HostDrivers> {
+export async function hostDrivers(asked: Asked, location: DriversPlace): Promise<HostDrivers> {
   const { log } = asked;
-  const before = await readChoice(place.places);
-  const choice = await choose(asked, before, place);
+  const before = await readChoice(location.places);
+  const choice = await choose(asked, before, location);
   for (const name of before?.drivers ?? []) {
     const isSame = name === 'process' || choice.socket === before?.socket;
     if (isSame && choice.drivers.includes(name)) continue;
-    log.warn('the container driver has changed; removing pods of the previous driver', { driver: name });
-    const make = await makerOf(name, before!, log, place);
+    log.warn('the container driver has changed; removing pods of the previous driver', {
+      driver: name,
+    });
+    const make = await makerOf(name, before!, log, location);
     await removeLeftPods(make(undefined), log);
   }
   if (JSON.stringify(choice) !== JSON.stringify(before)) {
-    const written = writePrivateFile(place.places.drivers, `${JSON.stringify(choice)}\n`);
+    const written = writePrivateFile(location.places.drivers, `${JSON.stringify(choice)}\n`);
     // If the drivers are unchanged, a failed write is ignored, so that a peer can also start when its disk is full.
     await (wayOf(choice) === wayOf(before) ? written.catch(() => undefined) : written);
   }
-  const makers = await Promise.all(choice.drivers.map((name) => makerOf(name, choice, log, place)));
-  const engineProblem = choice.isAsked === false ? await whyNoEngine(place) : undefined;
+  const makers = await Promise.all(
+    choice.drivers.map((name) => makerOf(name, choice, log, location)),
+  );
+  const engineProblem = choice.isAsked === false ? await whyNoEngine(location) : undefined;
   if (engineProblem !== undefined) {
     log.warn('pods run as processes, and images cannot run', {
       why: engineProblem,
@@ -154,20 +158,23 @@ export async function makerOf(
 async function choose(
   asked: Asked,
   before: Choice | undefined,
-  place: DriversPlace,
+  location: DriversPlace,
 ): Promise<Choice> {
   const { drivers, criSocket, log } = asked;
   if (drivers !== undefined && !drivers.includes('cri')) return { drivers, isAsked: true };
   const isSame =
     (drivers === undefined || drivers.join() === before?.drivers.join()) &&
     (criSocket === undefined || criSocket === before?.socket);
-  const late = before !== undefined && isSame ? await lateEngine(before, log, place) : undefined;
+  const late = before !== undefined && isSame ? await lateEngine(before, log, location) : undefined;
   if (late !== undefined) return late;
   if (before !== undefined && isSame) {
-    log.info('pods run with the same driver as before', { drivers: before.drivers.join(), ...engineField(before) });
+    log.info('pods run with the same driver as before', {
+      drivers: before.drivers.join(),
+      ...engineField(before),
+    });
     return before;
   }
-  const sockets = criSocket === undefined ? place.sockets : [criSocket];
+  const sockets = criSocket === undefined ? location.sockets : [criSocket];
   const found = await findEngine(sockets);
   if (found.ok) {
     const { socket, name } = found.value;
@@ -194,23 +201,24 @@ async function choose(
 async function lateEngine(
   before: Choice,
   log: Logger,
-  place: DriversPlace,
+  location: DriversPlace,
 ): Promise<Choice | undefined> {
   const isAwaited = before.awaitsEngine === true;
   const isOfFirstRelease = before.isAsked === undefined && before.drivers.join() === 'process';
   if (!isAwaited && !isOfFirstRelease) return undefined;
-  const found = await findEngine(place.sockets);
+  const found = await findEngine(location.sockets);
   if (!found.ok || (!isAwaited && found.value.warnings.length === 0)) return undefined;
   const { socket, name, warnings } = found.value;
   const what = { engine: name, socket, warnings: warnings.join() };
-  const processes = (await makerOf('process', before, log, place))(undefined);
+  const processes = (await makerOf('process', before, log, location))(undefined);
   const held = await findPods(processes, false);
   await processes.close();
   if (held.ok && held.value.size === 0) {
     log.info('pods run in the container engine of this machine from now on', what);
     return { drivers: ['cri'], socket };
   }
-  const remedy = 'restart once with --driver cri to use the engine; that stops the pods that are running now';
+  const remedy =
+    'restart once with --driver cri to use the engine; that stops the pods that are running now';
   log.warn('pods run as processes although a container engine answers', { ...what, remedy });
   return undefined;
 }
@@ -236,6 +244,7 @@ export async function readChoice({
 
 /** A wrong guess could leave pods running under the other driver, while other peers start them again. */
 function damaged(path: string, error: unknown): SkeinError {
-  const remedy = 'remove it and start with --driver process or --driver cri, whichever this peer used before';
+  const remedy =
+    'remove it and start with --driver process or --driver cri, whichever this peer used before';
   return new SkeinError('corrupt', `${path} cannot be read: ${remedy}`, { path }, error);
 }

@@ -41,10 +41,10 @@ export const containersFeature: Feature = {
 function spawnContainers(
   options: PeerOptions,
   ports: PeerPorts,
-  parts: OpenedParts,
+  deps: OpenedParts,
   work: RunningNode,
 ): ActorRef<ContainersMessage> {
-  const { system, mesh, store, objects } = parts;
+  const { system, mesh, store, objects } = deps;
   const { place, driver, volumes, devices, hasClusterAddresses, fencing } = work;
   const { name: node } = options;
   let listed = (): void => undefined;
@@ -68,7 +68,7 @@ function spawnContainers(
       api: hasClusterAddresses
         ? `${apiAddressOf(network)}:${API_SERVICE.port}`
         : options.api.replace('https://', ''),
-      driver: createFencedDriver(enforcePolicies(node, ports, parts, work, listed), fencing.guard),
+      driver: createFencedDriver(enforcePolicies(node, ports, deps, work, listed), fencing.guard),
       memoryBytes: quantityUnits(ports.machine.description.capacity.memory),
       cpus: quantityUnits(ports.machine.description.capacity.cpu),
       prober: ports.pods.createProber(driver),

@@ -12,7 +12,8 @@ const KNOWN_TO_ALL: ReadonlySet<string> = new Set([logs, exec, attach, connect])
 function refusalOf(facts: NodeFacts, protocol: string): SkeinError | undefined {
   if (KNOWN_TO_ALL.has(protocol)) return undefined;
   const level = supportedLevel(facts);
-  if (level === undefined) return new SkeinError('unavailable', 'it has not announced its version yet');
+  if (level === undefined)
+    return new SkeinError('unavailable', 'it has not announced its version yet');
   if (level > FIRST_LEVEL) return undefined;
   const why = 'its version of Skein is too old for this; install the new one there';
   return new SkeinError('unsupported', why, { protocol });

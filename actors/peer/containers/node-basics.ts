@@ -45,13 +45,13 @@ export function openPodAccess(
   driver: ContainerDriver,
 ): PodAccess {
   const runningPods = createRunningPods(objects.view, node);
-  const judge = createPolicyEvaluator(objects.view, node, runningPods);
+  const evaluator = createPolicyEvaluator(objects.view, node, runningPods);
   const streams = createPodStreams({
     node,
     local: createLocalPodStreams(driver),
     mesh,
     mayConnect: ({ from, client, podUid, port, protocol }) =>
-      judge.mayReach(client, { podUid, port, protocol }, mesh.member(from)?.facts.name),
+      evaluator.mayReach(client, { podUid, port, protocol }, mesh.member(from)?.facts.name),
   });
-  return { driver: openingOnce(driver), streams, judge, runningPods };
+  return { driver: openingOnce(driver), streams, judge: evaluator, runningPods };
 }

@@ -25,7 +25,10 @@ export const acceptances = ({
     }
     const finding = conflictOf(store.view, ownZone(store.view) ?? '', name);
     if (finding?.lacking === undefined) {
-      return refuse('invalid', `this zone has no mirrored objects of ${name} that its home zone lacks`);
+      return refuse(
+        'invalid',
+        `this zone has no mirrored objects of ${name} that its home zone lacks`,
+      );
     }
     const success = [{ type: 'put', key: acceptedKey(name), value: '' }] as const;
     const written = await store.transact({ compare: [], success }, inNameOf(behalf));

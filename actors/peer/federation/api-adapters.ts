@@ -31,10 +31,10 @@ export function zoneHosts(view: Pick<StoreView, 'get'>): readonly string[] {
   return [apiAddressOf(networkOf(view)), ...names];
 }
 
-export const remoteApis = (ties: FederationLinks, clock: Clock): OtherZones => ({
-  names: () => ties.zones().map(({ name }) => name),
+export const remoteApis = (links: FederationLinks, clock: Clock): OtherZones => ({
+  names: () => links.zones().map(({ name }) => name),
   open: (zone) =>
-    connectToZone(ties, clock, { zone, passage: { to: 'api' }, withinMs: CONNECT_TIMEOUT_MS }),
+    connectToZone(links, clock, { zone, passage: { to: 'api' }, withinMs: CONNECT_TIMEOUT_MS }),
 });
 
 /**

@@ -14,13 +14,13 @@ import type { SnapshotDependencies } from '../scheduling/cluster-snapshot.ts';
 const SNAPSHOT_TTL_MS = 1_000;
 
 /** The template may come from another zone. The returned function throws if it is malformed. */
-export function createOffers(parts: SnapshotDependencies): (question: OfferRequest) => Offer {
-  const { clock, objects } = parts;
+export function createOffers(deps: SnapshotDependencies): (request: OfferRequest) => Offer {
+  const { clock, objects } = deps;
   let last: { readonly picture: ClusterView; readonly atMs: number } | undefined;
   const picture = (): ClusterView => {
     const atMs = clock.monotonicMs();
     if (last === undefined || last.atMs + SNAPSHOT_TTL_MS < atMs) {
-      last = { picture: clusterSnapshot(parts), atMs };
+      last = { picture: clusterSnapshot(deps), atMs };
       clock.setTimer(SNAPSHOT_TTL_MS, () => (last = undefined));
     }
     return last.picture;

@@ -26,8 +26,8 @@ const STAYING_LIMIT = 100;
 export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
   const object = (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
-    const room = freeCapacity(view, store.view, ties);
-    const loss = lossOf(view, store.view, zone, room);
+    const capacity = freeCapacity(view, store.view, ties);
+    const loss = lossOf(view, store.view, zone, capacity);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
     return {
       kind: 'Evacuation',
@@ -46,7 +46,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       },
     };
   };
-  const answer = (zone: string) => {
+  const respond = (zone: string) => {
     const entry = charterOf(store.view)?.zones[zone];
     return entry === undefined ? refuse('not-found', nobody(zone)) : reply(object(zone, entry));
   };
@@ -56,7 +56,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       const changed = await charter.change((now) => withDrained(now, zone, isDrained));
       if (!changed.ok) return changed;
     }
-    return answer(zone);
+    return respond(zone);
   };
   return {
     plural: 'evacuations',
@@ -64,7 +64,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
     kind: 'Evacuation',
     verbs: ['get', 'create', 'delete'],
     handler: ({ verb, name, body }) => {
-      if (verb === 'get') return answer(name);
+      if (verb === 'get') return respond(name);
       if (verb === 'delete') return set(name, false);
       const zone = (body['metadata'] as { readonly name?: unknown } | undefined)?.name;
       return typeof zone === 'string'

@@ -41,8 +41,8 @@ export const federationFeature: Feature = {
   start: ({ options: { name: node }, ports, parts, access, streams }) => {
     const { clock, random, log, api } = ports;
     const { store, objects, mesh, ties } = parts;
-    const judge = access?.judge ?? createPolicyEvaluator(objects.view, node);
-    const pods = { view: objects.view, mesh, streams, judge };
+    const evaluator = access?.judge ?? createPolicyEvaluator(objects.view, node);
+    const pods = { view: objects.view, mesh, streams, judge: evaluator };
     const service = routeRemoteConnections({ node, records: store.view, ...pods, clock, random });
     const closers = [
       acceptCrossZoneConnections(ties, {

@@ -110,7 +110,7 @@ export async function federate(
   }
   const entry = zoneEntry(store, mesh);
   if (!entry.ok) return entry;
-  const tied = await federateZone({
+  const federated = await federateZone({
     address,
     token: token.value,
     identity,
@@ -118,12 +118,12 @@ export async function federate(
     entry: JSON.stringify({ ...entry.value, dialled }),
     wallMs: clock.wallMs(),
   });
-  if (!tied.ok) return tied;
-  const granted = JSON.parse(tied.value.charter) as Charter;
+  if (!federated.ok) return federated;
+  const granted = JSON.parse(federated.value.charter) as Charter;
   const adopted = await charter.adopt(granted, name);
   if (!adopted.ok) return adopted;
   const zone = Object.keys(granted.zones).find(
-    (one) => granted.zones[one]?.cluster === tied.value.cluster,
+    (one) => granted.zones[one]?.cluster === federated.value.cluster,
   )!;
   if (await waitForLink(ties, [zone], clock, LINK_TIMEOUT_MS)) return ok(otherZones(store.view));
   const tried = withoutWildcards(granted.zones[zone]!.addresses).join(', ') || 'none';
@@ -138,13 +138,15 @@ const normalised = (address: string): string => formatHostPort(parseHostPort(add
 
 /** Whether a link to one of the zones came up in time. A round trip is known once each side has received a message. */
 async function waitForLink(
-  ties: Pick<FederationLinks, 'zones'>,
+  links: Pick<FederationLinks, 'zones'>,
   zones: readonly string[],
   clock: Clock,
   timeoutMs: number,
 ): Promise<boolean> {
   const isUp = (): boolean =>
-    ties.zones().some(({ name, roundTripMs }) => zones.includes(name) && roundTripMs !== undefined);
+    links
+      .zones()
+      .some(({ name, roundTripMs }) => zones.includes(name) && roundTripMs !== undefined);
   const untilMs = clock.monotonicMs() + timeoutMs;
   while (!isUp() && clock.monotonicMs() < untilMs) await wait(clock, LINK_POLL_INTERVAL_MS);
   return isUp();
@@ -156,14 +158,14 @@ async function waitForLink(
  */
 export async function federateOnStart(
   { options: { tie }, kept, identity, clock }: Prepared,
-  parts: FederationParts,
+  deps: FederationParts,
 ): Promise<void> {
-  const others = otherZones(parts.store.view);
+  const others = otherZones(deps.store.view);
   if (tie === undefined || (others.length > 0 && kept.current().isFederating !== true)) return;
-  if (others.length === 0 || !(await waitForLink(parts.ties, others, clock, RELINK_TIMEOUT_MS))) {
+  if (others.length === 0 || !(await waitForLink(deps.ties, others, clock, RELINK_TIMEOUT_MS))) {
     await kept.change((before) => ({ ...before, isFederating: true }));
-    const tied = await federate({ ...tie, name: kept.current().zone }, parts, identity, clock);
-    if (!tied.ok) throw tied.error;
+    const federated = await federate({ ...tie, name: kept.current().zone }, deps, identity, clock);
+    if (!federated.ok) throw federated.error;
   }
   await kept.change((before) => ({ ...before, isFederating: undefined }));
 }

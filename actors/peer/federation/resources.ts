@@ -12,11 +12,11 @@ import type { FederationRequest } from './federating.ts';
 import { federate } from './federating.ts';
 import type { Prepared } from '../host/host-preparation.ts';
 
-export function zoneResources(prepared: Prepared, parts: PeerParts): readonly ExtraResource[] {
+export function zoneResources(prepared: Prepared, deps: PeerParts): readonly ExtraResource[] {
   const { identity, clock, kept } = prepared;
-  const tie = (wish: FederationRequest) => federate(wish, parts, identity, clock);
-  const ownNews = () => zoneStatusOf(parts.mesh, parts.store, kept.current().zone);
-  const ports = { ...parts, clock, zone: kept.current().zone, ownNews, tie };
-  const ofCharter = [zones(ports), zoneTies(ports), zoneChanges(parts)];
-  return [...ofCharter, evacuations(parts), acceptances(ports), unreplicatedWriteResource(ports)];
+  const tie = (request: FederationRequest) => federate(request, deps, identity, clock);
+  const ownNews = () => zoneStatusOf(deps.mesh, deps.store, kept.current().zone);
+  const ports = { ...deps, clock, zone: kept.current().zone, ownNews, tie };
+  const ofCharter = [zones(ports), zoneTies(ports), zoneChanges(deps)];
+  return [...ofCharter, evacuations(deps), acceptances(ports), unreplicatedWriteResource(ports)];
 }

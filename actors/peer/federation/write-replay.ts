@@ -16,7 +16,7 @@ const USER = { name: 'late-edits', groups: ['system:masters'] };
 function askedOf({ key, object, revision, uid }: ReplayedWrite): ForwardedWriteRequest {
   const { group, version, plural, namespaced } = builtInKinds.stored(key.kind)!.names;
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
-  const place = namespaced ? `/namespaces/${key.namespace}` : '';
+  const namespacePath = namespaced ? `/namespaces/${key.namespace}` : '';
   const resourceVersion = String(revision);
   const { managedFields: _fields, ...metadata } = object?.metadata ?? {};
   const body =
@@ -25,7 +25,7 @@ function askedOf({ key, object, revision, uid }: ReplayedWrite): ForwardedWriteR
       : { ...object, metadata: { ...metadata, resourceVersion, uid } };
   return {
     method: object === undefined ? 'DELETE' : 'PUT',
-    path: `${root}${place}/${plural}/${key.name}`,
+    path: `${root}${namespacePath}/${plural}/${key.name}`,
     query: '',
     headers: { 'content-type': 'application/json', 'user-agent': 'skein-late-edits' },
     body: Buffer.from(JSON.stringify(body)),
@@ -35,9 +35,9 @@ function askedOf({ key, object, revision, uid }: ReplayedWrite): ForwardedWriteR
 }
 
 export const createWriteReplayer =
-  (ties: Pick<FederationLinks, 'open'>, clock: Clock): ReplayWrite =>
+  (links: Pick<FederationLinks, 'open'>, clock: Clock): ReplayWrite =>
   async (write) => {
-    const answered = await requestFromZone(ties, clock, {
+    const answered = await requestFromZone(links, clock, {
       zone: write.home,
       service: 'write',
       ask: {},

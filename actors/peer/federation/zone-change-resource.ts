@@ -17,7 +17,10 @@ export const zoneChanges = ({
     const { remove, recover } = (body['spec'] ?? {}) as Record<string, unknown>;
     const isRemoval = typeof remove === 'string' && remove !== '' && recover === undefined;
     if (!isRemoval && (recover !== true || remove !== undefined)) {
-      return refuse('invalid', 'exactly one is required: a zone name in spec.remove, or spec.recover: true');
+      return refuse(
+        'invalid',
+        'exactly one is required: a zone name in spec.remove, or spec.recover: true',
+      );
     }
     const changed = isRemoval ? await charter.remove(remove) : await charter.recover();
     if (!changed.ok) return changed;

@@ -22,7 +22,7 @@ export interface ZoneParts {
   /** The status that this zone publishes to others. */
   readonly ownNews: () => ZoneObservation['news'];
   /** Returns the names of the other zones. */
-  readonly tie: (wish: FederationRequest) => Promise<Result<readonly string[]>>;
+  readonly tie: (request: FederationRequest) => Promise<Result<readonly string[]>>;
 }
 
 type ZoneState = 'here' | 'open' | 'silent' | 'returning' | 'drained';
@@ -34,16 +34,18 @@ const text = (part: 'spec' | 'status', key: string): ExtraColumn['cell'] => {
   };
 };
 
-export function zones(parts: ZoneParts): ExtraResource {
+export function zones(deps: ZoneParts): ExtraResource {
   const list = (): readonly { readonly metadata: { readonly name: string } }[] => {
-    const { view } = parts.store;
-    const self = ownZone(view) ?? parts.zone;
+    const { view } = deps.store;
+    const self = ownZone(view) ?? deps.zone;
     const charter = charterOf(view);
     const standings = failoverStatesOf(view);
-    const sights = new Map(parts.ties.zones().map((sight) => [sight.name, sight]));
+    const observations = new Map(
+      deps.ties.zones().map((observation) => [observation.name, observation]),
+    );
     const names = Object.keys(charter?.zones ?? { [self]: undefined }).sort();
     return names.map((name) =>
-      zoneObject(parts, name, name === self, charter, sights.get(name), standings.get(name)),
+      zoneObject(deps, name, name === self, charter, observations.get(name), standings.get(name)),
     );
   };
   return {
@@ -74,17 +76,18 @@ function zoneObject(
   name: string,
   isHere: boolean,
   charter: Charter | undefined,
-  sight: ZoneObservation | undefined,
-  standing: FailoverState | undefined,
+  observation: ZoneObservation | undefined,
+  failover: FailoverState | undefined,
 ) {
   const entry = charter?.zones[name];
-  const news = isHere ? ownNews() : sight?.news;
-  const quietMs = sight && !sight.isHeard ? clock.monotonicMs() - sight.sinceMs : undefined;
+  const status = isHere ? ownNews() : observation?.news;
+  const quietMs =
+    observation && !observation.isHeard ? clock.monotonicMs() - observation.sinceMs : undefined;
   const state = (): ZoneState => {
     if (entry?.isDrained === true) return 'drained';
     if (isHere) return 'here';
-    return sight?.isHeard === true
-      ? standing?.state === 'returning'
+    return observation?.isHeard === true
+      ? failover?.state === 'returning'
         ? 'returning'
         : 'open'
       : 'silent';
@@ -107,15 +110,17 @@ function zoneObject(
       ...(quietMs !== undefined && {
         silentSince: timeText(Math.round(clock.wallMs() - quietMs)),
       }),
-      ...(news !== undefined && {
-        peers: `${news.alivePeers}/${news.peers}`,
-        freeCpuMillis: news.freeCpuMillis,
-        price: news.price,
-        writable: news.hasQuorum,
+      ...(status !== undefined && {
+        peers: `${status.alivePeers}/${status.peers}`,
+        freeCpuMillis: status.freeCpuMillis,
+        price: status.price,
+        writable: status.hasQuorum,
       }),
       votes: charter?.voters.includes(name) ?? true,
       homeOf: homes.map(([namespace]) => namespace).sort(),
-      ...(sight?.roundTripMs !== undefined && { roundTripMs: Math.round(sight.roundTripMs) }),
+      ...(observation?.roundTripMs !== undefined && {
+        roundTripMs: Math.round(observation.roundTripMs),
+      }),
     },
   };
 }
@@ -129,13 +134,19 @@ export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
   handler: async ({ body }) => {
     const { address, token, name } = (body['spec'] ?? {}) as Record<string, unknown>;
     if (typeof address !== 'string' || typeof token !== 'string') {
-      return refuse('invalid', 'spec.address and spec.token are required: the address of a peer in the other zone, and a token from it');
+      return refuse(
+        'invalid',
+        'spec.address and spec.token are required: the address of a peer in the other zone, and a token from it',
+      );
     }
     if (name !== undefined && typeof name !== 'string') {
-      return refuse('invalid', 'spec.name must be a string: the name of this zone in the federation');
+      return refuse(
+        'invalid',
+        'spec.name must be a string: the name of this zone in the federation',
+      );
     }
-    const tied = await tie({ address, token, name });
-    if (!tied.ok) return tied;
-    return reply({ kind: 'ZoneTie', apiVersion, metadata: {}, status: { zones: tied.value } });
+    const federated = await tie({ address, token, name });
+    if (!federated.ok) return federated;
+    return reply({ kind: 'ZoneTie', apiVersion, metadata: {}, status: { zones: federated.value } });
   },
 });

@@ -40,10 +40,10 @@ export interface AlertParts {
   readonly place: () => NotificationSource;
 }
 
-export const alertResources = (parts: AlertParts): ExtraResources => [
-  alerts(parts),
-  silences(parts),
-  tests(parts),
+export const alertResources = (deps: AlertParts): ExtraResources => [
+  alerts(deps),
+  silences(deps),
+  tests(deps),
 ];
 
 type Json = Readonly<Record<string, unknown>>;
@@ -108,7 +108,9 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
       const items = listed(namespace);
       if (name === '') return reply({ kind: 'AlertList', apiVersion, metadata: {}, items });
       const found = items.find(({ metadata }) => metadata.name === name);
-      return found === undefined ? refuse('not-found', `no alert "${name}" is firing`) : reply(found);
+      return found === undefined
+        ? refuse('not-found', `no alert "${name}" is firing`)
+        : reply(found);
     },
   };
 }
@@ -175,15 +177,15 @@ function silences({ store, clock }: AlertParts): ExtraResource {
         'some peers may still run an earlier release, which does not support alerts: finish the upgrade first, see skein upgrade';
       return refuse('invalid', why);
     }
-    const wish = silenceRequest.safeParse(request.body['spec']);
-    if (!wish.success) {
-      const [issue] = wish.error.issues;
+    const parsed = silenceRequest.safeParse(request.body['spec']);
+    if (!parsed.success) {
+      const [issue] = parsed.error.issues;
       return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
     }
     if (all().length >= SILENCES_LIMIT) {
       return refuse('invalid', `there are ${SILENCES_LIMIT} silences already: end some of them`);
     }
-    const { seconds, ...meant } = wish.data;
+    const { seconds, ...meant } = parsed.data;
     const setAtMs = clock.wallMs();
     const untilMs = setAtMs + seconds * 1_000;
     const silence: Silence = { ...meant, untilMs, setAtMs, by: request.user.name };

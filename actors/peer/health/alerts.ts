@@ -30,16 +30,16 @@ export function clusterIdentityOf({
 }
 
 export const alertWork = (
-  parts: OpenedParts,
-  tell: NotifyReceiver,
+  deps: OpenedParts,
+  notify: NotifyReceiver,
   readLog: AlertWork['readLog'],
   clock: Clock,
 ): AlertWork => ({
-  tell,
+  tell: notify,
   readLog,
-  place: () => clusterIdentityOf(parts),
+  place: () => clusterIdentityOf(deps),
   examine: async () => {
-    const examination = await examine(examinationParts(parts, clock));
+    const examination = await examine(examinationParts(deps, clock));
     const { silent, dead, nameOf } = examination;
     const absent = [...silent.map(({ peer }) => peer), ...dead].map(nameOf);
     return { findings: diagnose(examination).findings, absent };
@@ -47,9 +47,15 @@ export const alertWork = (
 });
 
 /** Alerts on the loss of quorum, when no peer can hold the alert duty. */
-export function watchQuorum(parts: OpenedParts, tell: NotifyReceiver | undefined): void {
-  if (tell === undefined) return;
-  const { system, mesh, store, objects } = parts;
-  const args = { store, mesh, view: objects.view, tell, place: () => clusterIdentityOf(parts) };
+export function watchQuorum(deps: OpenedParts, notify: NotifyReceiver | undefined): void {
+  if (notify === undefined) return;
+  const { system, mesh, store, objects } = deps;
+  const args = {
+    store,
+    mesh,
+    view: objects.view,
+    tell: notify,
+    place: () => clusterIdentityOf(deps),
+  };
   system.spawn('quorum-watch', quorumWatchActor, args, supervision);
 }

@@ -7,7 +7,7 @@ import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 
 /** Any name is accepted. The answer is always a new diagnosis of the whole cluster. */
-export const diagnoses = (parts: ExaminationDependencies): ExtraResource => ({
+export const diagnoses = (deps: ExaminationDependencies): ExtraResource => ({
   plural: 'diagnoses',
   singular: 'diagnosis',
   kind: 'Diagnosis',
@@ -18,7 +18,7 @@ export const diagnoses = (parts: ExaminationDependencies): ExtraResource => ({
         kind: 'Diagnosis',
         apiVersion: 'skein.dev/v1',
         metadata: { name },
-        status: diagnose(await examine(parts)),
+        status: diagnose(await examine(deps)),
       },
     }),
 });

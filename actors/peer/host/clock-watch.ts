@@ -13,12 +13,12 @@ export function watchClock(clock: Clock, jumped: (byMs: number) => void): () => 
   const ahead = (): number => clock.wallMs() - clock.monotonicMs();
   let knownMs = ahead();
   let timer: Timer;
-  const look = (): void => {
-    timer = clock.setTimer(CHECK_INTERVAL_MS, look);
+  const check = (): void => {
+    timer = clock.setTimer(CHECK_INTERVAL_MS, check);
     const byMs = ahead() - knownMs;
     knownMs += byMs;
     if (Math.abs(byMs) > JUMP_MS) jumped(byMs);
   };
-  timer = clock.setTimer(CHECK_INTERVAL_MS, look);
+  timer = clock.setTimer(CHECK_INTERVAL_MS, check);
   return () => timer.cancel();
 }

@@ -42,10 +42,10 @@ export function watchForClone(
   let metMs: number | undefined;
 
   /** `places` has the addresses of both processes, for the message. */
-  const judge = (otherMs: number, places: string): void => {
+  const resolveConflict = (otherMs: number, where: string): void => {
     if (otherMs === startedMs || over !== undefined) return;
     const { name } = kept.current();
-    const both = `two machines have the identity of peer ${name}, ${places}, probably because one was cloned`;
+    const both = `two machines have the identity of peer ${name}, ${where}, probably because one was cloned`;
     const remedy =
       'on the clone remove the data directory, then join it as a new peer: skein join ADDRESS --token TOKEN --name NAME';
     if (otherMs > startedMs) {
@@ -62,7 +62,7 @@ export function watchForClone(
     // Uses a new identity, because a peer refuses connections from its own.
     const found = await askIdentity({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;
-    judge(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);
+    resolveConflict(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);
   };
 
   return {
@@ -75,7 +75,7 @@ export function watchForClone(
     met: (otherMs) => {
       if (otherMs === metMs) return;
       metMs = otherMs;
-      judge(otherMs, `one of them at ${meshAddress}`);
+      resolveConflict(otherMs, `one of them at ${meshAddress}`);
     },
     settled: async () => {
       const untilMs = clock.monotonicMs() + DETECTION_TIMEOUT_MS;

@@ -67,26 +67,26 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
   const options = asFounder(given);
   const clock = createSystemClock();
   const random = createSystemRandom();
-  const places = dataPaths(options.dataDirectory);
+  const paths = dataPaths(options.dataDirectory);
   const unlock = await lockData(options.dataDirectory);
   try {
     const audit =
       options.audit && openAudit(options.audit, clock, options.log.child({ part: 'audit' }));
     const meshPort = await usablePort(options.meshListen, '--mesh-listen');
     const apiPort = await usablePort(options.apiListen, '--api-listen');
-    const identity = await loadIdentity(places.identity);
+    const identity = await loadIdentity(paths.identity);
     // A missing engine must be noticed before a join token is used up. A witness has no pods and needs no engine.
-    const wishes = options.isWitness === true ? { drivers: ['process' as const] } : {};
+    const choice = options.isWitness === true ? { drivers: ['process' as const] } : {};
     const meshHost = options.meshListen.host;
     const address = machineAddress(meshHost);
-    const logs = hostLogs(places.podLogs, options);
-    const place = { peer: identity.peer, address, places, logInbox: logs.inbox };
-    const drivers = await hostDrivers({ ...options, ...wishes }, place);
+    const logs = hostLogs(paths.podLogs, options);
+    const location = { peer: identity.peer, address, places: paths, logInbox: logs.inbox };
+    const drivers = await hostDrivers({ ...options, ...choice }, location);
     const local = { host: reachableHost(meshHost), port: meshPort };
     const announced = options.announce ?? [local];
     const addresses = announced.map(addressText);
     const credentials = await findMembership({
-      path: places.credentials,
+      path: paths.credentials,
       identity,
       name: options.name,
       zone: options.zone,
@@ -96,25 +96,25 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       restore: options.restore,
       ranges: options.ranges,
       networksInUse,
-      logDirectory: places.log,
+      logDirectory: paths.log,
       issuer: createIssuer(clock, random, options.lifetimes),
       clock,
       random,
       log: options.log,
     });
     const apiHost = reachableHost(options.apiListen.host);
-    const crashRecord = openCrashRecord(places.run, clock);
+    const crashRecord = openCrashRecord(paths.run, clock);
     return {
       options,
       clock,
       random,
       startedMs: clock.wallMs() + random.float(),
-      places,
+      places: paths,
       identity,
       drivers,
       logs,
       address,
-      kept: createStoredCredentials(places.credentials, credentials),
+      kept: createStoredCredentials(paths.credentials, credentials),
       meshListen: `${meshHost}:${meshPort}`,
       meshPort,
       meshAddress: addressText(local),

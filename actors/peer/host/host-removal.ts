@@ -71,15 +71,15 @@ export async function peersOnMachine(scope: RemovalScope): Promise<readonly stri
 /** Ends the pods and proxies of these peers, and removes the machine's pod network. No peer may run meanwhile. */
 export async function removePeerWork(peers: readonly string[], scope: RemovalScope): Promise<void> {
   const { dataDirectory, log } = scope;
-  const places = dataPaths(dataDirectory);
+  const paths = dataPaths(dataDirectory);
   const engines = await runningEngines(scope);
   for (const peer of peers) {
-    const place = { peer, address: ADDRESS, places };
+    const location = { peer, address: ADDRESS, places: paths };
     const sockets = [...engines].flatMap(([socket, owners]) =>
       owners.includes(peer) ? socket : [],
     );
     for (const socket of sockets) {
-      await removeLeftPods((await makerOf('cri', { socket }, log, place))(undefined), log);
+      await removeLeftPods((await makerOf('cri', { socket }, log, location))(undefined), log);
       if (valueOf(await podOwners(socket)).includes(peer)) {
         throw new SkeinError(
           'unavailable',
@@ -87,15 +87,15 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
         );
       }
     }
-    if (existsSync(places.pods)) {
-      await removeLeftPods((await makerOf('process', {}, log, place))(undefined), log);
+    if (existsSync(paths.pods)) {
+      await removeLeftPods((await makerOf('process', {}, log, location))(undefined), log);
     }
-    const proxy = { peer, places, nodeAddress: ADDRESS, isOpen: true, ownPorts: [] };
+    const proxy = { peer, places: paths, nodeAddress: ADDRESS, isOpen: true, ownPorts: [] };
     valueOf(
       await createHostProxy({ ...proxy, clock: createSystemClock(), isLent: () => false }).end(),
     );
     await removeDirectory(join(RUNTIME_ROOT, peer));
-    await removeDirectory(podWorkDirectory(peer, places.pods));
+    await removeDirectory(podWorkDirectory(peer, paths.pods));
   }
   // Such as a proxy that still has open connections.
   killCgroup(HELPERS_CGROUP);

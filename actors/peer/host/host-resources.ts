@@ -14,17 +14,17 @@ import type { Prepared } from './host-preparation.ts';
 export const backupSource = (
   { kept, clock }: Prepared,
   { authority }: HostAdmission,
-  parts: OpenedParts,
-): BackupSource => ({ parts, zone: kept.current().zone, authority, clock });
+  deps: OpenedParts,
+): BackupSource => ({ parts: deps, zone: kept.current().zone, authority, clock });
 
 export function resourcesOf(
   prepared: Prepared,
   admission: HostAdmission,
-  parts: PeerParts,
+  deps: PeerParts,
   leave: () => ReturnType<typeof leaveZone>,
 ) {
   const { name, zone } = prepared.kept.current();
-  const own = skeinResources(parts, {
+  const own = skeinResources(deps, {
     clock: prepared.clock,
     name,
     zone,
@@ -45,11 +45,11 @@ export function resourcesOf(
   const holderApi = () =>
     admission
       .holders()
-      .map((peer) => parts.mesh.member(peer))
+      .map((peer) => deps.mesh.member(peer))
       .find((member) => member?.status === 'alive' && member.facts.api !== undefined)?.facts.api;
   return [
     ...own,
-    backups({ ...backupSource(prepared, admission, parts), holderApi, log: prepared.options.log }),
-    ...zoneResources(prepared, parts),
+    backups({ ...backupSource(prepared, admission, deps), holderApi, log: prepared.options.log }),
+    ...zoneResources(prepared, deps),
   ];
 }

@@ -8,7 +8,7 @@ import { addressText } from './host-options.ts';
 import type { HostOptions } from './host-options.ts';
 
 export function createMemberTransport(
-  parts: {
+  deps: {
     readonly options: HostOptions;
     readonly identity: Identity;
     readonly kept: StoredCredentials;
@@ -22,7 +22,7 @@ export function createMemberTransport(
   pass: () => Uint8Array | undefined,
   twin: (startedMs: number) => void,
 ): ReturnType<typeof createLibp2pTransport> {
-  const { options, identity, kept, meshListen, clock, random } = parts;
+  const { options, identity, kept, meshListen, clock, random } = deps;
   const { announce } = options;
   const credentials = kept.current();
   return createLibp2pTransport({
@@ -40,7 +40,7 @@ export function createMemberTransport(
     certificate: () => Buffer.from(kept.current().membership, 'base64'),
     pass,
     membership,
-    startedMs: parts.startedMs,
+    startedMs: deps.startedMs,
     twin,
     onVerdict,
     clock,

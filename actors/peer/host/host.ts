@@ -143,11 +143,11 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     safeMode: crashRecord.safeMode,
     introductions: credentials.introductions,
     api: prepared.api,
-    onParts: async (parts) => {
-      const { view } = parts.store;
+    onParts: async (deps) => {
+      const { view } = deps.store;
       const listed = view.get(peerKey(prepared.identity.peer));
       if (listed !== undefined) twin.heard(parsePeer(listed.value).addresses);
-      await admission.begin(parts);
+      await admission.begin(deps);
       warnOfOtherRanges(options, view);
     },
     signal: end.failing,

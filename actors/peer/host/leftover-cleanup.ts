@@ -11,5 +11,6 @@ export async function stopLeftovers(
 ): Promise<void> {
   await haltLeftPods(pods.createDriver(undefined), log);
   const ended = await services.createProxy?.('').end();
-  if (ended?.ok === false) log.error('failed to stop the proxy; it may still be running', { why: ended.error.message });
+  if (ended?.ok === false)
+    log.error('failed to stop the proxy; it may still be running', { why: ended.error.message });
 }

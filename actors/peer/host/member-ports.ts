@@ -69,14 +69,14 @@ export function memberPorts(
         isAgeing: admission.isAgeing,
       },
       certificates: { subjectOf, signClient: admission.signClient },
-      backups: (parts) => {
-        const source = { ...backupSource(prepared, admission, parts), parts };
+      backups: (deps) => {
+        const source = { ...backupSource(prepared, admission, deps), parts: deps };
         const own = { name: kept.current().name, random: prepared.random };
         return scheduledBackups({ ...source, ...own, work: () => peer()?.work });
       },
       ...machineApi(prepared),
-      extras: (parts) =>
-        resourcesOf(prepared, admission, parts, () => end.leave(parts, peer()!.gateway)),
+      extras: (deps) =>
+        resourcesOf(prepared, admission, deps, () => end.leave(deps, peer()!.gateway)),
     },
     onFailure: (path, error) => {
       options.log.error('an actor of this peer failed permanently', { path, why: error.message });

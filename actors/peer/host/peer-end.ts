@@ -19,7 +19,7 @@ export interface PeerEnd {
   /** Stores in the data directory that the membership is over, and then fails. */
   readonly endMembership: (why: Error) => Promise<void>;
   /** Drains the node and leaves the zone. */
-  readonly leave: (parts: PeerParts, api: Peer['gateway']) => ReturnType<typeof leaveZone>;
+  readonly leave: (deps: PeerParts, api: Peer['gateway']) => ReturnType<typeof leaveZone>;
 }
 
 /** How long API requests in progress may still take when the peer stops. */
@@ -38,17 +38,19 @@ export function createPeerEnd({ options, clock, kept, crashRecord }: Prepared): 
     membership.isOver = true;
     await kept
       .change((before) => ({ ...before, ended: why.message }))
-      .catch((error: unknown) => options.log.warn('failed to record the end of the membership', { why: String(error) }));
+      .catch((error: unknown) =>
+        options.log.warn('failed to record the end of the membership', { why: String(error) }),
+      );
     fail(why);
   };
   const { name } = kept.current();
-  const leave: PeerEnd['leave'] = async (parts, api) => {
+  const leave: PeerEnd['leave'] = async (deps, api) => {
     if (crashRecord.safeMode !== undefined) {
       const sentence = `${name} is in safe mode and cannot stop its pods: use skein peers remove`;
       return failed(new SkeinError('unavailable', sentence));
     }
     membership.isLeaving = true;
-    const left = await leaveZone(name, parts, evictThrough(api, name), clock);
+    const left = await leaveZone(name, deps, evictThrough(api, name), clock);
     membership.isLeaving = left.ok;
     if (!left.ok) return left;
     await kept.end();

@@ -25,11 +25,11 @@ export interface StoredPeer {
 
 /** Rejects when one of its files is damaged. */
 export async function readStoredPeer(dataDirectory: string): Promise<StoredPeer> {
-  const places = dataPaths(dataDirectory);
-  const id = existsSync(places.identity) ? (await loadIdentity(places.identity)).peer : undefined;
-  const choice = await readChoice(places);
-  if (await hasLeft(places.credentials)) return { id, choice, state: 'left' };
-  const credentials = await readCredentials(places.credentials);
+  const paths = dataPaths(dataDirectory);
+  const id = existsSync(paths.identity) ? (await loadIdentity(paths.identity)).peer : undefined;
+  const choice = await readChoice(paths);
+  if (await hasLeft(paths.credentials)) return { id, choice, state: 'left' };
+  const credentials = await readCredentials(paths.credentials);
   if (credentials === undefined) return { id, choice, state: 'new' };
   const isForeignToken = (text: string): boolean => {
     const token = parseToken(text);

@@ -34,8 +34,8 @@ export function imageResource({ mesh, work }: ImagesParts): ExtraResource {
       .map(async ({ peer, facts }) => ({ name: facts.name ?? peer, told: await ask(peer) }));
     const found = new Map<string, Shown>();
     const peers: object[] = [];
-    const answers = await Promise.all(asked);
-    for (const { name, told } of answers.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    const responses = await Promise.all(asked);
+    for (const { name, told } of responses.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       if (told === undefined) continue;
       if (!told.ok) {
         peers.push({ name, why: told.error.message });

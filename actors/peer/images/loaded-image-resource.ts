@@ -60,13 +60,16 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     status: { sizeBytes: blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) },
   });
   /** A peer that stores no images refers the client to one that does. */
-  const elsewhere = () => {
+  const redirect = () => {
     const other = mesh
       .members()
       .find(({ status, facts }) => status === 'alive' && facts.drivers?.includes('cri') === true);
     const api = other?.facts.api;
     if (api !== undefined) return Promise.resolve(ok({ elsewhere: api }));
-    return refuse('invalid', 'no machine of this cluster has containerd, so images cannot be loaded');
+    return refuse(
+      'invalid',
+      'no machine of this cluster has containerd, so images cannot be loaded',
+    );
   };
 
   const load = async ({ body, behalf }: ExtraRequest) => {
@@ -79,20 +82,26 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     if (!asked.success) {
       return refuse('invalid', 'spec must have either piece, or image and digest');
     }
-    const kept = work?.images?.kept;
-    if (kept === undefined) return elsewhere();
+    const loadedBlobs = work?.images?.kept;
+    if (loadedBlobs === undefined) return redirect();
     if ('piece' in asked.data) {
-      const { data, ...place } = asked.data.piece;
-      const taken = await receiveChunk(kept, { ...place, bytes: Buffer.from(data, 'base64') });
+      const { data, ...position } = asked.data.piece;
+      const taken = await receiveChunk(loadedBlobs, {
+        ...position,
+        bytes: Buffer.from(data, 'base64'),
+      });
       if (!taken.ok) return taken;
       return reply({ kind, apiVersion, metadata: {}, status: { hereBytes: taken.value } });
     }
     const { image, digest: root } = asked.data;
     const reference = parseImageReference(image);
     if (reference === undefined || reference.digest !== undefined) {
-      return refuse('invalid', `${JSON.stringify(image)} is not an image name with a tag, such as app:1`);
+      return refuse(
+        'invalid',
+        `${JSON.stringify(image)} is not an image name with a tag, such as app:1`,
+      );
     }
-    const blobs = await blobsOf(kept, root);
+    const blobs = await blobsOf(loadedBlobs, root);
     if (!blobs.ok) return blobs;
     if (blobs.value.length > BLOBS_LIMIT) {
       return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} blobs: load one platform`);

@@ -34,13 +34,14 @@ function spawnIngress(
   if (proxy === undefined) return;
   const frontOf: IngressOptions['frontOf'] = ({ namespace, service, port }, clusterIP) => {
     if (hasClusterAddresses) return { address: clusterIP, port };
-    const front = fronts.fronts.find(
+    const listener = fronts.fronts.find(
       (one) => one.namespace === namespace && one.service === service && one.port === port,
     );
-    const [, address, at] = /^(.*):(\d+)$/.exec(front?.address ?? '') ?? [];
+    const [, address, at] = /^(.*):(\d+)$/.exec(listener?.address ?? '') ?? [];
     return address === undefined ? undefined : { address, port: Number(at) };
   };
-  const report: IngressOptions['report'] = (standing) => status.tell({ type: 'ingress', standing });
+  const report: IngressOptions['report'] = (readiness) =>
+    status.tell({ type: 'ingress', standing: readiness });
   const options = {
     nodeName,
     view: objects.view,

@@ -47,8 +47,8 @@ async function liveLogs({ driver }: Pick<NodeParts, 'driver'>): Promise<readonly
 
 function searchHere({ driver, logs }: NodeParts): SearchHere | undefined {
   if (logs === undefined) return undefined;
-  return async function* (question) {
-    yield* logs.search(question, await liveLogs({ driver }));
+  return async function* (query) {
+    yield* logs.search(query, await liveLogs({ driver }));
   };
 }
 

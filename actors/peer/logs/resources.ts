@@ -29,14 +29,14 @@ export interface LogsParts {
 }
 
 /** Any user may search, and gets what their rights on `pods/log` and `events` allow. */
-export const logResource = (parts: LogsParts): ExtraResource => ({
+export const logResource = (deps: LogsParts): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',
   verbs: ['list'],
   // The response is not a list of objects, which clients that list every resource expect.
   isUnlisted: true,
-  handler: searchHandler(parts),
+  handler: searchHandler(deps),
 });
 
 function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['handler'] {
@@ -79,19 +79,19 @@ function scopeOf(
   may: ExtraRequest['may'],
 ): Result<PeerLogQuery['scope']> {
   const { what, namespace: wanted, pod } = question;
-  const deed = (namespace: string, name = ''): UserAction =>
+  const action = (namespace: string, name = ''): UserAction =>
     what === 'events'
       ? { verb: 'list', group: '', resource: 'events', subresource: '', namespace, name }
       : { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace, name };
-  if (may(deed(''))) return ok('all');
+  if (may(action(''))) return ok('all');
   const namespaces = view
     .list('Namespace')
     .filter(({ metadata }) => wanted === undefined || metadata?.name === wanted);
   const scope = namespaces.flatMap(({ metadata }) => {
     const { name = '', uid = '' } = metadata ?? {};
-    if (may(deed(name))) return [{ uid }];
+    if (may(action(name))) return [{ uid }];
     // An RBAC rule with resource names applies only to the pod that the query names.
-    const pods = what === 'logs' && pod !== undefined && may(deed(name, pod)) ? [pod] : [];
+    const pods = what === 'logs' && pod !== undefined && may(action(name, pod)) ? [pod] : [];
     return pods.length === 0 ? [] : [{ uid, pods }];
   });
   if (scope.length > NAMESPACES_LIMIT) {

@@ -49,36 +49,36 @@ export interface MeasuredParts extends OpenedParts {
 export function startMeasuring(
   options: PeerOptions,
   ports: PeerPorts,
-  parts: MeasuredParts,
+  deps: MeasuredParts,
 ): Measuring {
-  const { system, mesh, objects, work, counters } = parts;
+  const { system, mesh, objects, work, counters } = deps;
   const { view } = objects;
   const { measureProcess } = ports.machine;
-  const exposition = createExposition({ ...options, ...parts, view, measureProcess });
+  const exposition = createExposition({ ...options, ...deps, view, measureProcess });
   system.spawn('event-loop', eventLoopActor, { lags: exposition.lags }, supervision);
   const printPeer = (): string => exposition.print(counters()).text;
-  const kept = work && keepSeries(options.name, ports, parts, work, printPeer);
+  const metrics = work && keepSeries(options.name, ports, deps, work, printPeer);
   const series = createSeriesSource({
     node: options.name,
     view,
     mesh,
     clock: ports.clock,
-    answers: kept?.answers,
+    answers: metrics?.answers,
   });
   const allocated = (): ReturnType<typeof heldBy> | undefined =>
-    work === undefined ? undefined : heldBy(parts.store.view, options.name);
+    work === undefined ? undefined : heldBy(deps.store.view, options.name);
   const { measureLoad } = ports.machine;
   system.spawn('load', loadActor, { measure: measureLoad, allocated, mesh }, supervision);
   return {
     exposition,
     series,
     survey: () => {
-      const troubles = kept?.collector.troubles() ?? [];
-      return troubles.length === 0 ? {} : { metrics: [...troubles] };
+      const problems = metrics?.collector.troubles() ?? [];
+      return problems.length === 0 ? {} : { metrics: [...problems] };
     },
     close: async () => {
       series.close();
-      await kept?.close();
+      await metrics?.close();
     },
   };
 }
@@ -128,19 +128,19 @@ function keepSeries(
       let isAsked = false;
       const plan = scrapeTargets(node, view, () => void (isAsked = true));
       if (!isAsked) return plan;
-      const places = await podEndpoints(driver);
-      return scrapeTargets(node, view, (uid) => places.get(uid));
+      const endpoints = await podEndpoints(driver);
+      return scrapeTargets(node, view, (uid) => endpoints.get(uid));
     },
     scrape: metrics.scrape,
     clock,
   });
   system.spawn('metrics', metricsActor, { collector }, supervision);
-  const answers = createLocalQueryEngine({
+  const engine = createLocalQueryEngine({
     store: series.get,
     description: collector.description,
     clock,
   });
-  return { collector, answers, close: series.close };
+  return { collector, answers: engine, close: series.close };
 }
 
 /** Whether this peer exports the zone-wide series: the leader does, or else the first peer that stores series. */

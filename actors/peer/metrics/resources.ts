@@ -68,13 +68,13 @@ const shown = ({ cpuNanoCores, memoryBytes }: NodeUsage['node']): Usage => ({
   memory: bytesQuantity(memoryBytes),
 });
 
-export const metricsResources = (parts: MetricsParts): ExtraResources => [
-  resource(parts, NODES),
-  resource(parts, PODS),
+export const metricsResources = (deps: MetricsParts): ExtraResources => [
+  resource(deps, NODES),
+  resource(deps, PODS),
 ];
 
 function resource<K extends 'Node' | 'Pod'>(
-  parts: MetricsParts,
+  deps: MetricsParts,
   metered: MeteredKind<K>,
 ): ExtraResource {
   const { kind } = metered;
@@ -98,9 +98,9 @@ function resource<K extends 'Node' | 'Pod'>(
       { name: 'Window', type: 'string', cell: ({ window }) => window as string },
     ],
     handler: async (request) => {
-      const asked = select(parts.view, kind, request);
+      const asked = select(deps.view, kind, request);
       if (!asked.ok) return asked;
-      const items = await meter(parts.usage, metered, asked.value);
+      const items = await meter(deps.usage, metered, asked.value);
       if (request.name === '') {
         return ok({ body: { kind: `${kind}MetricsList`, apiVersion, metadata: {}, items } });
       }

@@ -31,7 +31,7 @@ export type JoinLimiter = <T>(
 
 export function createJoinLimiter(clock: Clock, zone: PacedZone): JoinLimiter {
   const coming = new Map<string, { readonly joiner: Joiner; readonly untilMs: number }>();
-  const hasPlace = ({ peer }: Joiner): boolean => {
+  const hasSlot = ({ peer }: Joiner): boolean => {
     for (const [id, { joiner, untilMs }] of coming) {
       if (untilMs <= clock.monotonicMs() || zone.isAtWork(joiner)) coming.delete(id);
     }
@@ -39,7 +39,7 @@ export function createJoinLimiter(clock: Clock, zone: PacedZone): JoinLimiter {
   };
   return async (joiner, admit) => {
     const giveUpAtMs = clock.monotonicMs() + WAIT_MS;
-    while (!hasPlace(joiner)) {
+    while (!hasSlot(joiner)) {
       if (clock.monotonicMs() >= giveUpAtMs) {
         const sentence = `${coming.size} other machines are still joining through this peer: try again`;
         return failed(new SkeinError('overloaded', sentence));

@@ -76,7 +76,7 @@ export interface HostAdmission
     Pick<JoiningService, 'signClient' | 'signBearer' | 'signAccount'>,
     Revocations {
   /** Activates admission once the log is open. Resolves when the first records of a new cluster are written. */
-  readonly begin: (parts: OpenedParts) => Promise<void>;
+  readonly begin: (deps: OpenedParts) => Promise<void>;
   /** Reports another peer's verdict on this peer's membership. */
   readonly heard: (verdict: MemberVerdict) => void;
   /** The user of a bearer token. Undefined if the token is not valid. */
@@ -91,12 +91,15 @@ export interface HostAdmission
   readonly cluster: () => TrustedCluster;
   readonly rotation: () => RotationStatus;
   /** Errors: forbidden (nothing to finish yet), conflict. */
-  readonly wishRotation: (wish: RotationRequest['wish'], behalf: Behalf) => Promise<Result<void>>;
+  readonly wishRotation: (
+    request: RotationRequest['wish'],
+    behalf: Behalf,
+  ) => Promise<Result<void>>;
   /** The keys of the cluster, while this peer holds them. */
   readonly authority: () => Authority | undefined;
   /** The other peers that hold them, best first. */
   readonly holders: () => readonly PeerId[];
-  readonly createToken: (wish: TokenRequest) => Promise<Result<NewToken>>;
+  readonly createToken: (request: TokenRequest) => Promise<Result<NewToken>>;
   readonly tokens: () => readonly TokenSummary[];
   readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenSummary>>;
   /** Ends the membership of the peer with this name. Errors: as removePeer. */
@@ -155,13 +158,13 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     () => kept.current(),
   );
 
-  const begin: HostAdmission['begin'] = async (parts) => {
-    const { store, system, mesh, objects } = parts;
+  const begin: HostAdmission['begin'] = async (deps) => {
+    const { store, system, mesh, objects } = deps;
     const sealingKey = identity.sealing;
     const isAlive = (peer: PeerId): boolean =>
       peer === identity.peer || mesh.member(peer)?.status === 'alive';
     const keeping = holdAuthority({ store, self: identity.peer, sealingKey, log, clock, founded });
-    const desk = createSigner({
+    const signer = createSigner({
       self: identity.peer,
       store,
       objects: objects.view,
@@ -169,7 +172,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       authority: () => keysOf(keeping.current(), signersOf(cluster()).users),
       accountAlgorithm: () => (speaks(store.view, 'es256-tokens') ? 'ES256' : 'EdDSA'),
       mayMakeTokens: options.mayMakeTokens,
-      secretKeys: () => parts.secretKeys?.all() ?? [],
+      secretKeys: () => deps.secretKeys?.all() ?? [],
     });
     const admission = createJoiningService({
       store,
@@ -178,18 +181,18 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       checkProof: isJoinProven,
       checkTieProof: isFederationProven,
       issuer,
-      desk,
+      desk: signer,
       authority: keeping.current,
       apiKeys: () => keysOf(keeping.current(), signersOf(cluster()).apis),
       holders,
     });
-    working = { admission, parts, keeping };
-    parts.secretKeys?.begin(admission.secretKeys);
-    system.spawn(joiningProtocol.path, joiningActor, { admission, desk });
+    working = { admission, parts: deps, keeping };
+    deps.secretKeys?.begin(admission.secretKeys);
+    system.spawn(joiningProtocol.path, joiningActor, { admission, desk: signer });
     endedMembers = watchEndedMembers(store, (record) => {
       if (record.peer === identity.peer) return selfEnded(record);
       const cut = clock.setTimer(DISCONNECT_DELAY_MS, () => {
-        for (const told of revokedListeners) told(record.peer);
+        for (const notify of revokedListeners) notify(record.peer);
       });
       stops.push(cut.cancel);
     });
@@ -197,7 +200,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     stops.push(
       endedMembers.stop,
       leadRotation({
-        ...parts,
+        ...deps,
         clock,
         log,
         authority: keeping.current,
@@ -206,7 +209,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
         isAlive,
       }),
     );
-    if (founded !== undefined) await writeBeginning(parts);
+    if (founded !== undefined) await writeBeginning(deps);
   };
 
   /**
@@ -229,7 +232,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     options.onEnded(new SkeinError('forbidden', sentence));
   };
 
-  const heard = (verdict: MemberVerdict): void => {
+  const onVerdict = (verdict: MemberVerdict): void => {
     const members = working?.parts.mesh.members() ?? [];
     const isLinked = members.some(({ peer }) => options.isLinked(peer));
     const nowMs = clock.monotonicMs();
@@ -290,13 +293,14 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
 
   return {
     begin,
-    heard,
+    heard: onVerdict,
     redeem: (request) =>
       atWork(({ admission }) => inPace(request, () => admission.redeem(request))),
-    redeemTie: (request) => atWork(({ admission, parts }) => acceptZone(request, admission, parts)),
-    renew: (wish) => atWork(({ admission }) => admission.renew(wish)),
-    signClient: (request, subject, lifeMs) =>
-      atWork(({ admission }) => admission.signClient(request, subject, lifeMs)),
+    redeemTie: (request) =>
+      atWork(({ admission, parts: deps }) => acceptZone(request, admission, deps)),
+    renew: (wanted) => atWork(({ admission }) => admission.renew(wanted)),
+    signClient: (request, subject, lifetimeMs) =>
+      atWork(({ admission }) => admission.signClient(request, subject, lifetimeMs)),
     signAccount: (claims, proof) => atWork(({ admission }) => admission.signAccount(claims, proof)),
     cluster,
     accountOf: (token) => claimsOf(token, signersOf(cluster()).trusted),
@@ -310,7 +314,8 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
         ];
       }),
     rotation: () => rotationStatus(working?.parts, cluster()),
-    wishRotation: (wish, behalf) => atWork(({ parts }) => requestRotation(wish, parts, behalf)),
+    wishRotation: (wanted, behalf) =>
+      atWork(({ parts: deps }) => requestRotation(wanted, deps, behalf)),
     signBearer: (claims) => atWork(({ admission }) => admission.signBearer(claims)),
     standing: (peer, certifiedAtMs) =>
       working?.admission.standing(peer, certifiedAtMs) ?? 'unknown',
@@ -325,13 +330,15 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
     },
     authority: () => working?.keeping.current(),
     holders,
-    createToken: (wish) =>
-      atWork(({ parts }) => createJoinToken(parts.store, clock, pinOf(kept.current()), wish)),
+    createToken: (wanted) =>
+      atWork(({ parts: deps }) =>
+        createJoinToken(deps.store, clock, pinOf(kept.current()), wanted),
+      ),
     tokens: () =>
       working === undefined ? [] : listJoinTokens(working.parts.store.view, clock.wallMs()),
     revokeToken: (id, behalf) =>
-      atWork(({ parts }) => revokeJoinToken(parts.store, clock, id, behalf)),
-    remove: (name, behalf) => atWork(({ parts }) => removePeer(name, parts, clock, behalf)),
+      atWork(({ parts: deps }) => revokeJoinToken(deps.store, clock, id, behalf)),
+    remove: (name, behalf) => atWork(({ parts: deps }) => removePeer(name, deps, clock, behalf)),
     stop: () => {
       isStopped = true;
       stops.forEach((stop) => stop());

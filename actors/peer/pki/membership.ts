@@ -49,49 +49,49 @@ export interface MembershipRequest {
 }
 
 /** The credentials are on disk when they are returned. Rejects as joinCluster and readCredentials do. */
-export async function findMembership(wish: MembershipRequest): Promise<Credentials> {
-  const existing = await readCredentials(wish.path);
-  const isNew = wish.join === undefined && wish.restore === undefined;
-  if (existing === undefined && wish.ranges !== undefined && !isNew) {
+export async function findMembership(request: MembershipRequest): Promise<Credentials> {
+  const existing = await readCredentials(request.path);
+  const isNew = request.join === undefined && request.restore === undefined;
+  if (existing === undefined && request.ranges !== undefined && !isNew) {
     throw new SkeinError(
       'invalid',
       'this zone has its ranges already: leave out --service-range, --pod-range and --ip-families, which are for a new one',
     );
   }
-  if (wish.restore !== undefined) {
-    if (existing === undefined) return restoreZone(wish, wish.restore);
-    await assertRestored(existing, wish.restore.file);
+  if (request.restore !== undefined) {
+    if (existing === undefined) return restoreZone(request, request.restore);
+    await assertRestored(existing, request.restore.file);
   }
-  if (existing !== undefined) return resumeMembership(checked(existing, wish), wish);
-  if (wish.isWitness && wish.join === undefined) {
+  if (existing !== undefined) return resumeMembership(checked(existing, request), request);
+  if (request.isWitness && request.join === undefined) {
     throw new SkeinError(
       'invalid',
       'a witness cannot be the first peer of a zone: start a peer without --witness elsewhere, then join it with --join ADDRESS and a token',
     );
   }
   const credentials =
-    wish.join === undefined
+    request.join === undefined
       ? await foundCluster(
-          { ...wish, name: wish.name ?? hostLabel(), zone: wish.zone ?? firstZone },
-          chooseRanges(wish.ranges ?? {}, await wish.networksInUse(), wish.random),
-          wish.issuer,
-          wish.clock,
-          wish.random,
+          { ...request, name: request.name ?? hostLabel(), zone: request.zone ?? firstZone },
+          chooseRanges(request.ranges ?? {}, await request.networksInUse(), request.random),
+          request.issuer,
+          request.clock,
+          request.random,
         )
-      : valueOf(await joinBy(wish, wish.join, undefined));
-  await writeCredentials(wish.path, credentials);
+      : valueOf(await joinBy(request, request.join, undefined));
+  await writeCredentials(request.path, credentials);
   return credentials;
 }
 
 /** A member keeps its zone and its role. Different values on the command line are a mistake, and are refused. */
-function checked(existing: Credentials, wish: MembershipRequest): Credentials {
-  if (wish.zone !== undefined && wish.zone !== existing.zone) {
+function checked(existing: Credentials, request: MembershipRequest): Credentials {
+  if (request.zone !== undefined && request.zone !== existing.zone) {
     throw new SkeinError(
       'conflict',
-      `this data directory belongs to a peer of zone ${existing.zone}, not ${wish.zone}; leave out --zone, or choose another directory with --data DIR`,
+      `this data directory belongs to a peer of zone ${existing.zone}, not ${request.zone}; leave out --zone, or choose another directory with --data DIR`,
     );
   }
-  if (wish.isWitness && existing.isWitness !== true) {
+  if (request.isWitness && existing.isWitness !== true) {
     throw new SkeinError(
       'conflict',
       `this data directory belongs to ${existing.name}, a full peer, which cannot become a witness; leave out --witness, or join again with another directory, --data DIR`,
@@ -108,24 +108,25 @@ function checked(existing: Credentials, wish: MembershipRequest): Credentials {
  */
 async function resumeMembership(
   existing: Credentials,
-  wish: MembershipRequest,
+  request: MembershipRequest,
 ): Promise<Credentials> {
   const { cluster, name, ended } = existing;
-  if (wish.join === undefined) {
+  if (request.join === undefined) {
     if (ended !== undefined) throw new SkeinError('forbidden', ended);
     return existing;
   }
-  const { address, token } = wish.join;
-  const reason = ended ?? (await whyOver(existing, wish, address));
+  const { address, token } = request.join;
+  const reason = ended ?? (await whyOver(existing, request, address));
   if (reason === undefined || (token === undefined && ended === undefined)) {
-    const sentence = 'this peer is a member already: the join address is only used to find the other peers';
-    wish.log.info(sentence, { cluster, name, address });
+    const sentence =
+      'this peer is a member already: the join address is only used to find the other peers';
+    request.log.info(sentence, { cluster, name, address });
     return existing;
   }
-  const joined = await joinBy(wish, wish.join, existing);
+  const joined = await joinBy(request, request.join, existing);
   if (joined.ok) {
-    await writeCredentials(wish.path, joined.value);
-    wish.log.warn('this peer has rejoined its cluster, and keeps its key and its Raft log', {
+    await writeCredentials(request.path, joined.value);
+    request.log.warn('this peer has rejoined its cluster, and keeps its key and its Raft log', {
       cluster,
       name: joined.value.name,
       why: reason,
@@ -134,7 +135,7 @@ async function resumeMembership(
   }
   const { code, message } = joined.error;
   if (ended === undefined && mayPass.includes(code)) {
-    wish.log.warn('failed to rejoin; starting with the existing membership', { why: message });
+    request.log.warn('failed to rejoin; starting with the existing membership', { why: message });
     return existing;
   }
   throw new SkeinError(
@@ -149,21 +150,23 @@ const mayPass: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 /** Why the membership is over. Undefined if the peer at the address admits this one or does not answer. */
 async function whyOver(
   existing: Credentials,
-  wish: MembershipRequest,
+  request: MembershipRequest,
   address: string,
 ): Promise<string | undefined> {
   const asked = await askMembership({
     address,
-    identity: wish.identity,
+    identity: request.identity,
     credentials: {
       cluster: existing.cluster,
       authorityKey: Buffer.from(existing.membershipKey, 'base64'),
       certificate: Buffer.from(existing.membership, 'base64'),
     },
-    wallMs: wish.clock.wallMs(),
+    wallMs: request.clock.wallMs(),
   });
   if (!asked.ok) {
-    wish.log.info('failed to check at the join address whether this peer is still a member', { address });
+    request.log.info('failed to check at the join address whether this peer is still a member', {
+      address,
+    });
     return undefined;
   }
   const verdict = asked.value;
@@ -184,7 +187,7 @@ function valueOf<T>(result: Result<T>): T {
  * keeps its name by default.
  */
 async function joinBy(
-  wish: MembershipRequest,
+  options: MembershipRequest,
   { address, token }: NonNullable<HostOptions['join']>,
   before: Credentials | undefined,
 ): Promise<Result<Credentials>> {
@@ -194,23 +197,23 @@ async function joinBy(
   }
   const parsed = parseToken(token);
   if (!parsed.ok) return parsed;
-  const name = wish.name ?? before?.name ?? hostLabel();
-  const isWitness = wish.isWitness || before?.isWitness === true;
+  const name = options.name ?? before?.name ?? hostLabel();
+  const isWitness = options.isWitness || before?.isWitness === true;
   const { request, key } = await createRequest(name);
   const ask = (): ReturnType<typeof joinCluster> =>
     joinCluster({
       address,
       token: parsed.value,
-      identity: wish.identity,
+      identity: options.identity,
       name,
-      zone: wish.zone ?? before?.zone ?? '',
-      addresses: wish.addresses,
+      zone: options.zone ?? before?.zone ?? '',
+      addresses: options.addresses,
       servingRequest: request,
       level: NEWEST_LEVEL,
       ...(before !== undefined && { cluster: before.cluster }),
-      wallMs: wish.clock.wallMs(),
+      wallMs: options.clock.wallMs(),
     });
-  const joined = await retryWhileBusy(ask, wish);
+  const joined = await retryWhileBusy(ask, options);
   if (!joined.ok) return joined;
   const { grant, authority, acceptor } = joined.value;
   const others = grant.peers.filter(({ peer }) => peer !== acceptor.peer);

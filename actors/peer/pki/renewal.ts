@@ -35,29 +35,29 @@ export interface RenewalParts {
 }
 
 /** Renews the membership certificate. The next handshake uses the new one. */
-export const keepMembership = (parts: RenewalParts): Renewing =>
-  keepRenewed(membershipOf(parts), parts);
+export const keepMembership = (deps: RenewalParts): Renewing =>
+  keepRenewed(membershipOf(deps), deps);
 
 /** Renews the certificate of the API for these hosts, and calls `replace` so that new connections get the new one. */
 export const keepServing = (
-  parts: RenewalParts,
+  deps: RenewalParts,
   hosts: () => readonly string[],
   replace: () => void,
-): Renewing => keepRenewed(servingOf(parts, hosts, replace), parts);
+): Renewing => keepRenewed(servingOf(deps, hosts, replace), deps);
 
 /** Renews the administrator's certificate. */
 export const keepAdministrator = (
-  parts: RenewalParts,
-  place: () => KubeconfigLocation,
+  deps: RenewalParts,
+  location: () => KubeconfigLocation,
   rights: () => MemberRights,
 ): Renewing =>
   keepRenewed(
     {
       what: 'certificate of the administrator',
-      period: () => adminPeriod(place(), rights(), signersOf(parts.cluster()).users.apiAuthority),
-      renew: () => renewAdminKubeconfig(place(), parts.admission),
+      period: () => adminPeriod(location(), rights(), signersOf(deps.cluster()).users.apiAuthority),
+      renew: () => renewAdminKubeconfig(location(), deps.admission),
     },
-    parts,
+    deps,
   );
 
 function membershipOf({ identity, kept, admission, clock, cluster }: RenewalParts): Renewable {
@@ -111,7 +111,9 @@ function servingOf(
     if (!renewed.ok) return renewed;
     const { servingCertificate } = renewed.value;
     if (servingCertificate === undefined) {
-      return failed(new SkeinError('unsupported', 'the certificate authority cannot sign serving certificates'));
+      return failed(
+        new SkeinError('unsupported', 'the certificate authority cannot sign serving certificates'),
+      );
     }
     await kept.change((credentials) => ({ ...credentials, servingCertificate, servingKey: key }));
     replace();

@@ -9,12 +9,12 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 export interface RotationPorts {
   readonly rotation: () => RotationStatus;
   /** Errors: unsupported, conflict, unavailable. */
-  readonly wishRotation: (wish: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
+  readonly wishRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
 }
 
 /** There is one at a time, and any name is accepted. */
 export function authorityRotations(ports: RotationPorts): ExtraResource {
-  const answer = (name: string) =>
+  const respond = (name: string) =>
     reply({
       kind: 'AuthorityRotation',
       apiVersion,
@@ -27,7 +27,7 @@ export function authorityRotations(ports: RotationPorts): ExtraResource {
     kind: 'AuthorityRotation',
     verbs: ['get', 'create'],
     handler: async ({ verb, name, body, behalf }) => {
-      if (verb === 'get') return answer(name);
+      if (verb === 'get') return respond(name);
       const { finish = false } = (body['spec'] ?? {}) as { readonly finish?: unknown };
       if (typeof finish !== 'boolean') {
         return refuse(
@@ -35,8 +35,8 @@ export function authorityRotations(ports: RotationPorts): ExtraResource {
           `spec.finish must be true or false, not ${JSON.stringify(finish)}`,
         );
       }
-      const wished = await ports.wishRotation(finish ? 'finish' : 'begin', behalf);
-      return wished.ok ? answer('current') : wished;
+      const requested = await ports.wishRotation(finish ? 'finish' : 'begin', behalf);
+      return requested.ok ? respond('current') : requested;
     },
   };
 }

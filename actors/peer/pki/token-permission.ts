@@ -23,13 +23,14 @@ export async function mayMakeTokens(
     apiVersion: 'authorization.k8s.io/v1',
     spec: { resourceAttributes },
   };
-  const answer = await gateway.handle({
+  const response = await gateway.handle({
     method: 'POST',
     path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
     query: new URLSearchParams(),
     headers: { 'content-type': 'application/json', authorization: `Bearer ${proof}` },
     body: Buffer.from(JSON.stringify(review)),
   });
-  const said = answer.type === 'json' ? (answer.body as { status?: { allowed?: unknown } }) : {};
-  return said.status?.allowed === true;
+  const reviewBody =
+    response.type === 'json' ? (response.body as { status?: { allowed?: unknown } }) : {};
+  return reviewBody.status?.allowed === true;
 }

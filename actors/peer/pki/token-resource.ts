@@ -12,7 +12,7 @@ import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 export interface TokenPorts {
   /** The default zone for peers that join with the token. */
   readonly zone: string;
-  readonly createToken: (wish: {
+  readonly createToken: (request: {
     readonly ttlMs: number;
     readonly uses: number;
     readonly zone: string;
@@ -25,7 +25,7 @@ export interface TokenPorts {
   /** Errors: not-found. */
   readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenSummary>>;
   /** Creates a bearer token for the API, for this user and these groups. */
-  readonly createBearer: (wish: {
+  readonly createBearer: (request: {
     readonly user: string;
     readonly groups: readonly string[];
     readonly ttlMs: number;

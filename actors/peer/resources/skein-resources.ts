@@ -35,10 +35,10 @@ export interface ResourcePorts extends TokenPorts, RotationPorts {
   readonly leave: () => Promise<Result<void>>;
 }
 
-export function skeinResources(parts: ResourceParts, ports: ResourcePorts): ExtraResources {
+export function skeinResources(deps: ResourceParts, ports: ResourcePorts): ExtraResources {
   return [
-    peers(parts, ports),
-    peerStatuses(parts, ports),
+    peers(deps, ports),
+    peerStatuses(deps, ports),
     joinTokens(ports),
     bearerTokens(ports),
     authorityRotations(ports),
@@ -133,8 +133,8 @@ function peerObject(
   };
 }
 
-function peerStatuses(parts: ResourceParts, ports: ResourcePorts): ExtraResource {
-  const { mesh, store, work } = parts;
+function peerStatuses(deps: ResourceParts, ports: ResourcePorts): ExtraResource {
+  const { mesh, store, work } = deps;
   return {
     plural: 'peerstatuses',
     singular: 'peerstatus',
@@ -142,7 +142,10 @@ function peerStatuses(parts: ResourceParts, ports: ResourcePorts): ExtraResource
     verbs: ['get'],
     handler: ({ name }) => {
       if (name !== 'self')
-        return refuse('not-found', 'a peer serves only its own status, named "self": ask the other peer');
+        return refuse(
+          'not-found',
+          'a peer serves only its own status, named "self": ask the other peer',
+        );
       const { leader, voters, learners, witnesses, fullDisks, ...status } = store.status();
       const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
       return reply({

@@ -50,9 +50,9 @@ export function explainConnection(
   }
   const target = `pod ${namespace}/${name}`;
   const to = partyOfPod(view, pod);
-  const lines = doors.map((door) => {
-    const refusal = refusalIn(view, { from: caller, to, ...door });
-    const at = `${door.port}/${door.protocol}`;
+  const lines = doors.map((portSpec) => {
+    const refusal = refusalIn(view, { from: caller, to, ...portSpec });
+    const at = `${portSpec.port}/${portSpec.protocol}`;
     if (refusal === undefined) {
       return `Network policies let ${caller.called} connect to ${target} at ${at}.`;
     }
@@ -85,8 +85,8 @@ function callerNamed(
   if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
   const called = at?.[0] ?? from.replace(/^pods?\//, '');
   const [name = '', namespace = home] = called.split('/').toReversed();
-  const deed = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
-  if (!may(deed)) {
+  const action = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
+  if (!may(action)) {
     return { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
   }
   const pod = view.get('Pod', namespace, name);

@@ -47,7 +47,7 @@ export function enforcePolicies(
   // Connections that reach a cluster IP undiverted go to the userspace proxy, which evaluates policies itself.
   for (const key of network.services) put(PROXY_LISTENERS, key);
   put(DNS_ADDRESSES, dnsAddressOf(network));
-  const ways = podNetwork?.ways ?? createPodPathTable();
+  const paths = podNetwork?.ways ?? createPodPathTable();
   const budget = policyBudget(ports.zoneLog.memory?.bytes ?? Infinity);
   const limits = { budget, processing: ports.processing ?? untraced };
   const policies = system.spawn(
@@ -56,31 +56,31 @@ export function enforcePolicies(
     {
       view,
       rules: packets.rules,
-      memory: createPolicyMemory(view, node, runningPods, ways.isDirect, limits),
-      ways,
+      memory: createPolicyMemory(view, node, runningPods, paths.isDirect, limits),
+      ways: paths,
       report: (overBudget) => reportOverBudget(overBudget, { node, budget, objects }, ports),
     },
     supervision,
   );
   const started = async (uid: string, addresses: readonly string[]): Promise<Result<void>> => {
     if (addresses.length === 0) return ok(undefined);
-    const answer = await system.ask(
+    const response = await system.ask(
       policies,
       (replyTo: ActorRef<Result<void>>) => ({ type: 'starts', uid, addresses, replyTo }),
       RULES_TIMEOUT_MS,
     );
-    if (answer.ok) return answer.value;
-    const why = `the kernel has no rules for the pod yet: ${answer.error.message}`;
-    return failed(new SkeinError(answer.error.code, why));
+    if (response.ok) return response.value;
+    const why = `the kernel has no rules for the pod yet: ${response.error.message}`;
+    return failed(new SkeinError(response.error.code, why));
   };
   // The engine may still run pods that the zone has deleted, and only the engine knows them.
-  const tellPods = packets.rules.expect('the pods of this machine');
+  const markPodsSynced = packets.rules.expect('the pods of this machine');
   return createAnnouncingDriver(
     driver,
     started,
     (uid) => policies.tell({ type: 'ended', uid }),
     () => {
-      tellPods();
+      markPodsSynced();
       listed();
     },
   );

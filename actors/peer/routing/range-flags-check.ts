@@ -8,13 +8,13 @@ import type { HostOptions } from '../host/host-options.ts';
 
 /** A service is always started with the same flags, so the ranges that the zone was created with cause no warning. */
 export function warnOfOtherRanges(
-  { ranges: wish, log }: Pick<HostOptions, 'ranges' | 'log'>,
+  { ranges: requested, log }: Pick<HostOptions, 'ranges' | 'log'>,
   records: Pick<StoreView, 'get'>,
 ): void {
   const { services, pods } = networkOf(records);
   const present = { services, pods, families: services.map(familyOf) };
   const others = (Object.keys(present) as (keyof RangeRequest)[]).filter(
-    (key) => wish?.[key] !== undefined && wish[key].join() !== present[key].join(),
+    (key) => requested?.[key] !== undefined && requested[key].join() !== present[key].join(),
   );
   if (others.length === 0) return;
   log.warn('ignoring the address range flags: ranges are chosen when a zone is created', {

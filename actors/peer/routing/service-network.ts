@@ -26,11 +26,15 @@ export async function openServiceNetwork(
   );
   const used = (await networksInUse?.()) ?? [];
   if (second?.ok === false) {
-    log.warn('failed to set up the Service range of the second IP family on this machine', { why: second.error.message });
+    log.warn('failed to set up the Service range of the second IP family on this machine', {
+      why: second.error.message,
+    });
   }
   const rangeTrouble = range?.ok === false ? range.error.message : undefined;
   if (rangeTrouble !== undefined) {
-    log.warn('pods on this machine cannot reach Services by cluster IP or name', { why: rangeTrouble });
+    log.warn('pods on this machine cannot reach Services by cluster IP or name', {
+      why: rangeTrouble,
+    });
   }
   const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
   const packets =

@@ -16,24 +16,24 @@ export async function startSafeNode(
   { name: node }: PeerOptions,
   safeMode: SafeMode,
   ports: PeerPorts,
-  parts: OpenedParts,
+  deps: OpenedParts,
   signal: AbortSignal,
 ): Promise<PodAccess | undefined> {
-  const { system, mesh, objects } = parts;
+  const { system, mesh, objects } = deps;
   const self = { name: node, peerId: mesh.self };
-  const place = await allocateNodeAddresses(registrationOf(ports, parts, signal), self);
-  if (place === undefined) return undefined;
-  mesh.setFacts({ nodeAddress: place.nodeAddress });
-  const access = openPodAccess(node, parts, ports.pods.createDriver(place.loopbackRange));
+  const addresses = await allocateNodeAddresses(registrationOf(ports, deps, signal), self);
+  if (addresses === undefined) return undefined;
+  mesh.setFacts({ nodeAddress: addresses.nodeAddress });
+  const access = openPodAccess(node, deps, ports.pods.createDriver(addresses.loopbackRange));
   const health = system.spawn(
     'endpoint-health',
     endpointHealthActor,
     { node, view: objects.view, mesh, current: Promise.resolve(), engine: Promise.resolve() },
     supervision,
   );
-  const tellRunning = (uid: string, isServing: boolean): void =>
+  const reportRunning = (uid: string, isServing: boolean): void =>
     health.tell({ type: 'serves', uid, isServing });
-  const options = { node, safeMode, objects, driver: access.driver, tellRunning };
+  const options = { node, safeMode, objects, driver: access.driver, tellRunning: reportRunning };
   system.spawn('safe-mode', safeModeActor, options, supervision);
   return access;
 }

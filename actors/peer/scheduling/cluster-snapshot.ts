@@ -22,7 +22,13 @@ export function clusterSnapshot({
   clock,
 }: SnapshotDependencies): ClusterView {
   const { view } = objects;
-  const census = createPodCounts(view);
-  const sources = { objects: view, records: store.view, mesh, census, nominated: () => [] };
+  const podCounts = createPodCounts(view);
+  const sources = {
+    objects: view,
+    records: store.view,
+    mesh,
+    census: podCounts,
+    nominated: () => [],
+  };
   return createClusterReader(sources).read(clock.wallMs());
 }

@@ -23,29 +23,29 @@ const podsOf = (view: ObjectView, { metadata }: Stored<'Deployment'>): readonly 
 
 /** Includes why the first pending pod fits on no node of this zone. */
 export function explainDeployment(
-  parts: SnapshotDependencies,
+  deps: SnapshotDependencies,
   namespace: string,
   name: string,
 ): { readonly uids: readonly string[]; readonly explanation: DeploymentExplanation } | undefined {
-  const { view } = parts.objects;
+  const { view } = deps.objects;
   const deployment = view.get('Deployment', namespace, name);
   if (deployment === undefined) return undefined;
   const { spec, status } = deployment;
   const waiting = podsOf(view, deployment).filter(isPending);
   const [first] = waiting;
   const found =
-    first && explainPod(clusterSnapshot(parts), pendingPod(first, runtimeHandlerOf(first, view)));
-  const shares = explainDistribution(parts.store.view, deployment);
+    first && explainPod(clusterSnapshot(deps), pendingPod(first, runtimeHandlerOf(first, view)));
+  const distribution = explainDistribution(deps.store.view, deployment);
   const ready = `${status?.readyReplicas ?? 0} of ${spec?.replicas ?? 1} replicas are ready.`;
   const here =
     found &&
-    `${waiting.length} wait${waiting.length === 1 ? 's' : ''} for a node${shares ? ' here' : ''}. ${found.summary}`;
+    `${waiting.length} wait${waiting.length === 1 ? 's' : ''} for a node${distribution ? ' here' : ''}. ${found.summary}`;
   return {
     uids: [deployment, ...waiting].map(({ metadata }) => metadata?.uid ?? ''),
     explanation: {
-      summary: [ready, shares?.summary, here].filter((one) => one !== undefined).join(' '),
+      summary: [ready, distribution?.summary, here].filter((one) => one !== undefined).join(' '),
       nodes: found?.nodes ?? [],
-      ...(shares && { zones: shares.zones }),
+      ...(distribution && { zones: distribution.zones }),
     },
   };
 }

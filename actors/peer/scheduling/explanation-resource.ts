@@ -17,7 +17,7 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
 /** Undefined when there is no such object. */
 type Explainer = (
-  parts: SnapshotDependencies,
+  deps: SnapshotDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
@@ -34,7 +34,7 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
-export const explanations = (parts: SnapshotDependencies): ExtraResource => ({
+export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
@@ -47,20 +47,23 @@ export const explanations = (parts: SnapshotDependencies): ExtraResource => ({
       const kinds = Object.keys(EXPLAINERS).join(', ');
       return refuse('invalid', `${name} is not KIND.NAME with one of these kinds: ${kinds}`);
     }
-    const found = EXPLAINERS[plural]!(parts, namespace, name.slice(dot + 1), may);
+    const found = EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
     if (found === undefined) {
       return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
     }
     const from = query.get('from');
     if (from !== null) {
-      const pod = parts.objects.view.get('Pod', namespace, name.slice(dot + 1));
+      const pod = deps.objects.view.get('Pod', namespace, name.slice(dot + 1));
       if (plural !== 'pods' || pod === undefined) {
-        return refuse('invalid', `connections can be explained only for a pod, and ${name} is not one`);
+        return refuse(
+          'invalid',
+          `connections can be explained only for a pod, and ${name} is not one`,
+        );
       }
       const asked = { from, port: query.get('port') };
-      const said = explainConnection(parts.objects.view, pod, asked, may);
-      if ('code' in said) return refuse(said.code, said.why);
-      const status = { summary: said.text, nodes: [], events: [] };
+      const explained = explainConnection(deps.objects.view, pod, asked, may);
+      if ('code' in explained) return refuse(explained.code, explained.why);
+      const status = { summary: explained.text, nodes: [], events: [] };
       return reply({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
     }
     return reply({
@@ -69,7 +72,7 @@ export const explanations = (parts: SnapshotDependencies): ExtraResource => ({
       metadata: { name, namespace },
       status: {
         ...found.explanation,
-        events: eventsAbout(parts.objects.view, namespace, found.uids),
+        events: eventsAbout(deps.objects.view, namespace, found.uids),
       },
     });
   },
@@ -81,30 +84,30 @@ const pendingIn =
     pendingPod(pod, runtimeHandlerOf(pod, view));
 
 function explainPodNamed(
-  parts: SnapshotDependencies,
+  deps: SnapshotDependencies,
   namespace: string,
   name: string,
 ): ReturnType<Explainer> {
-  const { view } = parts.objects;
+  const { view } = deps.objects;
   const pod = view.get('Pod', namespace, name);
   if (pod === undefined) return undefined;
-  const explanation = explainPod(clusterSnapshot(parts), pendingIn(view)(pod));
+  const explanation = explainPod(clusterSnapshot(deps), pendingIn(view)(pod));
   return { uids: [pod.metadata?.uid ?? ''], explanation };
 }
 
 /** Includes the Events of its pending pods, which show when scheduling last failed. */
 function explainJobNamed(
-  parts: SnapshotDependencies,
+  deps: SnapshotDependencies,
   namespace: string,
   name: string,
   may: ExtraRequest['may'],
 ): ReturnType<Explainer> {
-  const { view } = parts.objects;
+  const { view } = deps.objects;
   const job = view.get('Job', namespace, name);
   if (job === undefined) return undefined;
   const jobs = { group: 'batch', resource: 'jobs', subresource: '', name: '', verb: 'list' };
-  const question = {
-    view: clusterSnapshot(parts),
+  const query = {
+    view: clusterSnapshot(deps),
     pods: view.list('Pod'),
     pendingPod: pendingIn(view),
     maySee: (other: string) => may({ ...jobs, namespace: other }),
@@ -112,7 +115,7 @@ function explainJobNamed(
   const uid = job.metadata?.uid ?? '';
   const waiting = view.listOwnedBy('Pod', uid).filter(isPending);
   const uids = [uid, ...waiting.map(({ metadata }) => metadata?.uid ?? '')];
-  return { uids, explanation: explainJob(question, job) };
+  return { uids, explanation: explainJob(query, job) };
 }
 
 const lastTime = ({ series, lastTimestamp, eventTime, metadata }: Stored<'Event'>): string =>
@@ -136,13 +139,13 @@ function eventsAbout(
     .list('Event', namespace)
     .filter(({ involvedObject }) => uids.includes(involvedObject?.uid ?? ''))
     .sort((a, b) => (lastTime(a) < lastTime(b) ? -1 : 1));
-  const told = new Map<string, ExplainedEvent>();
+  const explained = new Map<string, ExplainedEvent>();
   for (const event of events) {
     const { type, reason, message, series } = event;
     const text = JSON.stringify([type, reason, message]);
-    const count = (told.get(text)?.count ?? 0) + (series?.count ?? event.count ?? 1);
-    told.delete(text);
-    told.set(text, { time: lastTime(event), type, reason, message, count } as ExplainedEvent);
+    const count = (explained.get(text)?.count ?? 0) + (series?.count ?? event.count ?? 1);
+    explained.delete(text);
+    explained.set(text, { time: lastTime(event), type, reason, message, count } as ExplainedEvent);
   }
-  return [...told.values()].slice(-EVENTS_LIMIT);
+  return [...explained.values()].slice(-EVENTS_LIMIT);
 }

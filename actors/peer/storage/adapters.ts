@@ -55,9 +55,9 @@ const TMPFS_MAGIC = 0x01021994;
  */
 function memoryDirectory(peerId: string): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return undefined;
-  for (const place of ['/run', '/dev/shm'].filter(existsSync)) {
-    if (statfsSync(place).type !== TMPFS_MAGIC) continue;
-    const own = `${place}/skein`;
+  for (const directory of ['/run', '/dev/shm'].filter(existsSync)) {
+    if (statfsSync(directory).type !== TMPFS_MAGIC) continue;
+    const own = `${directory}/skein`;
     mkdirSync(own, { recursive: true, mode: 0o711 });
     // In a world-writable location, another user may have created the directory first.
     const found = lstatSync(own);

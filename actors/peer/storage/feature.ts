@@ -37,26 +37,26 @@ export const storageFeature: Feature = {
 export function openVolumes(
   { name: nodeName }: PeerOptions,
   ports: PeerPorts,
-  parts: OpenedParts,
+  deps: OpenedParts,
   { driver, place }: Pick<NodeParts, 'driver' | 'place'>,
 ): Pick<NodeParts, 'disk' | 'leaveCopies' | 'volumes'> {
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
-  const copies = openVolumeReplicas(nodeName, ports, parts);
-  const brought = openAttachedVolumes(nodeName, ports, parts, driver, copies.bringers);
+  const replicas = openVolumeReplicas(nodeName, ports, deps);
+  const attached = openAttachedVolumes(nodeName, ports, deps, driver, replicas.bringers);
   const { createPodKey } = ports.pods;
   const volumes = createNodeVolumes({
     nodeName,
     hostIP: place.nodeAddress,
-    objects: parts.objects.view,
+    objects: deps.objects.view,
     disk,
-    ...(brought !== undefined && { brought }),
-    ...(createPodKey !== undefined && { signers: signersBy(createPodKey, parts) }),
+    ...(attached !== undefined && { brought: attached }),
+    ...(createPodKey !== undefined && { signers: signersBy(createPodKey, deps) }),
     signToken: ports.api.accountTokens.sign,
     isAgeing: ports.api.accountTokens.isAgeing,
     clock,
     random,
     log: log.child({ part: 'volumes' }),
   });
-  return { disk, volumes, leaveCopies: copies.leave };
+  return { disk, volumes, leaveCopies: replicas.leave };
 }

@@ -68,17 +68,17 @@ const tokensForDrivers =
     { api, clock, random }: PeerPorts,
     { view }: OpenedParts['objects'],
   ): CsiVolumesOptions['tokensFor'] =>
-  async (pod, wishes) => {
+  async (pod, requests) => {
     const { sign } = api.accountTokens;
-    const told: Record<string, { readonly token: string; readonly expirationTimestamp: string }> =
+    const issued: Record<string, { readonly token: string; readonly expirationTimestamp: string }> =
       {};
-    for (const { audience, expirationSeconds = USUAL_SECONDS } of wishes) {
+    for (const { audience, expirationSeconds = USUAL_SECONDS } of requests) {
       const seconds = Math.max(expirationSeconds, SHORTEST_SECONDS);
       const endMs = clock.wallMs() + seconds * 1_000;
       const tokens = createPodTokens({ sign, objects: view, nodeName, clock, random });
       const token = await tokens.tokenFor(pod, { audience, seconds });
       if (!token.ok) return token;
-      told[audience] = { token: token.value, expirationTimestamp: timestamp(endMs) };
+      issued[audience] = { token: token.value, expirationTimestamp: timestamp(endMs) };
     }
-    return ok(JSON.stringify(told));
+    return ok(JSON.stringify(issued));
   };

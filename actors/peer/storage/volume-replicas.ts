@@ -24,12 +24,14 @@ export function openVolumeReplicas(
   if (devices === undefined) return { bringers: [], leave: () => Promise.resolve(ok(undefined)) };
   const args = { node, store, objects, devices };
   const keeper = system.spawn('copies', replicasActor, args, supervision);
-  const bringer = createDrbdAttacher(
-    (volume, wish) =>
-      new Promise<Result<void>>((settle) => keeper.tell({ type: 'wish', volume, wish, settle })),
+  const attacher = createDrbdAttacher(
+    (volume, desired) =>
+      new Promise<Result<void>>((settle) =>
+        keeper.tell({ type: 'wish', volume, wish: desired, settle }),
+      ),
   );
   return {
-    bringers: [bringer],
+    bringers: [attacher],
     leave: () => new Promise((settle) => keeper.tell({ type: 'leave', settle })),
   };
 }

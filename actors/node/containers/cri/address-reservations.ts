@@ -18,9 +18,9 @@ export async function reserveAddresses(
   const sandboxes = await call('ListPodSandbox', {});
   if (!sandboxes.ok) return sandboxes;
   for (const { id } of sandboxes.value.items.filter(({ state }) => state === 'SANDBOX_READY')) {
-    const answer = await call('PodSandboxStatus', { podSandboxId: id });
+    const response = await call('PodSandboxStatus', { podSandboxId: id });
     // The pod may have ended meanwhile.
-    const network = answer.ok ? answer.value.status?.network : undefined;
+    const network = response.ok ? response.value.status?.network : undefined;
     const addresses = network ? [network, ...network.additionalIps].map(({ ip }) => ip) : [];
     for (const address of addresses.filter((ip) => isIP(ip) !== 0)) {
       await mkdir(directory, { recursive: true });

@@ -12,8 +12,8 @@ export async function queryEach<T>(
   ask: (item: T) => Promise<Result<unknown>>,
 ): Promise<Result<void>> {
   for (let at = 0; at < items.length; at += CONCURRENCY_LIMIT) {
-    const answers = await Promise.all(items.slice(at, at + CONCURRENCY_LIMIT).map(ask));
-    for (const answer of answers) if (!answer.ok) return answer;
+    const results = await Promise.all(items.slice(at, at + CONCURRENCY_LIMIT).map(ask));
+    for (const result of results) if (!result.ok) return result;
   }
   return ok(undefined);
 }

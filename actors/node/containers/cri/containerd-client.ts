@@ -182,7 +182,10 @@ function refusal({ code, details }: ServiceError): SkeinError {
     case status.ALREADY_EXISTS:
       return new SkeinError('already-exists', details);
     case status.UNIMPLEMENTED:
-      return new SkeinError('unsupported', "this container engine does not support containerd's image API");
+      return new SkeinError(
+        'unsupported',
+        "this container engine does not support containerd's image API",
+      );
     default:
       return new SkeinError('unavailable', details);
   }

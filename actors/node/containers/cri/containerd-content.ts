@@ -49,9 +49,9 @@ export function createContainerdContent(
 ): EngineContent {
   return {
     open: async (digest, offset) => {
-      const told = await containerd.call('info', { digest });
-      if (!told.ok) return told;
-      const { info } = told.value as { readonly info: { readonly size: number } };
+      const response = await containerd.call('info', { digest });
+      if (!response.ok) return response;
+      const { info } = response.value as { readonly info: { readonly size: number } };
       const isLeft = offset < info.size;
       return ok({
         sizeBytes: info.size,

@@ -71,7 +71,7 @@ export const decodeCri = (message: string, bytes: Uint8Array): unknown => {
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** `answerLimitMs` applies to calls without a limit of their own. */
-export function createCriClient(socket: string, answerLimitMs = CALL_TIMEOUT_MS): CriClient {
+export function createCriClient(socket: string, callTimeoutMs = CALL_TIMEOUT_MS): CriClient {
   const client = new Client(`unix://${socket}`, credentials.createInsecure(), {
     'grpc.max_receive_message_length': MESSAGE_BYTES,
     ...RECONNECT,
@@ -80,7 +80,7 @@ export function createCriClient(socket: string, answerLimitMs = CALL_TIMEOUT_MS)
     call: <Name extends CallName>(
       name: Name,
       request: Given<CriCalls[Name]['request']>,
-      limitMs = answerLimitMs,
+      limitMs = callTimeoutMs,
     ) => {
       const [service, requestType, responseType] = CRI_CALLS[name];
       const answered = new Promise<Result<CriCalls[Name]['response']>>((resolve) => {

@@ -155,8 +155,10 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       return (await directoryUsage(podLogDirectory(logs, held.sandbox.config))).bytes;
     },
     engine: async () => {
-      const told = await client.call('Version', {});
-      return told.ok ? ok(`${told.value.runtimeName}://${told.value.runtimeVersion}`) : told;
+      const response = await client.call('Version', {});
+      return response.ok
+        ? ok(`${response.value.runtimeName}://${response.value.runtimeVersion}`)
+        : response;
     },
     // Each pod has a network of its own, so it may listen on all addresses.
     wildcardListeners: () => Promise.resolve([]),

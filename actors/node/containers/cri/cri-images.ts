@@ -28,9 +28,9 @@ export function createCriImages(
 ): ImageStore {
   const pulling = createSingleFlight<Result<HeldImage>>();
   const find = async (image: string): Promise<Result<HeldImage | undefined>> => {
-    const answer = await client.call('ImageStatus', { image: { image } });
-    if (!answer.ok) return answer;
-    const found = answer.value.image;
+    const response = await client.call('ImageStatus', { image: { image } });
+    if (!response.ok) return response;
+    const found = response.value.image;
     return ok(found === null ? undefined : heldImage(found));
   };
   /**
@@ -55,7 +55,9 @@ export function createCriImages(
     const found = await find(pulled.value.imageRef);
     if (!found.ok) return found;
     if (found.value !== undefined) return ok(found.value);
-    return failed(new SkeinError('unavailable', `image ${image} disappeared right after it was pulled`));
+    return failed(
+      new SkeinError('unavailable', `image ${image} disappeared right after it was pulled`),
+    );
   };
 
   return {
@@ -70,24 +72,28 @@ export function createCriImages(
       pulling(JSON.stringify([image, credentials]), () => pull(image, credentials)),
     content,
     list: async () => {
-      const answer = await client.call('ListImages', {});
-      if (!answer.ok) return answer;
-      const images = answer.value.images.map(heldImage);
+      const response = await client.call('ListImages', {});
+      if (!response.ok) return response;
+      const images = response.value.images.map(heldImage);
       if (images.some(({ isPinned }) => isPinned)) return ok(images);
-      const kept = await sandboxImage();
-      if (!kept.ok) return kept;
+      const pinned = await sandboxImage();
+      if (!pinned.ok) return pinned;
       return ok(
-        images.map((one) => (one.id === kept.value?.id ? { ...one, isPinned: true } : one)),
+        images.map((one) => (one.id === pinned.value?.id ? { ...one, isPinned: true } : one)),
       );
     },
     remove: async (id) => {
-      const answer = await client.call('RemoveImage', { image: { image: id } }, REMOVE_TIMEOUT_MS);
-      return answer.ok || answer.error.code === 'not-found' ? ok(undefined) : answer;
+      const response = await client.call(
+        'RemoveImage',
+        { image: { image: id } },
+        REMOVE_TIMEOUT_MS,
+      );
+      return response.ok || response.error.code === 'not-found' ? ok(undefined) : response;
     },
     usage: async () => {
-      const answer = await client.call('ImageFsInfo', {});
-      if (!answer.ok) return answer;
-      const [first] = answer.value.imageFilesystems;
+      const response = await client.call('ImageFsInfo', {});
+      if (!response.ok) return response;
+      const [first] = response.value.imageFilesystems;
       return ok({ path: first?.fsId?.mountpoint ?? '', usedBytes: first?.usedBytes?.value ?? 0 });
     },
   };

@@ -41,7 +41,7 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       exited: (id) => void settle(id).catch(() => undefined),
       ended: ({ code }) => {
         events = code === 'unsupported' ? 'unsupported' : 'none';
-        if (!isAway) lookIn(RELIST_INTERVAL_MS.soon);
+        if (!isAway) scheduleRelist(RELIST_INTERVAL_MS.soon);
       },
     });
   };
@@ -53,35 +53,38 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       waitMs = Math.min(waitMs * 2, SETTLE_MS.most);
     }
   };
-  const lookIn = (waitMs: number): void => {
+  const scheduleRelist = (waitMs: number): void => {
     clearTimeout(timer);
-    if (!isStopped) timer = setTimeout(() => void lookAtAll(), waitMs);
+    if (!isStopped) timer = setTimeout(() => void relist(), waitMs);
   };
-  const lookAtAll = async (): Promise<void> => {
+  const relist = async (): Promise<void> => {
     // Listening starts before the list is read, so that no exit between the two is missed.
     if (events === 'none') listen();
     // After any error, the list is checked again later.
-    const looked = await table.refresh().catch((error: unknown) => failed(asSkeinError(error)));
-    if (looked.ok === isAway) {
-      isAway = !looked.ok;
+    const refreshed = await table.refresh().catch((error: unknown) => failed(asSkeinError(error)));
+    if (refreshed.ok === isAway) {
+      isAway = !refreshed.ok;
       // The engine may have another version or configuration after its restart.
-      if (looked.ok && events === 'unsupported') events = 'none';
-      if (looked.ok) log.info('the container engine is available again');
-      else log.warn('the container engine is unavailable; its pods keep running', { why: looked.error.message });
+      if (refreshed.ok && events === 'unsupported') events = 'none';
+      if (refreshed.ok) log.info('the container engine is available again');
+      else
+        log.warn('the container engine is unavailable; its pods keep running', {
+          why: refreshed.error.message,
+        });
     }
-    if (isAway) return lookIn(RELIST_INTERVAL_MS.away);
-    if (events === 'heard') return lookIn(RELIST_INTERVAL_MS.withEvents);
+    if (isAway) return scheduleRelist(RELIST_INTERVAL_MS.away);
+    if (events === 'heard') return scheduleRelist(RELIST_INTERVAL_MS.withEvents);
     calmMs = Math.min(calmMs * BACKOFF_FACTOR, RELIST_INTERVAL_MS.calm);
-    lookIn(calmMs);
+    scheduleRelist(calmMs);
   };
 
   listen();
-  lookIn(RELIST_INTERVAL_MS.soon);
+  scheduleRelist(RELIST_INTERVAL_MS.soon);
   return {
     expect: () => {
       if (events === 'heard') return;
       calmMs = RELIST_INTERVAL_MS.soon;
-      lookIn(calmMs);
+      scheduleRelist(calmMs);
     },
     stop: () => {
       isStopped = true;
@@ -94,11 +97,13 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
 /** Queries the engine for a container or sandbox. Those of others are not in the table. */
 async function isShownEnded(table: EngineTable, id: string): Promise<boolean> {
   if (table.sandboxes.get(id) !== undefined) {
-    const looked = await table.sandboxes.look(id);
-    return !looked.ok || looked.value?.sandbox.state !== 'ready';
+    const refreshed = await table.sandboxes.look(id);
+    return !refreshed.ok || refreshed.value?.sandbox.state !== 'ready';
   }
   if (table.container(id) === undefined) return true;
-  const looked = await table.look(id);
+  const refreshed = await table.look(id);
   // A container that ends right after its start may still have the status `created`.
-  return !looked.ok || looked.value === undefined || looked.value.status.state === 'exited';
+  return (
+    !refreshed.ok || refreshed.value === undefined || refreshed.value.status.state === 'exited'
+  );
 }

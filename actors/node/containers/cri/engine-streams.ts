@@ -63,8 +63,8 @@ export function createEngineStreams(client: CriClient): EngineStreams {
       const ended = await client.call('ExecSync', request, timeout * 1_000 + KILL_TIMEOUT_MS);
       if (!ended.ok) return ended;
       const { exitCode, stdout, stderr } = ended.value;
-      const said = Buffer.concat([stdout, stderr]).subarray(0, ERROR_TEXT_LIMIT_BYTES);
-      return ok({ exitCode, output: said.toString() });
+      const output = Buffer.concat([stdout, stderr]).subarray(0, ERROR_TEXT_LIMIT_BYTES);
+      return ok({ exitCode, output: output.toString() });
     },
     attach: async (containerId, { stdin, tty }) => {
       const streams = { stdin, stdout: true, stderr: !tty, tty };
@@ -85,7 +85,14 @@ export function createEngineStreams(client: CriClient): EngineStreams {
 function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     const fail = (why: string): void =>
-      resolve(failed(new SkeinError('unavailable', `cannot open the container engine's stream at ${url}: ${why}`)));
+      resolve(
+        failed(
+          new SkeinError(
+            'unavailable',
+            `cannot open the container engine's stream at ${url}: ${why}`,
+          ),
+        ),
+      );
     if (!URL.canParse(url)) return fail('invalid URL');
     const ask = url.startsWith('https:') ? askHttps : askHttp;
     const asking = ask(url, {
@@ -99,17 +106,19 @@ function upgrade(url: string, protocol: string): Promise<Result<Duplex>> {
         'X-Stream-Protocol-Version': protocol,
       },
     });
-    asking.on('upgrade', (_answer, socket, head) => {
+    asking.on('upgrade', (_response, socket, head) => {
       socket.setTimeout(0);
       socket.setNoDelay(true);
       if (head.length > 0) socket.unshift(head);
       resolve(ok(socket));
     });
-    asking.on('response', (answer) => {
-      answer.resume();
-      fail(`HTTP ${answer.statusCode} instead of SPDY`);
+    asking.on('response', (response) => {
+      response.resume();
+      fail(`HTTP ${response.statusCode} instead of SPDY`);
     });
-    asking.on('timeout', () => asking.destroy(new Error(`no response within ${UPGRADE_TIMEOUT_MS} ms`)));
+    asking.on('timeout', () =>
+      asking.destroy(new Error(`no response within ${UPGRADE_TIMEOUT_MS} ms`)),
+    );
     asking.on('error', ({ message }) => fail(message));
     asking.end();
   });
@@ -125,7 +134,7 @@ function joinCommand(spdy: SpdyClient, { stdin, stderr, tty }: CommandStreams): 
   const errors = spdy.open({ streamtype: 'error' });
   const input = stdin ? spdy.open({ streamtype: 'stdin' }) : undefined;
   const output = spdy.open({ streamtype: 'stdout' });
-  const complaints = stderr ? spdy.open({ streamtype: 'stderr' }) : undefined;
+  const stderrStream = stderr ? spdy.open({ streamtype: 'stderr' }) : undefined;
   const sizes = tty ? spdy.open({ streamtype: 'resize' }) : undefined;
   // The engine sends no data on these streams, but they must be read to notice their end.
   input?.resume();
@@ -136,7 +145,7 @@ function joinCommand(spdy: SpdyClient, { stdin, stderr, tty }: CommandStreams): 
   return {
     stdin: input ?? new PassThrough().resume(),
     stdout: output,
-    stderr: complaints ?? new PassThrough().end(),
+    stderr: stderrStream ?? new PassThrough().end(),
     resize: (columns, rows) => {
       if (sizes?.writable === true) sizes.write(JSON.stringify({ Width: columns, Height: rows }));
     },
@@ -147,15 +156,15 @@ function joinCommand(spdy: SpdyClient, { stdin, stderr, tty }: CommandStreams): 
 
 /** Reads all text until the stream or the connection ends. */
 async function textOf(stream: Duplex): Promise<string> {
-  const said: Buffer[] = [];
+  const output: Buffer[] = [];
   let length = 0;
   stream.on('data', (chunk: Buffer) => {
-    said.push(chunk);
+    output.push(chunk);
     length += chunk.length;
     if (length > ERROR_TEXT_LIMIT_BYTES) stream.destroy();
   });
   await finished(stream, { writable: false }).catch(() => undefined);
-  return Buffer.concat(said).toString();
+  return Buffer.concat(output).toString();
 }
 
 interface EngineStatus {
@@ -165,7 +174,13 @@ interface EngineStatus {
 }
 
 export function exitCodeOf(text: string): Result<number> {
-  if (text === '') return failed(new SkeinError('unavailable', 'the container engine closed the streams without an exit status'));
+  if (text === '')
+    return failed(
+      new SkeinError(
+        'unavailable',
+        'the container engine closed the streams without an exit status',
+      ),
+    );
   try {
     const { status, message = '', details } = JSON.parse(text) as EngineStatus;
     if (status === 'Success') return ok(0);
@@ -187,14 +202,14 @@ function joinPort(spdy: SpdyClient, port: number): Duplex {
   const errors = spdy.open({ ...headers, streamtype: 'error' });
   const data = spdy.open({ ...headers, streamtype: 'data' });
   errors.end();
-  const complaint = textOf(errors);
+  const errorText = textOf(errors);
   async function* received(): AsyncGenerator<Buffer> {
     let hasAnswered = false;
     for await (const chunk of data.iterator({ destroyOnReturn: false })) {
       hasAnswered = true;
       yield chunk as Buffer;
     }
-    const why = hasAnswered ? '' : (await complaint).trim();
+    const why = hasAnswered ? '' : (await errorText).trim();
     if (why !== '') throw new SkeinError('unavailable', `port ${port}: ${why}`);
   }
   const connection = Duplex.from({

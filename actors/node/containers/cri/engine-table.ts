@@ -62,7 +62,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
   const watchers = new Set<(status: ContainerStatus) => void>();
   const ending = createSingleFlight<void>();
 
-  const tell = (status: ContainerStatus): void => {
+  const notify = (status: ContainerStatus): void => {
     for (const changed of watchers) changed(status);
   };
   /** The engine may report only that the container was killed. */
@@ -86,9 +86,9 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     const ranUnseen = before.status.state === 'created' && status.state === 'exited';
     if (ranUnseen && status.exit?.reason !== 'StartError') {
       const { exit: _exit, ...running } = status;
-      tell({ ...running, state: 'running' });
+      notify({ ...running, state: 'running' });
     }
-    tell(status);
+    notify(status);
     return next;
   };
   const miss = (id: string): void => {
@@ -108,19 +108,19 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     const graceMs = sandboxes.of(podUid).at(-1)?.sandbox.config.graceMs ?? 0;
     const stopped = await requestStop(client, id, graceMs);
     // If this fails, the next complete listing finds the container again.
-    if (stopped.ok) await look(id);
+    if (stopped.ok) await inspect(id);
   };
-  const look = async (
+  const inspect = async (
     id: string,
     sandboxId = containers.get(id)?.sandboxId ?? '',
   ): Promise<Result<HeldContainer | undefined>> => {
-    const answer = await client.call('ContainerStatus', { containerId: id });
-    if (!answer.ok) {
-      if (answer.error.code !== 'not-found') return answer;
+    const response = await client.call('ContainerStatus', { containerId: id });
+    if (!response.ok) {
+      if (response.error.code !== 'not-found') return response;
       miss(id);
       return ok(undefined);
     }
-    const { status } = answer.value;
+    const { status } = response.value;
     const known = containers.get(id);
     if (status?.state === 'CONTAINER_UNKNOWN') {
       void ending(id, () => endUnseen(id, status.labels[LABEL.podUid] ?? ''));
@@ -135,17 +135,17 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
   ): Promise<Result<void>> => {
     const ids = new Set(listed.map(({ id }) => id));
     for (const id of before) if (!ids.has(id)) miss(id);
-    const news = listed.filter(({ id, state }) => {
+    const updates = listed.filter(({ id, state }) => {
       const known = containers.get(id);
       if (known === undefined || state === 'CONTAINER_UNKNOWN') return true;
       return RANK[known.status.state] < RANK[stateOf(state)];
     });
-    return queryEach(news, ({ id, podSandboxId }) => look(id, podSandboxId));
+    return queryEach(updates, ({ id, podSandboxId }) => inspect(id, podSandboxId));
   };
 
   return {
     sandboxes,
-    look: (id) => look(id),
+    look: (id) => inspect(id),
     refresh: async () => {
       // Containers that are created after the query are not in its answer, but still exist.
       const before = {

@@ -11,9 +11,9 @@ export async function readUsage(
   owner: string,
 ): Promise<readonly ContainerUsage[]> {
   const filter = { labelSelector: { [LABEL.owner]: owner } };
-  const answer = await client.call('ListContainerStats', { filter });
-  if (!answer.ok) return [];
-  return answer.value.stats.flatMap(({ attributes, cpu, memory, writableLayer }) => {
+  const response = await client.call('ListContainerStats', { filter });
+  if (!response.ok) return [];
+  return response.value.stats.flatMap(({ attributes, cpu, memory, writableLayer }) => {
     // Without a timestamp the container is not running.
     if (attributes === null || cpu === null || cpu.timestamp === 0) return [];
     return [

@@ -51,9 +51,9 @@ async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
       const isDisabled = version.error.code === 'unsupported';
       return isDisabled ? failed(new SkeinError('unsupported', CRI_DISABLED)) : version;
     }
-    const answer = await client.call('Status', {}, CALL_TIMEOUT_MS);
-    if (!answer.ok) return answer;
-    const conditions = answer.value.status?.conditions ?? [];
+    const response = await client.call('Status', {}, CALL_TIMEOUT_MS);
+    if (!response.ok) return response;
+    const conditions = response.value.status?.conditions ?? [];
     for (const type of REQUIRED) {
       const condition = conditions.find((one) => one.type === type);
       if (condition?.status === true) continue;

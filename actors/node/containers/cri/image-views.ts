@@ -99,7 +99,10 @@ async function partOf(root: string, subPath: string): Promise<string> {
   const found = await realpath(join(root, subPath)).catch(() => '');
   if (found === root || found.startsWith(`${root}/`)) return found;
   // One error for both cases, so that it does not reveal which files the machine has.
-  throw new SkeinError('invalid', `its subPath "${subPath}" does not exist, or is a link that points outside the image`);
+  throw new SkeinError(
+    'invalid',
+    `its subPath "${subPath}" does not exist, or is a link that points outside the image`,
+  );
 }
 
 /** The snapshotter that unpacks what is pulled. Its directory is named after it. */
@@ -114,9 +117,11 @@ async function snapshotterOf({ call }: Pick<CriClient, 'call'>): Promise<string>
 
 /** The name of the snapshot that has all layers of an image. */
 async function layersOf({ call }: Pick<CriClient, 'call'>, image: string): Promise<string> {
-  const told = valueOf(await call('ImageStatus', { image: { image }, verbose: true }));
-  if (told.image === null) throw new SkeinError('not-found', 'it has been removed');
-  const { chainID = '' } = JSON.parse(told.info['info'] ?? '{}') as { readonly chainID?: string };
+  const response = valueOf(await call('ImageStatus', { image: { image }, verbose: true }));
+  if (response.image === null) throw new SkeinError('not-found', 'it has been removed');
+  const { chainID = '' } = JSON.parse(response.info['info'] ?? '{}') as {
+    readonly chainID?: string;
+  };
   if (chainID === '') throw new SkeinError('invalid', 'it has no file system layers');
   return chainID;
 }

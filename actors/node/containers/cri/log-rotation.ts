@@ -23,7 +23,7 @@ export function startLogRotation(
 ): () => void {
   let timer: NodeJS.Timeout | undefined;
   let isStopped = false;
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     for (const status of statuses().filter(({ state }) => state === 'running')) {
       const { id, logPath } = status;
       // The disk may be full, or the log deleted with its pod; the next check tries again.
@@ -32,7 +32,7 @@ export function startLogRotation(
     next();
   };
   const next = (): void => {
-    if (!isStopped) timer = setTimeout(() => void look(), limits.logLookMs);
+    if (!isStopped) timer = setTimeout(() => void check(), limits.logLookMs);
   };
   next();
   return () => {

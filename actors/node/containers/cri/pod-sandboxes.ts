@@ -74,7 +74,12 @@ export function createPodSandboxes(
       const held = await table.sandboxes.look(podSandboxId);
       if (!held.ok) return held;
       if (held.value?.sandbox.state === 'ready') return ok(held.value.sandbox);
-      return failed(new SkeinError('unavailable', `the sandbox of pod ${uid} disappeared right after it was created`));
+      return failed(
+        new SkeinError(
+          'unavailable',
+          `the sandbox of pod ${uid} disappeared right after it was created`,
+        ),
+      );
     }
     // An earlier request may have succeeded although it timed out.
     await table.refresh();

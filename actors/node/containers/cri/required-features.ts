@@ -14,9 +14,9 @@ export async function checkRequiredFeatures(
   const hasOwnUsers = namespaces?.users === 'pod';
   const hasOnlyNamedGroups = security?.hasOnlyNamedGroups === true;
   if (!hasOwnUsers && !hasOnlyNamedGroups) return ok(undefined);
-  const told = await call('Status', {});
-  if (!told.ok) return told;
-  const { features, runtimeHandlers } = told.value;
+  const response = await call('Status', {});
+  if (!response.ok) return response;
+  const { features, runtimeHandlers } = response.value;
   const handler = runtimeHandlers.find(({ name }) => name === handlerName(runtimeHandler));
   if (hasOwnUsers && handler?.features?.userNamespaces !== true) {
     return refuse('spec.hostUsers: false', 'does not support user namespaces for pods');
@@ -40,10 +40,13 @@ export async function checkDeviceSupport(
   if (runtimeName === 'containerd' && /^v?1\.[0-6]\./.test(runtimeVersion)) {
     return refuse('resources.claims', 'is too old for CDI devices: use containerd 1.7 or later');
   }
-  const told = await call('Status', { verbose: true });
-  if (!told.ok) return told;
-  return /"enableCDI":\s*false/.test(told.value.info['config'] ?? '')
-    ? refuse('resources.claims', 'has CDI devices disabled: set `enable_cdi = true` in its configuration')
+  const response = await call('Status', { verbose: true });
+  if (!response.ok) return response;
+  return /"enableCDI":\s*false/.test(response.value.info['config'] ?? '')
+    ? refuse(
+        'resources.claims',
+        'has CDI devices disabled: set `enable_cdi = true` in its configuration',
+      )
     : ok(undefined);
 }
 

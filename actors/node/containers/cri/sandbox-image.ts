@@ -15,9 +15,9 @@ const NO_SANDBOX_IMAGE = /failed to get sandbox image "([^"]+)"/;
 
 /** Undefined if the engine's status does not name it. */
 export async function sandboxImageName(client: CriClient): Promise<Result<string | undefined>> {
-  const told = await client.call('Status', { verbose: true });
-  if (!told.ok) return told;
-  return ok(/"sandboxImage":\s*"([^"]+)"/.exec(told.value.info['config'] ?? '')?.[1]);
+  const response = await client.call('Status', { verbose: true });
+  if (!response.ok) return response;
+  return ok(/"sandboxImage":\s*"([^"]+)"/.exec(response.value.info['config'] ?? '')?.[1]);
 }
 
 /** Runs a request that creates a sandbox, and provides the image that it needs. */

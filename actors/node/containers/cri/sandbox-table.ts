@@ -60,10 +60,10 @@ export function createSandboxTable(client: CriClient, nodeAddress: string): Sand
     end(id, 'lost');
     for (const lost of watchers) lost(sandboxes.get(id)!.sandbox);
   };
-  const look = async (id: string): Promise<Result<HeldSandbox | undefined>> => {
-    const answer = await client.call('PodSandboxStatus', { podSandboxId: id });
-    if (!answer.ok && answer.error.code !== 'not-found') return answer;
-    const status = answer.ok ? answer.value.status : null;
+  const inspect = async (id: string): Promise<Result<HeldSandbox | undefined>> => {
+    const response = await client.call('PodSandboxStatus', { podSandboxId: id });
+    if (!response.ok && response.error.code !== 'not-found') return response;
+    const status = response.ok ? response.value.status : null;
     if (status?.state !== 'SANDBOX_READY') lose(id);
     if (status === null) return ok(undefined);
     const held = sandboxes.get(id) ?? heldOf(id, status, nodeAddress);
@@ -72,7 +72,7 @@ export function createSandboxTable(client: CriClient, nodeAddress: string): Sand
   };
 
   return {
-    look,
+    look: inspect,
     take: (listed, before) => {
       const ids = new Set(listed.map(({ id }) => id));
       for (const id of before) {
@@ -85,7 +85,7 @@ export function createSandboxTable(client: CriClient, nodeAddress: string): Sand
       }
       return queryEach(
         listed.filter(({ id }) => !sandboxes.has(id)),
-        ({ id }) => look(id),
+        ({ id }) => inspect(id),
       );
     },
     get: (id) => sandboxes.get(id),

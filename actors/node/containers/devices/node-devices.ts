@@ -110,7 +110,8 @@ export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
     if (pod.spec?.nodeName !== options.nodeName) return;
     if (previous !== undefined && isPodTerminal(previous as Stored<'Pod'>)) return;
     void release(pod.metadata?.uid ?? '').then((done) => {
-      if (!done.ok) log.info('failed to unprepare devices; retrying later', { why: done.error.message });
+      if (!done.ok)
+        log.info('failed to unprepare devices; retrying later', { why: done.error.message });
     });
   });
 
@@ -179,7 +180,8 @@ function claimsOf(
   const wanted = new Map<string, WantedClaim>();
   for (const entry of podClaims(pod.spec)) {
     const name = claimNameFor(pod, entry);
-    if (name === undefined) return refused(`the resourceclaim for "${entry.name}" has not been created yet`);
+    if (name === undefined)
+      return refused(`the resourceclaim for "${entry.name}" has not been created yet`);
     const claim = objects.get('ResourceClaim', namespace, name);
     const { allocation, reservedFor = [] } = claim?.status ?? {};
     if (claim === undefined) return refused(`resourceclaim "${name}" not found`);

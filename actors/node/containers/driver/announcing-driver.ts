@@ -15,14 +15,14 @@ export function createAnnouncingDriver(
   ended: (uid: string) => void,
   listed: () => void = () => undefined,
 ): ContainerDriver {
-  const told = new Map<string, string>();
+  const lastAnnounced = new Map<string, string>();
   /** The machine's addresses do not belong to the pod. */
   const ownAddresses = (pod: PodSandbox): readonly string[] =>
     pod.config.namespaces?.network === 'node' ? [] : addressesOf(pod);
-  const tell = (pod: PodSandbox): Promise<Result<void>> => {
+  const announcePod = (pod: PodSandbox): Promise<Result<void>> => {
     const { uid } = pod.config;
     const addresses = ownAddresses(pod);
-    told.set(uid, addresses.join());
+    lastAnnounced.set(uid, addresses.join());
     return announce(uid, addresses);
   };
   const wrap = (engine: ContainerDriver): ContainerDriver => {
@@ -32,15 +32,15 @@ export function createAnnouncingDriver(
       ...(forHandler && { forHandler: (handler) => wrap(forHandler(handler)) }),
       runPod: async (config) => {
         const made = await engine.runPod(config);
-        const announced = made.ok ? await tell(made.value) : made;
+        const announced = made.ok ? await announcePod(made.value) : made;
         return announced.ok ? made : announced;
       },
       pods: async () => {
         const found = await engine.pods();
         // Pods from an earlier run of this peer already have containers.
         for (const pod of found.ok ? found.value : []) {
-          const isNew = told.get(pod.config.uid) !== ownAddresses(pod).join();
-          if (pod.state === 'ready' && isNew) void tell(pod);
+          const isNew = lastAnnounced.get(pod.config.uid) !== ownAddresses(pod).join();
+          if (pod.state === 'ready' && isNew) void announcePod(pod);
         }
         if (found.ok) listed();
         return found;
@@ -49,7 +49,7 @@ export function createAnnouncingDriver(
         const removed = await engine.removePod(uid);
         if (!removed.ok) return removed;
         // Not earlier, since the pod may still be listed until then, and would be announced again.
-        told.delete(uid);
+        lastAnnounced.delete(uid);
         ended(uid);
         return removed;
       },

@@ -13,8 +13,8 @@ export function createRoutingDriver(
   const owner = async <T>(
     ask: (driver: ContainerDriver) => Promise<Result<T>>,
   ): Promise<Result<T>> => {
-    const answer = await ask(processes);
-    return answer.ok || answer.error.code !== 'not-found' ? answer : ask(engine);
+    const result = await ask(processes);
+    return result.ok || result.error.code !== 'not-found' ? result : ask(engine);
   };
   const both = async (
     ask: (driver: ContainerDriver) => Promise<Result<void>>,

@@ -91,10 +91,13 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
       case 'armed': {
         const { uid, outcome } = message;
         if (!outcome.ok && !['not-found', 'conflict'].includes(outcome.error.code)) {
-          ctx.log.warn('failed to extend the deadline of a single writer; it may be stopped at its current deadline', {
-            pod: uid,
-            why: outcome.error.message,
-          });
+          ctx.log.warn(
+            'failed to extend the deadline of a single writer; it may be stopped at its current deadline',
+            {
+              pod: uid,
+              why: outcome.error.message,
+            },
+          );
         }
         return state;
       }
@@ -159,8 +162,8 @@ async function requestLease(
     const put = await putLease(args, freeKey, ttlMs, 0);
     if (put.ok) return ok(heldLease(put.value, freeKey, askedAtMs));
   }
-  const kept = await store.keepLease(held.id, renewalTimeoutMs(held.ttlMs));
-  return kept.ok ? ok(heldLease(kept.value, held.key, askedAtMs)) : kept;
+  const renewed = await store.keepLease(held.id, renewalTimeoutMs(held.ttlMs));
+  return renewed.ok ? ok(heldLease(renewed.value, held.key, askedAtMs)) : renewed;
 }
 
 /** The starts that continue to wait; the others are refused with the reason. */

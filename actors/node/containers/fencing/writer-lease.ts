@@ -81,12 +81,12 @@ export async function takeLease(source: LeaseSource, ttlMs: number): Promise<Res
   const { store, node } = source;
   const id = ownLeaseId(source, fenceKey(node));
   if (id !== undefined) {
-    const kept = await store.keepLease(id, renewalTimeoutMs(ttlMs));
-    if (kept.ok) {
+    const renewed = await store.keepLease(id, renewalTimeoutMs(ttlMs));
+    if (renewed.ok) {
       const current = await store.barrier(renewalTimeoutMs(ttlMs));
-      return current.ok ? kept : current;
+      return current.ok ? renewed : current;
     }
-    if (kept.error.code !== 'not-found') return kept;
+    if (renewed.error.code !== 'not-found') return renewed;
   }
   return putLease(source, fenceKey(node), ttlMs, 0);
 }

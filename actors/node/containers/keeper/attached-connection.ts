@@ -31,10 +31,10 @@ export const outputTo = (socket: Socket): AttachedOutput => ({
 
 /** Handles one line from the peer; throws when it is malformed. */
 export function takeInput(socket: Socket, attachment: Attachment, line: string): void {
-  const said = JSON.parse(line) as AttachedInput;
-  switch (said.type) {
+  const input = JSON.parse(line) as AttachedInput;
+  switch (input.type) {
     case 'input':
-      if (attachment.input(Buffer.from(said.data, 'base64'))) return;
+      if (attachment.input(Buffer.from(input.data, 'base64'))) return;
       socket.pause();
       attachment.drained(() => socket.resume());
       return;
@@ -43,9 +43,9 @@ export function takeInput(socket: Socket, attachment: Attachment, line: string):
       return;
     case 'resize':
       if (
-        [said.columns, said.rows].every((n) => Number.isInteger(n) && n >= 0 && n <= LARGEST_SIZE)
+        [input.columns, input.rows].every((n) => Number.isInteger(n) && n >= 0 && n <= LARGEST_SIZE)
       ) {
-        attachment.resize(said.columns, said.rows);
+        attachment.resize(input.columns, input.rows);
       }
       return;
     default:

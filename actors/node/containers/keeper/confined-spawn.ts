@@ -13,7 +13,7 @@ const SETPRIV = '/usr/bin/setpriv';
 
 /** `options` must make it a process group of its own. Throws like spawn when the program cannot be started. */
 export function spawnConfined(
-  words: readonly string[],
+  args: readonly string[],
   config: Pick<ProcessConfig, 'environment' | 'group' | 'oomScoreAdjust' | 'rights'>,
   options: SpawnOptions,
 ): ChildProcess {
@@ -21,11 +21,11 @@ export function spawnConfined(
   const start = (): ChildProcess => {
     const flags = rights === undefined ? [] : privilegeFlags(rights);
     if (flags.length === 0) {
-      return spawn(words[0]!, words.slice(1), { ...options, ...rights?.user });
+      return spawn(args[0]!, args.slice(1), { ...options, ...rights?.user });
     }
     // Checked here, because setpriv would otherwise report it as output of the container.
-    assertRunnable(words[0]!, config.environment['PATH'] ?? '', String(options.cwd));
-    return spawn(SETPRIV, [...flags, '--', ...words], {
+    assertRunnable(args[0]!, config.environment['PATH'] ?? '', String(options.cwd));
+    return spawn(SETPRIV, [...flags, '--', ...args], {
       ...options,
       uid: undefined,
       gid: undefined,
@@ -68,9 +68,9 @@ function privilegeFlags({
 }
 
 function assertRunnable(program: string, searched: string, directory: string): void {
-  const places = program.includes('/') ? [''] : searched.split(':').map((place) => `${place}/`);
-  for (const place of places) {
-    const path = resolve(directory, `${place}${program}`);
+  const prefixes = program.includes('/') ? [''] : searched.split(':').map((prefix) => `${prefix}/`);
+  for (const prefix of prefixes) {
+    const path = resolve(directory, `${prefix}${program}`);
     try {
       accessSync(path, constants.X_OK);
       if (statSync(path).isFile()) return;

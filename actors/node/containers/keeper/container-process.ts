@@ -157,11 +157,11 @@ export function superviseContainerProcess(
 
 function restOfOutput(pipes: ContainerPipes): Promise<void> {
   return new Promise((resolve) => {
-    const look = (): void => {
+    const poll = (): void => {
       if (OUTPUTS.every((name) => pipes[name].destroyed)) resolve();
     };
-    for (const name of OUTPUTS) pipes[name].once('close', look);
-    look();
+    for (const name of OUTPUTS) pipes[name].once('close', poll);
+    poll();
     // After a pause of the keeper, this timer is due before waiting output was read, so that is read first.
     setTimeout(() => setImmediate(resolve), OUTPUT_WAIT_MS).unref();
   });

@@ -22,16 +22,16 @@ const CHECK_INTERVAL_MS = 100;
 export function createDeadline(passed: () => void): Deadline {
   let timer: NodeJS.Timeout | undefined;
   let dueMs: number | undefined;
-  const look = (atMs: number): void => {
+  const check = (atMs: number): void => {
     const leftMs = atMs - sinceBootMs();
     if (leftMs <= 0) return passed();
-    timer = setTimeout(() => look(atMs), Math.min(leftMs, CHECK_INTERVAL_MS));
+    timer = setTimeout(() => check(atMs), Math.min(leftMs, CHECK_INTERVAL_MS));
   };
   return {
     set: (atMs) => {
       clearTimeout(timer);
       dueMs = atMs;
-      if (atMs !== undefined) look(atMs);
+      if (atMs !== undefined) check(atMs);
     },
     hasPassed: () => dueMs !== undefined && dueMs <= sinceBootMs(),
   };

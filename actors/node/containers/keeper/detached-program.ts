@@ -68,8 +68,15 @@ function waitForStart(
       resolve(result);
     };
     const fail = (why: string): void =>
-      settle(failed(new SkeinError('unavailable', `failed to start the ${what} in ${directory}: ${why}`)));
-    const limit = setTimeout(() => fail(`no response within ${START_TIMEOUT_MS} ms`), START_TIMEOUT_MS);
+      settle(
+        failed(
+          new SkeinError('unavailable', `failed to start the ${what} in ${directory}: ${why}`),
+        ),
+      );
+    const limit = setTimeout(
+      () => fail(`no response within ${START_TIMEOUT_MS} ms`),
+      START_TIMEOUT_MS,
+    );
     child.on('error', (error) => fail(error.message));
     // There is no stream if the process has run out of file descriptors. An error event follows then.
     child.stdout?.on('error', () => undefined).once('data', () => settle(ok(undefined)));

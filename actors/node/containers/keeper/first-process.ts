@@ -30,7 +30,8 @@ export const UNKNOWN_ENDING: Ending = {
   exitCode: 137,
   signal: 9,
   reason: 'ContainerStatusUnknown',
-  message: 'the keeper or the machine stopped while the container ran, so its exit status is unknown',
+  message:
+    'the keeper or the machine stopped while the container ran, so its exit status is unknown',
 };
 
 export interface FirstProcess {
@@ -80,11 +81,11 @@ export function leftFirstProcess(directory: string): FirstProcess | undefined {
   const started = startRecordIn(directory);
   if (started === undefined || !isAlive(started.process) || !hasPipes(directory)) return undefined;
   const ended = new Promise<Ending>((resolve) => {
-    const look = (): void => {
-      if (isAlive(started.process)) setTimeout(look, POLL_INTERVAL_MS);
+    const poll = (): void => {
+      if (isAlive(started.process)) setTimeout(poll, POLL_INTERVAL_MS);
       else resolve(UNKNOWN_ENDING);
     };
-    look();
+    poll();
   });
   const running = { pid: started.process.pid, pipes: openPipes(directory) };
   return { startedAtMs: started.startedAtMs, running, ended };

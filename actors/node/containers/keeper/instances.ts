@@ -60,13 +60,15 @@ export function createInstances(
     running.delete(instance);
     if (exitIn(directoryOf(instance)) === undefined) unwritten.set(instance, exit);
     changed({ instance, state: 'exited', startedAtMs: exit.startedAtMs, exit });
-    for (const tell of waiting.get(instance) ?? []) tell();
+    for (const notify of waiting.get(instance) ?? []) notify();
     waiting.delete(instance);
   };
 
-  const keep = (kept: SupervisedInstance, first: FirstProcess): void => {
-    const { instance } = kept;
-    const child = superviseContainerProcess(config, kept, first, (exit) => ended(instance, exit));
+  const keep = (supervised: SupervisedInstance, first: FirstProcess): void => {
+    const { instance } = supervised;
+    const child = superviseContainerProcess(config, supervised, first, (exit) =>
+      ended(instance, exit),
+    );
     running.set(instance, child);
     changed({ instance, state: 'running', startedAtMs: child.startedAtMs });
   };

@@ -32,7 +32,7 @@ export interface Standby {
 
 export function startStandby({ script, words, started }: StandbyPlan, firstLine = ''): Standby {
   let shell: ChildProcess | undefined;
-  let told = firstLine;
+  let lastLine = firstLine;
   let isOver = false;
   const say = (line: string): void => void shell?.stdin?.write(`${line}\n`);
   const start = (): void => {
@@ -56,13 +56,13 @@ export function startStandby({ script, words, started }: StandbyPlan, firstLine 
     });
     // The end of the shell is handled above. There is no stream if file descriptors ran out.
     shell.stdin?.on('error', () => {});
-    say(told);
+    say(lastLine);
     started?.(shell.pid);
   };
   start();
   return {
     tell: (line) => {
-      told = line;
+      lastLine = line;
       say(line);
     },
     dismiss: () => {

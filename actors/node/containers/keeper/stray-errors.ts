@@ -8,9 +8,9 @@
 import { writeSync } from 'node:fs';
 
 /** This includes rejected promises that nobody handles. `tell` must not throw. */
-export function outliveStrayErrors(tell: (error: Error) => void): void {
+export function outliveStrayErrors(report: (error: Error) => void): void {
   process.on('uncaughtException', (error) => {
-    tell(error);
+    report(error);
     if (error.name === 'BrokenInvariant') process.exit(1);
   });
 }

@@ -58,7 +58,7 @@ const sleeper = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMEN
 
 function environmentOf(pid: string): readonly string[] {
   try {
-    for (let look = 0; look < READ_ATTEMPTS; look++) {
+    for (let attempt = 0; attempt < READ_ATTEMPTS; attempt++) {
       const text = readFileSync(`/proc/${pid}/environ`, 'latin1');
       if (text !== '' || hasNoEnvironment(pid)) return text.split('\0');
       Atomics.wait(sleeper, 0, 0, READ_RETRY_MS);

@@ -38,17 +38,14 @@ export const hadWatchdog = (): boolean => existsSync(WATCHDOG_RECORD);
  * `groups` returns the pids of the group leaders; `words` are the next keeper's arguments before the deadline. The
  * first `set` ends the previous keeper's watchdog.
  */
-export function createWatchdog(
-  groups: () => readonly number[],
-  words: readonly string[],
-): Watchdog {
+export function createWatchdog(groups: () => readonly number[], args: readonly string[]): Watchdog {
   let earlier = readRecordIfWhole(WATCHDOG_RECORD) as ProcessIdentity | undefined;
   let shell: Standby | undefined;
   let dueMs = 0;
   const line = (): string => `${Math.floor(dueMs)}:${groups().join(' ')}`;
-  const tell = (): void => shell?.tell(line());
+  const sendLine = (): void => shell?.tell(line());
   return {
-    tell,
+    tell: sendLine,
     set: (atMs) => {
       if (atMs === undefined) {
         shell?.dismiss();
@@ -56,8 +53,8 @@ export function createWatchdog(
         rmSync(WATCHDOG_RECORD, { force: true });
       } else {
         dueMs = atMs;
-        tell();
-        shell ??= startStandby({ script: SCRIPT, words, started: record }, line());
+        sendLine();
+        shell ??= startStandby({ script: SCRIPT, words: args, started: record }, line());
       }
       if (earlier !== undefined && isAlive(earlier)) kill(earlier.pid, 'SIGKILL');
       earlier = undefined;

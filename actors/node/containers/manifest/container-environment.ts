@@ -39,22 +39,22 @@ export interface ContainerCommand {
 export function containerCommand(
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodContext,
+  context: PodContext,
 ): Result<ContainerCommand> {
-  const variables = containerVariables(pod, container, place);
+  const variables = containerVariables(pod, container, context);
   if (!variables.ok) return variables;
   const { command = [], args } = container;
-  const words: string[] = [];
+  const argv: string[] = [];
   let left = ENVIRONMENT_LIMIT - sizeOf(variables.value);
-  for (const word of [...command, ...(args ?? [])]) {
-    const expanded = expandVariables(word, variables.value, left);
+  for (const arg of [...command, ...(args ?? [])]) {
+    const expanded = expandVariables(arg, variables.value, left);
     if (expanded === undefined) return tooLarge();
-    words.push(expanded);
+    argv.push(expanded);
     left -= expanded.length;
   }
   return ok({
-    command: words.slice(0, command.length),
-    ...(args === undefined ? {} : { args: words.slice(command.length) }),
+    command: argv.slice(0, command.length),
+    ...(args === undefined ? {} : { args: argv.slice(command.length) }),
     environment: variables.value,
   });
 }
@@ -71,26 +71,26 @@ function tooLarge(): Result<never> {
 export function containerVariables(
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodContext,
+  context: PodContext,
 ): Result<Readonly<Record<string, string>>> {
   // The address of the API's Service works only on some machines, so the node's own values replace it.
   const all: Record<string, string> = {
-    ...serviceVariables(pod, place.objects),
-    ...apiVariables(container, place.api),
+    ...serviceVariables(pod, context.objects),
+    ...apiVariables(container, context.api),
     HOSTNAME: hostnameOf(pod),
-    SKEIN_POD_IP: place.sandbox.address,
-    ...portVariables(place.sandbox.ports),
+    SKEIN_POD_IP: context.sandbox.address,
+    ...portVariables(context.sandbox.ports),
   };
   let left = ENVIRONMENT_LIMIT;
   for (const source of container.envFrom ?? []) {
-    const found = allOf(source, pod, place);
+    const found = allOf(source, pod, context);
     if (!found.ok) return found;
     left -= sizeOf(found.value);
     if (left < 0) return tooLarge();
     Object.assign(all, found.value);
   }
   for (const variable of container.env ?? []) {
-    const value = valueOf(variable, pod, container, place, all);
+    const value = valueOf(variable, pod, container, context, all);
     if (!value.ok) return value;
     left -= value.value?.length ?? 0;
     if (left < 0) return tooLarge();
@@ -131,11 +131,11 @@ const notFound = (message: string): Result<never> => failed(new SkeinError('not-
 /** Printable and without `=`; other names cannot be used and are skipped. */
 const isVariableName = (name: string): boolean => /^[ -<>-~]+$/.test(name);
 
-function allOf(source: EnvFromSource, pod: Stored<'Pod'>, place: PodContext): Result<Settings> {
+function allOf(source: EnvFromSource, pod: Stored<'Pod'>, context: PodContext): Result<Settings> {
   const { configMapRef, secretRef, prefix = '' } = source;
   const kind = configMapRef === undefined ? 'Secret' : 'ConfigMap';
   const { name = '', optional } = configMapRef ?? secretRef ?? {};
-  const found = settingsIn(kind, name, pod, place);
+  const found = settingsIn(kind, name, pod, context);
   if (found === 'closed') return failed(closed());
   if (found === undefined) {
     return optional === true ? ok({}) : notFound(`${kind.toLowerCase()} "${name}" not found`);
@@ -151,7 +151,7 @@ function valueOf(
   { name, value = '', valueFrom }: EnvVar,
   pod: Stored<'Pod'>,
   container: Container,
-  place: PodContext,
+  context: PodContext,
   known: Settings,
 ): Result<string | undefined> {
   if (valueFrom === undefined || value !== '') {
@@ -159,13 +159,14 @@ function valueOf(
     return expanded === undefined ? tooLarge() : ok(expanded);
   }
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
-  if (fieldRef !== undefined) return fieldValue(pod, place, fieldRef.fieldPath);
+  if (fieldRef !== undefined) return fieldValue(pod, context, fieldRef.fieldPath);
   if (resourceFieldRef !== undefined) {
-    const allocatable = place.objects.get('Node', '', place.nodeName)?.status?.allocatable ?? {};
+    const allocatable =
+      context.objects.get('Node', '', context.nodeName)?.status?.allocatable ?? {};
     return resourceField(pod, resourceFieldRef, container, allocatable);
   }
-  if (configMapKeyRef !== undefined) return keyValue('ConfigMap', configMapKeyRef, pod, place);
-  if (secretKeyRef !== undefined) return keyValue('Secret', secretKeyRef, pod, place);
+  if (configMapKeyRef !== undefined) return keyValue('ConfigMap', configMapKeyRef, pod, context);
+  if (secretKeyRef !== undefined) return keyValue('Secret', secretKeyRef, pod, context);
   const [source = 'nothing'] = Object.keys(valueFrom);
   const sentence = `variable ${name} uses the source ${source}, which this peer does not support`;
   return failed(new SkeinError('unsupported', sentence));
@@ -175,10 +176,10 @@ function keyValue(
   kind: 'ConfigMap' | 'Secret',
   ref: { readonly name?: string; readonly key: string; readonly optional?: boolean },
   pod: Stored<'Pod'>,
-  place: PodContext,
+  context: PodContext,
 ): Result<string | undefined> {
   const { name = '', key, optional } = ref;
-  const found = settingsIn(kind, name, pod, place);
+  const found = settingsIn(kind, name, pod, context);
   if (found === 'closed') return failed(closed());
   if (found !== undefined && Object.hasOwn(found, key)) return ok(decoded(kind, found[key]!));
   if (optional === true) return ok(undefined);
@@ -187,19 +188,19 @@ function keyValue(
 }
 
 /** The fields that the downward API offers for variables. */
-function fieldValue(pod: Stored<'Pod'>, place: PodContext, path: string): Result<string> {
+function fieldValue(pod: Stored<'Pod'>, context: PodContext, path: string): Result<string> {
   switch (path) {
     case 'spec.nodeName':
-      return ok(place.nodeName);
+      return ok(context.nodeName);
     case 'spec.serviceAccountName':
       return ok(pod.spec?.serviceAccountName ?? '');
     case 'status.podIP':
-      return ok(place.sandbox.address);
+      return ok(context.sandbox.address);
     case 'status.podIPs':
-      return ok(addressesOf(place.sandbox).join(','));
+      return ok(addressesOf(context.sandbox).join(','));
     case 'status.hostIP':
     case 'status.hostIPs':
-      return ok(place.hostIP);
+      return ok(context.hostIP);
     default: {
       const value = podField(pod, path);
       return value === undefined ? noSuchField(path, 'a variable') : ok(value);

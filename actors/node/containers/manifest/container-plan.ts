@@ -103,17 +103,17 @@ export function containerConfigOf(
   pod: Stored<'Pod'>,
   container: Container,
   attempt: number,
-  parts: ContainerInputs,
+  inputs: ContainerInputs,
 ): Result<ContainerConfig> {
-  const { node, sandbox, mounts, image, volumeImages = new Map(), target, objects } = parts;
-  const place = { nodeName: node.name, hostIP: node.hostIP, api: node.api, objects, sandbox };
-  const command = containerCommand(pod, container, place);
+  const { node, sandbox, mounts, image, volumeImages = new Map(), target, objects } = inputs;
+  const context = { nodeName: node.name, hostIP: node.hostIP, api: node.api, objects, sandbox };
+  const command = containerCommand(pod, container, context);
   if (!command.ok) return command;
   // This field exists since Kubernetes 1.33, but not in the type declarations.
   const { stopSignal } = (container.lifecycle ?? {}) as { readonly stopSignal?: string };
   const security = securityOf(pod, container, image);
   if (!security.ok) return security;
-  const imageMounts = imageMountsOf(pod, container, volumeImages, place);
+  const imageMounts = imageMountsOf(pod, container, volumeImages, context);
   if (!imageMounts.ok) return imageMounts;
   return ok({
     podUid: pod.metadata?.uid ?? '',

@@ -17,11 +17,15 @@ const invalid = (message: string): Result<never> => failed(new SkeinError('inval
 export type SubPathOf = (mount: VolumeMount) => Result<string>;
 
 /** The variables are built once for all mounts of the container. */
-export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodContext): SubPathOf {
+export function subPathsOf(
+  pod: Stored<'Pod'>,
+  container: Container,
+  context: PodContext,
+): SubPathOf {
   let variables: ReturnType<typeof containerVariables> | undefined;
   return ({ subPath = '', subPathExpr: expression = '' }) => {
     if (expression === '') return ok(subPath);
-    variables ??= containerVariables(pod, container, place);
+    variables ??= containerVariables(pod, container, context);
     if (!variables.ok) return variables;
     const unknown: string[] = [];
     const path = expandVariables(expression, variables.value, PATH_LIMIT, (one) =>

@@ -15,10 +15,10 @@ export function imageMountsOf(
   pod: Stored<'Pod'>,
   container: Container,
   held: VolumeImages,
-  place: PodContext,
+  context: PodContext,
 ): Result<readonly ImageMount[]> {
   const mounts: ImageMount[] = [];
-  const subPathOf = subPathsOf(pod, container, place);
+  const subPathOf = subPathsOf(pod, container, context);
   for (const { image: imageName, volume } of volumeImagesOf(pod, container)) {
     for (const mount of container.volumeMounts!.filter(({ name }) => name === volume)) {
       const subPath = subPathOf(mount);

@@ -49,7 +49,7 @@ export function dnsConfigOf(
   };
 }
 
-const unique = (words: readonly string[]): readonly string[] => [...new Set(words)];
+const unique = (values: readonly string[]): readonly string[] => [...new Set(values)];
 
 function fitting(searches: readonly string[]): readonly string[] {
   const names = searches
@@ -76,7 +76,7 @@ function clusterFirst(
 export function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) => line.trim().split(/\s+/));
   const of = (keyword: string): readonly string[][] =>
-    lines.filter(([first]) => first === keyword).map(([, ...words]) => words);
+    lines.filter(([first]) => first === keyword).map(([, ...values]) => values);
   return {
     servers: of('nameserver').flatMap(([server]) => server ?? []),
     searches: (of('search').at(-1) ?? []).flatMap((name) => name.replace(/\.$/, '') || []),

@@ -32,9 +32,7 @@ export function fileField(pod: Stored<'Pod'>, path: string): Result<string> {
 }
 
 export const noSuchField = (path: string, what: string): Result<never> =>
-  failed(
-    new SkeinError('invalid', `fieldPath "${path}" is not supported for ${what}`),
-  );
+  failed(new SkeinError('invalid', `fieldPath "${path}" is not supported for ${what}`));
 
 /** Lines of `key="value"`, sorted by key and quoted as in Go, because programs parse them. */
 const linesOf = (map: Readonly<Record<string, string>> = {}): string =>

@@ -26,7 +26,8 @@ export function resourceField(
   const subject = containerName === '' ? container : specOf(pod, containerName);
   if (subject === undefined) return invalid(`container "${containerName}" is not in the pod`);
   const [, kind, name] = FIELDS.exec(resource) ?? [];
-  if (name === undefined) return invalid(`resource "${resource}" is not supported by the downward API`);
+  if (name === undefined)
+    return invalid(`resource "${resource}" is not supported by the downward API`);
   const amount = amountOf(subject, kind as 'requests' | 'limits', name, allocatable);
   const unit = parseQuantity(divisor)?.nanos ?? 0n;
   // CPU is rounded to thousandths of a core, everything else to whole units, before the division.

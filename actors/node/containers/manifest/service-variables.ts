@@ -15,11 +15,11 @@ export function serviceVariables(
     pod.spec?.enableServiceLinks === false
       ? []
       : objects.list('Service', pod.metadata?.namespace ?? '');
-  const told: Record<string, string> = {};
+  const variables: Record<string, string> = {};
   for (const service of [...(api === undefined ? [] : [api]), ...linked]) {
-    if (hasAddress(service)) Object.assign(told, variablesOf(service));
+    if (hasAddress(service)) Object.assign(variables, variablesOf(service));
   }
-  return told;
+  return variables;
 }
 
 const hasAddress = ({ spec }: Readonly<Service>): boolean =>
@@ -30,21 +30,21 @@ function variablesOf({ metadata, spec }: Readonly<Service>): Record<string, stri
   const address = spec?.clusterIP ?? '';
   const host = address.includes(':') ? `[${address}]` : address;
   const ports = spec?.ports ?? [];
-  const told: Record<string, string> = {
+  const variables: Record<string, string> = {
     [`${name}_SERVICE_HOST`]: address,
     [`${name}_SERVICE_PORT`]: String(ports[0]!.port),
   };
   for (const [i, { name: portName = '', port, protocol = 'TCP' }] of ports.entries()) {
-    if (portName !== '') told[`${name}_SERVICE_PORT_${variableName(portName)}`] = String(port);
+    if (portName !== '') variables[`${name}_SERVICE_PORT_${variableName(portName)}`] = String(port);
     const url = `${protocol.toLowerCase()}://${host}:${port}`;
     const prefix = `${name}_PORT_${port}_${protocol.toUpperCase()}`;
-    if (i === 0) told[`${name}_PORT`] = url;
-    told[prefix] = url;
-    told[`${prefix}_PROTO`] = protocol.toLowerCase();
-    told[`${prefix}_PORT`] = String(port);
-    told[`${prefix}_ADDR`] = address;
+    if (i === 0) variables[`${name}_PORT`] = url;
+    variables[prefix] = url;
+    variables[`${prefix}_PROTO`] = protocol.toLowerCase();
+    variables[`${prefix}_PORT`] = String(port);
+    variables[`${prefix}_ADDR`] = address;
   }
-  return told;
+  return variables;
 }
 
 const variableName = (name: string): string => name.toUpperCase().replaceAll('-', '_');

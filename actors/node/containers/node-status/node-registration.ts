@@ -48,11 +48,15 @@ export async function allocateNodeAddresses(
   options: RegistrationOptions,
   self: Pick<NodeSelf, 'name' | 'peerId'>,
 ): Promise<NodeAddresses | undefined> {
-  const placeIn = (loopbackRange: string | undefined): NodeAddresses => {
-    const frontAddress = loopbackRange === undefined ? '127.0.0.1' : nodeAddressIn(loopbackRange);
-    return { nodeAddress: options.machineAddress ?? frontAddress, frontAddress, loopbackRange };
+  const addressesIn = (loopbackRange: string | undefined): NodeAddresses => {
+    const proxyAddress = loopbackRange === undefined ? '127.0.0.1' : nodeAddressIn(loopbackRange);
+    return {
+      nodeAddress: options.machineAddress ?? proxyAddress,
+      frontAddress: proxyAddress,
+      loopbackRange,
+    };
   };
-  if (!options.hasLoopbackRange) return placeIn(undefined);
+  if (!options.hasLoopbackRange) return addressesIn(undefined);
   const { store, objects, clock } = options;
   const takenHere = new Set<string>();
   while (!options.signal.aborted) {
@@ -66,7 +70,7 @@ export async function allocateNodeAddresses(
           remedy,
         });
       }
-      return placeIn(own);
+      return addressesIn(own);
     }
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     const range = current.ok
@@ -80,7 +84,7 @@ export async function allocateNodeAddresses(
       takenHere.add(range);
       continue;
     }
-    if (await take(store, range, self.peerId)) return placeIn(range);
+    if (await take(store, range, self.peerId)) return addressesIn(range);
   }
   return undefined;
 }

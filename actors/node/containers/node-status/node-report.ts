@@ -73,12 +73,12 @@ function pressureTaints(
 ): readonly Taint[] {
   const keyOf = (pressure: Pressure): string => PRESSURES[pressure].taint;
   const lifted = new Set(pressureNames.filter((name) => !pressures.has(name)).map(keyOf));
-  const kept = taints.filter(({ key }) => !lifted.has(key));
+  const remaining = taints.filter(({ key }) => !lifted.has(key));
   const added = [...pressures]
     .map(keyOf)
-    .filter((key) => !kept.some((taint) => taint.key === key))
+    .filter((key) => !remaining.some((taint) => taint.key === key))
     .map((key) => ({ key, effect: 'NoSchedule', timeAdded: timestamp(nowMs) }));
-  return [...kept, ...added];
+  return [...remaining, ...added];
 }
 
 /** As in Kubernetes: the largest images, and only some names of each. */

@@ -89,11 +89,11 @@ async function queryEngine(
   { engine, images }: NodeStatusOptions['driver'],
   known: NodeReport,
 ): Promise<EngineStatusUpdate> {
-  const [told, listed] = await Promise.all([engine?.(), images?.list()]);
+  const [engineInfo, listed] = await Promise.all([engine?.(), images?.list()]);
   return {
-    engine: told?.ok === true ? told.value : known.engine,
+    engine: engineInfo?.ok === true ? engineInfo.value : known.engine,
     images: listed?.ok === true ? listed.value : known.images,
-    isEngineAway: told?.ok === false,
+    isEngineAway: engineInfo?.ok === false,
   };
 }
 

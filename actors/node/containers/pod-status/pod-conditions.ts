@@ -22,7 +22,7 @@ export function conditionsOf(
   nowMs: number,
 ): PodCondition[] {
   const containersReady = containersReadyState(life, phase);
-  const said: [string, ConditionState][] = [
+  const derived: [string, ConditionState][] = [
     ['PodReadyToStartContainers', { status: life.sandbox.type === 'ready' ? 'True' : 'False' }],
     ['Initialized', initializedState(life, phase)],
     ['Ready', containersReady.status === 'True' ? readinessGatesState(pod) : containersReady],
@@ -30,11 +30,11 @@ export function conditionsOf(
     ['PodScheduled', { status: 'True' }],
   ];
   const wildcard = wildcardState(wildcardPorts, pod);
-  if (wildcard !== undefined) said.push([WILDCARD_CONDITION, wildcard]);
-  if (life.ending?.failure?.reason === EVICTED) said.push(['DisruptionTarget', DISRUPTED]);
-  const own = new Set(said.map(([type]) => type));
+  if (wildcard !== undefined) derived.push([WILDCARD_CONDITION, wildcard]);
+  if (life.ending?.failure?.reason === EVICTED) derived.push(['DisruptionTarget', DISRUPTED]);
+  const own = new Set(derived.map(([type]) => type));
   const others = (pod.status?.conditions ?? []).filter(({ type }) => !own.has(type));
-  return [...said.map(([type, now]) => condition(pod, type, now, nowMs)), ...others];
+  return [...derived.map(([type, now]) => condition(pod, type, now, nowMs)), ...others];
 }
 
 type ConditionState = Pick<PodCondition, 'status' | 'reason' | 'message'>;
@@ -99,18 +99,18 @@ function wildcardState(ports: readonly number[], pod: Stored<'Pod'>): ConditionS
 function condition(
   pod: Stored<'Pod'>,
   type: string,
-  said: ConditionState,
+  derived: ConditionState,
   nowMs: number,
 ): PodCondition {
   const before = findCondition(pod.status?.conditions, type);
-  const isSame = before?.status === said.status && before.lastTransitionTime !== undefined;
+  const isSame = before?.status === derived.status && before.lastTransitionTime !== undefined;
   const { generation } = pod.metadata ?? {};
   return {
     type,
-    status: said.status,
+    status: derived.status,
     lastTransitionTime: isSame ? before.lastTransitionTime! : timestamp(nowMs),
-    ...(said.reason === undefined ? {} : { reason: said.reason }),
-    ...(said.message === undefined ? {} : { message: said.message }),
+    ...(derived.reason === undefined ? {} : { reason: derived.reason }),
+    ...(derived.message === undefined ? {} : { message: derived.message }),
     // This field exists since Kubernetes 1.33, but not in the type declarations.
     ...(generation === undefined ? {} : { observedGeneration: generation }),
   };

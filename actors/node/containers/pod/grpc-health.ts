@@ -33,8 +33,12 @@ export function checkGrpcHealth(
       (error: ServiceError | null, value?: number) => {
         if (error !== null)
           return error.code === status.CANCELLED ? reject(error) : resolve(wordOf(error));
-        const word = STATUSES[value ?? 0] ?? String(value);
-        resolve(word === 'SERVING' ? undefined : `service unhealthy (responded with "${word}")`);
+        const statusName = STATUSES[value ?? 0] ?? String(value);
+        resolve(
+          statusName === 'SERVING'
+            ? undefined
+            : `service unhealthy (responded with "${statusName}")`,
+        );
       },
     );
     signal.addEventListener('abort', () => call.cancel(), { once: true });
@@ -59,4 +63,4 @@ function encodeRequest(service: string): Buffer {
 }
 
 /** Field 1 is a number below 128, which is omitted when it is 0. */
-const decodeStatus = (answer: Buffer): number => (answer[0] === 0x08 ? (answer[1] ?? 0) : 0);
+const decodeStatus = (response: Buffer): number => (response[0] === 0x08 ? (response[1] ?? 0) : 0);

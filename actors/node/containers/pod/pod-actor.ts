@@ -92,16 +92,16 @@ const steadyMs = ({ offsetMs }: PodState, { clock }: Doing): number =>
 
 function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
   const { pod, life, files } = state;
-  const said = withTerminationMessage(pod, event, files);
-  if (said !== undefined) {
+  const withMessage = withTerminationMessage(pod, event, files);
+  if (withMessage !== undefined) {
     // The termination message is read first, so that the exit is reported only once.
     ctx.run(
-      () => said,
+      () => withMessage,
       (outcome) => happened(outcome.ok ? outcome.value : event),
     );
     return state;
   }
-  for (const news of messagesOfEvent(pod, life, event)) reportEvents(state, news);
+  for (const eventMessage of messagesOfEvent(pod, life, event)) reportEvents(state, eventMessage);
   return proceed(state, afterEvent(pod, life, event, steadyMs(state, ctx)), ctx);
 }
 
@@ -120,7 +120,7 @@ function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
 function perform(state: PodState, action: PodAction, ctx: Doing): void {
   const { driver, uid, pod } = state;
   if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
-    for (const news of messagesOfAction(action)) reportEvents(state, news);
+    for (const eventMessage of messagesOfAction(action)) reportEvents(state, eventMessage);
   }
   switch (action.type) {
     case 'tell':
@@ -130,8 +130,8 @@ function perform(state: PodState, action: PodAction, ctx: Doing): void {
     case 'find-image':
       return answer(ctx, () => findImage(state, action), refusedBy(action.name));
     case 'pull-image':
-      for (const news of messagesOfSecrets(missingPullSecrets(pod, state.objects)))
-        reportEvents(state, news);
+      for (const eventMessage of messagesOfSecrets(missingPullSecrets(pod, state.objects)))
+        reportEvents(state, eventMessage);
       return answer(ctx, () => pullImage(state, action, ctx.clock), refusedBy(action.name));
     case 'start':
       return answer(ctx, () => launchContainer(state, action), refusedBy(action.name));
@@ -214,7 +214,7 @@ async function runSandbox({
   starts,
   uid,
 }: PodState): Promise<PodEvent> {
-  const place = starts.join(uid);
+  const ticket = starts.join(uid);
   const prepared = (await volumes?.prepare(pod)) ?? ok(undefined);
   if (!prepared.ok) {
     return { type: 'sandbox-failed', reason: 'FailedMount', message: prepared.error.message };
@@ -226,7 +226,7 @@ async function runSandbox({
   }
   const config = podConfigOf(pod, node, objects);
   if (!config.ok) return sandboxFailed(config.error.message);
-  const endTurn = await place.enter();
+  const endTurn = await ticket.enter();
   if (endTurn === undefined) return sandboxFailed('the pod was stopped before it started');
   const made = await driver.runPod(config.value).finally(endTurn);
   return made.ok
@@ -240,18 +240,18 @@ function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>,
   const spec = specOf(pod, name);
   const probe = spec?.[`${kind}Probe`];
   if (spec === undefined || probe === undefined || life.sandbox.type !== 'ready') return;
-  const looked = (outcome: ProbeOutcome): PodMessage =>
+  const probed = (outcome: ProbeOutcome): PodMessage =>
     happened({ type: 'looked', name, kind, id, outcome });
   const target = probeTarget(probe, spec, id, life.sandbox.sandbox);
-  if (!target.ok) return ctx.self.tell(looked({ unknown: target.error.message }));
+  if (!target.ok) return ctx.self.tell(probed({ unknown: target.error.message }));
   ctx.run(
     (signal) => prober.look(target.value, signal),
-    (outcome) => looked(outcome.ok ? outcome.value : { unknown: outcome.error.message }),
+    (outcome) => probed(outcome.ok ? outcome.value : { unknown: outcome.error.message }),
   );
 }
 
-function reportEvents({ parent, uid }: PodState, news: PodEventMessage): void {
-  parent.tell({ type: 'pod-news', uid, news });
+function reportEvents({ parent, uid }: PodState, eventMessage: PodEventMessage): void {
+  parent.tell({ type: 'pod-news', uid, news: eventMessage });
 }
 
 const happened = (event: PodEvent): PodMessage => ({ type: 'happened', event });

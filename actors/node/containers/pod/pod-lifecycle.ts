@@ -78,7 +78,8 @@ function dueEnding(
   // If the pod has finished for another reason, that stays.
   if (isPodTerminal(pod) || hasRunItsCourse(pod, life)) return ending;
   if (life.sandbox.type === 'lost' && !outlivesSandbox(pod, life)) {
-    const message = 'Pod sandbox changed, and the restart policy does not allow restarting its containers';
+    const message =
+      'Pod sandbox changed, and the restart policy does not allow restarting its containers';
     return { ...ending, failure: { reason: 'SandboxChanged', message } };
   }
   if (activeLeftMs !== 0) return undefined;
@@ -108,10 +109,14 @@ function endAll(
     const stopping = stepStopping(ordered, nowMs, isTurn);
     const probing = stepEndingProbes(stopping.container, nowMs);
     const why = `Stopping container ${name}`;
-    const news: ContainerAction = { type: 'tell', name, reason: 'Killing', why };
+    const report: ContainerAction = { type: 'tell', name, reason: 'Killing', why };
     return {
       ...probing,
-      actions: [...(run.stop === undefined ? [news] : []), ...stopping.actions, ...probing.actions],
+      actions: [
+        ...(run.stop === undefined ? [report] : []),
+        ...stopping.actions,
+        ...probing.actions,
+      ],
     };
   });
   if (isLate) return together(life, steps);
@@ -161,8 +166,8 @@ function decideLost(pod: Stored<'Pod'>, life: PodLife, lost: LostSandbox, nowMs:
   const decision = endAll(pod, noted, { graceMs, deadlineMs }, nowMs);
   if (lost.deadlineMs !== undefined) return decision;
   const why = 'Pod sandbox changed, it will be killed and re-created.';
-  const news: PodAction = { type: 'tell', name: '', reason: 'SandboxChanged', why };
-  return { ...decision, actions: [news, ...decision.actions] };
+  const report: PodAction = { type: 'tell', name: '', reason: 'SandboxChanged', why };
+  return { ...decision, actions: [report, ...decision.actions] };
 }
 
 function runSandbox(life: PodLife): Decision {

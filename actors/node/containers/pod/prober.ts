@@ -83,17 +83,17 @@ export function handlerTarget(
   // Another host is not the pod, so the port is used without a translation.
   const host = 'host' in action && action.host !== '' ? action.host : undefined;
   const served = sandbox.ports.find(({ containerPort }) => containerPort === port)?.servedPort;
-  const place =
+  const target =
     host === undefined ? { host: sandbox.address, port: served ?? port } : { host, port };
   if (grpc !== undefined) {
-    return ok({ type: 'grpc', ...place, service: grpc.service ?? '', ...limit });
+    return ok({ type: 'grpc', ...target, service: grpc.service ?? '', ...limit });
   }
-  if (httpGet === undefined) return ok({ type: 'tcp', ...place, ...limit });
+  if (httpGet === undefined) return ok({ type: 'tcp', ...target, ...limit });
   const { path, scheme, httpHeaders } = httpGet;
   return ok({
     type: 'http',
     isTls: scheme?.toUpperCase() === 'HTTPS',
-    ...place,
+    ...target,
     path: path === undefined || path === '' ? '/' : path.startsWith('/') ? path : `/${path}`,
     headers: (httpHeaders ?? []).map(({ name, value }) => [name, value]),
     ...limit,

@@ -55,11 +55,11 @@ export function createStartQueue(clock: Clock, cpus: number): StartQueue {
   return {
     join: (uid) => {
       leave(uid);
-      const place = Symbol(uid);
-      joined.set(uid, place);
+      const ticket = Symbol(uid);
+      joined.set(uid, ticket);
       return {
         enter: async () => {
-          if (joined.get(uid) !== place) return undefined;
+          if (joined.get(uid) !== ticket) return undefined;
           const isNext = await new Promise<boolean>((call) => {
             waiting.set(uid, call);
             next();

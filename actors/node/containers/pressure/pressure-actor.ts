@@ -116,9 +116,9 @@ function handleMeasured(
   const readings = readingsOf(outcome.value);
   const nowMs = ctx.clock.monotonicMs();
   const { memory, pressures, shortages } = assess(thresholds, state.memory, readings, nowMs);
-  const told = [...pressures].sort().join();
-  if (told !== state.told) state.report(pressures);
-  const next = { ...state, memory, told };
+  const summary = [...pressures].sort().join();
+  if (summary !== state.told) state.report(pressures);
+  const next = { ...state, memory, told: summary };
   const [shortage] = shortages;
   if (shortage === undefined) {
     const waitMs = isMemoryLow(thresholds, readings) ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS;
@@ -167,7 +167,8 @@ function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doin
   const isWaiting = ctx.clock.monotonicMs() < (state.leaving?.untilMs ?? 0);
   const isMoving = removed > 0 || victim !== undefined || isWaiting;
   ctx.after('look', isMoving ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, { type: 'look' });
-  if (removed > 0) ctx.log.info('reclaimed disk space from unused containers or images', { removed });
+  if (removed > 0)
+    ctx.log.info('reclaimed disk space from unused containers or images', { removed });
   if (victim === undefined) return { ...state, images };
   ctx.log.warn('evicting a pod', { pod: victim.uid, why: victim.message });
   state.evict(victim);

@@ -43,16 +43,16 @@ export interface Victim {
 
 /** Undefined when the shortage is over, or when no pod may be evicted. */
 export async function chooseVictim(
-  parts: ReclaimDependencies,
+  deps: ReclaimDependencies,
   shortage: Shortage,
 ): Promise<Victim | undefined> {
   const { signal, graceMs } = shortage.threshold;
   const isDisk = pressureOf(signal) === 'DiskPressure';
-  const usages = await usageByPod(parts);
+  const usages = await usageByPod(deps);
   const using: UsingPod[] = [];
-  for (const pod of parts.view.podsOnNode(parts.nodeName).filter(isPodLive)) {
+  for (const pod of deps.view.podsOnNode(deps.nodeName).filter(isPodLive)) {
     const containers = usages.get(uidOf(pod)) ?? [];
-    const sharedBytes = isDisk ? podDiskBytes(await parts.readDisk(pod)) : 0;
+    const sharedBytes = isDisk ? podDiskBytes(await deps.readDisk(pod)) : 0;
     using.push({ pod, containers, sharedBytes });
   }
   const [first] = evictionOrder(using, resourceOf(signal));
@@ -66,15 +66,15 @@ export async function chooseVictim(
 }
 
 /** Pods that have written more than their limits allow. */
-export async function findExcess(parts: ReclaimDependencies): Promise<readonly Victim[]> {
-  const limited = parts.view
-    .podsOnNode(parts.nodeName)
+export async function findExcess(deps: ReclaimDependencies): Promise<readonly Victim[]> {
+  const limited = deps.view
+    .podsOnNode(deps.nodeName)
     .filter((pod) => isPodLive(pod) && hasStorageLimits(pod));
   if (limited.length === 0) return [];
-  const usages = await usageByPod(parts);
+  const usages = await usageByPod(deps);
   const victims: Victim[] = [];
   for (const pod of limited) {
-    const disk = await parts.readDisk(pod);
+    const disk = await deps.readDisk(pod);
     const message = storageExcess(pod, usages.get(uidOf(pod)) ?? [], disk);
     if (message !== undefined) victims.push({ uid: uidOf(pod), graceMs: 0, message });
   }
@@ -118,15 +118,15 @@ export interface ImageRound {
 
 /** Lists all images and removes unused ones until this many bytes are free; Infinity for all. */
 export async function collectImages(
-  parts: ReclaimDependencies,
+  deps: ReclaimDependencies,
   before: ImageRecords,
   bytes: number,
   nowMs: number,
 ): Promise<ImageRound> {
-  const { images } = parts.driver;
+  const { images } = deps.driver;
   const listed = await images?.list();
   if (images === undefined || listed?.ok !== true) return { records: before, removed: [] };
-  const needed = await neededImages(parts);
+  const needed = await neededImages(deps);
   // If the engine does not answer, a needed image must not count as unused.
   if (needed === undefined) return { records: before, removed: [] };
   const records = recordImages(before, listed.value, needed, nowMs);

@@ -18,10 +18,10 @@ export type Confine = (config: ContainerConfig, pod: KeeperPod) => Result<Confin
 
 /** Logs once each setting that cannot be enforced. */
 export function createConfinement(log: Logger, allPods: () => readonly KeeperPod[]): Confine {
-  const said = new Set<string>();
+  const warned = new Set<string>();
   const say = (what: string, why: string): void => {
-    if (said.has(what)) return;
-    said.add(what);
+    if (warned.has(what)) return;
+    warned.add(what);
     log.warn('a pod setting is not enforced on this machine', { what, why });
   };
   let hasGroups: boolean | undefined;

@@ -27,12 +27,12 @@ import type { UserIds } from './pod-user.ts';
  */
 function startOf(
   { workingDirectory, environment }: ProcessConfig,
-  words: readonly string[],
+  argv: readonly string[],
 ): { readonly cwd: string; readonly words: readonly string[] } {
   const volumes = environment[ROOT_VARIABLE];
   return volumes !== undefined && workingDirectory.startsWith(`${volumes}/`)
-    ? { cwd: '/', words: ['/bin/sh', '-c', 'cd -- "$0" && exec "$@"', workingDirectory, ...words] }
-    : { cwd: workingDirectory, words };
+    ? { cwd: '/', words: ['/bin/sh', '-c', 'cd -- "$0" && exec "$@"', workingDirectory, ...argv] }
+    : { cwd: workingDirectory, words: argv };
 }
 
 /** Node drops the output of a child that exits before it is read. This stream buffers it. */
@@ -55,8 +55,8 @@ export function execProcess(
   if (options.tty && !hasTerminal()) {
     return failed(new SkeinError('unsupported', noTerminal));
   }
-  const words = options.tty ? createTerminal(options.command) : options.command;
-  const { cwd, words: own } = startOf(config, words);
+  const argv = options.tty ? createTerminal(options.command) : options.command;
+  const { cwd, words: own } = startOf(config, argv);
   const [program, ...rest] = own;
   let child: ChildProcessWithoutNullStreams;
   try {

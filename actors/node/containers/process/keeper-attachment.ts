@@ -19,8 +19,8 @@ export function attachThroughKeeper(
   if (!reached.ok) return Promise.resolve(reached);
   const socket = reached.value;
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const say = (said: AttachedInput, done?: () => void): void => {
-    if (socket.writable) socket.write(`${JSON.stringify(said)}\n`, () => done?.());
+  const say = (message: AttachedInput, done?: () => void): void => {
+    if (socket.writable) socket.write(`${JSON.stringify(message)}\n`, () => done?.());
     else done?.();
   };
   const input = new Writable({

@@ -51,7 +51,14 @@ export function connectKeeper(
       new Promise((resolve) => {
         if (socket.destroyed) return resolve(gone());
         if (pending.size >= PENDING_LIMIT) {
-          return resolve(failed(new SkeinError('overloaded', `${PENDING_LIMIT} requests to the keeper are already pending`)));
+          return resolve(
+            failed(
+              new SkeinError(
+                'overloaded',
+                `${PENDING_LIMIT} requests to the keeper are already pending`,
+              ),
+            ),
+          );
         }
         const id = nextId++;
         pending.set(id, resolve);

@@ -138,14 +138,15 @@ export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperP
     if (isClosed || !hasRunning() || record().state === 'stopped') return;
     log.warn('the keeper of a pod exited; starting another', { pod: uid });
     void keeper().then((reached) => {
-      if (!reached.ok) log.error('failed to start a keeper for a pod', { pod: uid, why: reached.error.message });
+      if (!reached.ok)
+        log.error('failed to start a keeper for a pod', { pod: uid, why: reached.error.message });
     });
   }
   const ask = async (command: KeeperCommand): Promise<Result<void>> => {
     const reached = await keeper();
     if (!reached.ok) return reached;
-    const answer = await reached.value.request(command);
-    return answer.ok ? ok(undefined) : answer;
+    const response = await reached.value.request(command);
+    return response.ok ? ok(undefined) : response;
   };
 
   return {
@@ -180,7 +181,9 @@ export function createKeeperPod(uid: string, options: KeeperPodOptions): KeeperP
     },
     removeInstance: async (instance) => {
       if (known.get(instance)?.state === 'running') {
-        return failed(new SkeinError('conflict', `instance ${instance} of pod ${uid} is still running`));
+        return failed(
+          new SkeinError('conflict', `instance ${instance} of pod ${uid} is still running`),
+        );
       }
       known.delete(instance);
       directory.removeInstance(instance);

@@ -25,8 +25,7 @@ export function mountLinks(mounts: readonly Mount[]): Result<MountLinks> {
     const path = normalize(`/${containerPath}`).replace(/\/$/, '');
     const other = [...links.keys()].find((one) => isWithin(one, path) || isWithin(path, one));
     if (path === '' || other !== undefined) {
-      const what =
-        other === undefined ? 'a mount on /' : `nested mounts (${other} and ${path})`;
+      const what = other === undefined ? 'a mount on /' : `nested mounts (${other} and ${path})`;
       const message = `this peer runs pods as processes, with symbolic links for mounts, and does not support ${what}; choose mount paths that do not contain each other`;
       return failed(new SkeinError('invalid', message));
     }

@@ -10,7 +10,7 @@ const OWN_NODE = 'bin/node';
 /** Resolves a command; `searched` is the container's PATH. An installed Node takes precedence over the built-in one. */
 export function withOwnNode(command: readonly string[], searched: string): readonly string[] {
   if (command[0] !== 'node' || !isSea()) return command;
-  const isInstalled = searched.split(':').some((place) => existsSync(join(place, 'node')));
+  const isInstalled = searched.split(':').some((directory) => existsSync(join(directory, 'node')));
   return isInstalled ? command : [process.execPath, OWN_NODE, ...command.slice(1)];
 }
 

@@ -95,8 +95,8 @@ export function createPodTable(
       return failed(asSkeinError(error));
     }
     const { pod } = enter(directory.record()!, directory);
-    const kept = await pod.keep();
-    return kept.ok ? ok(pod.sandbox()) : kept;
+    const supervised = await pod.keep();
+    return supervised.ok ? ok(pod.sandbox()) : supervised;
   };
   const stop = async (uid: string): Promise<Result<void>> => {
     const entry = entries.get(uid);
@@ -136,8 +136,8 @@ export function createPodTable(
           }
           return make(config);
         }
-        const kept = await entry.pod.keep();
-        return kept.ok ? ok(entry.pod.sandbox()) : kept;
+        const supervised = await entry.pod.keep();
+        return supervised.ok ? ok(entry.pod.sandbox()) : supervised;
       }),
     stop,
     remove: async (uid) => {
@@ -173,7 +173,10 @@ export function createPodTable(
       killStrays(`${uid}/`);
       directory.remove();
     } catch (failure) {
-      options.log.error('failed to remove the files of a corrupt pod', { uid, why: String(failure) });
+      options.log.error('failed to remove the files of a corrupt pod', {
+        uid,
+        why: String(failure),
+      });
     }
   }
 
@@ -190,11 +193,11 @@ export function createPodTable(
       ({ record, pod }) => record.state === 'ready' && pod.needsKeeper(),
     );
     for (const { pod } of waiting) {
-      const kept = await pod.keep();
-      if (!kept.ok) {
+      const supervised = await pod.keep();
+      if (!supervised.ok) {
         options.log.error('failed to adopt a pod from an earlier run', {
           pod: pod.uid,
-          why: kept.error.message,
+          why: supervised.error.message,
         });
       }
     }

@@ -84,7 +84,9 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     open: () => pods.open(),
     runPod: async (config): Promise<Result<PodSandbox>> => {
       if (!isPodUid(config.uid)) {
-        return failed(new SkeinError('invalid', `"${config.uid}" is not a valid name for a pod directory`));
+        return failed(
+          new SkeinError('invalid', `"${config.uid}" is not a valid name for a pod directory`),
+        );
       }
       return pods.run(config);
     },
@@ -149,8 +151,8 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     usage: () => meter(pods.all()),
     diskUsage: async (uid) => {
       const path = pods.get(uid)?.path;
-      const places = path === undefined ? [] : [join(path, 'logs'), join(workDirectory, uid)];
-      const used = await Promise.all(places.map(directoryUsage));
+      const directories = path === undefined ? [] : [join(path, 'logs'), join(workDirectory, uid)];
+      const used = await Promise.all(directories.map(directoryUsage));
       return used.reduce((sum, { bytes }) => sum + bytes, 0);
     },
     wildcardListeners: () => findWildcardListeners(pods.all()),

@@ -26,21 +26,21 @@ export function decideResize(
   allocation: NodeAllocation,
 ): ResizeDecision {
   const { [pod.metadata?.uid ?? '']: held, ...others } = allocation;
-  const [wanted, room, used] = [podRequests(pod), nodeAllocatable(node), allocated(others)];
+  const [wanted, allocatable, used] = [podRequests(pod), nodeAllocatable(node), allocated(others)];
   const amounts = [
     ['cpu', 'cpuMillis'],
     ['memory', 'memoryBytes'],
   ] as const;
   if (held !== undefined && amounts.every(([, of]) => held[of] === wanted[of])) return 'promised';
   for (const [name, of] of amounts) {
-    if (wanted[of] <= room[of]) continue;
-    const message = `Node didn't have enough capacity: ${name}, requested: ${wanted[of]}, capacity: ${room[of]}`;
+    if (wanted[of] <= allocatable[of]) continue;
+    const message = `Node didn't have enough capacity: ${name}, requested: ${wanted[of]}, capacity: ${allocatable[of]}`;
     return { reason: 'Infeasible', message };
   }
   for (const [name, of] of amounts) {
     // Reducing a resource is always possible.
-    if (wanted[of] <= (held?.[of] ?? 0) || used[of] + wanted[of] <= room[of]) continue;
-    const message = `Node didn't have enough resource: ${name}, requested: ${wanted[of]}, used: ${used[of]}, capacity: ${room[of]}`;
+    if (wanted[of] <= (held?.[of] ?? 0) || used[of] + wanted[of] <= allocatable[of]) continue;
+    const message = `Node didn't have enough resource: ${name}, requested: ${wanted[of]}, used: ${used[of]}, capacity: ${allocatable[of]}`;
     return { reason: 'Deferred', message };
   }
   return 'fits';
@@ -62,7 +62,7 @@ export function withResize(
   nowMs: number,
 ): PodStatus {
   const { conditions = [] } = status;
-  const said: PodCondition | undefined =
+  const condition: PodCondition | undefined =
     resize === undefined
       ? undefined
       : resize.type === 'pending'
@@ -72,14 +72,13 @@ export function withResize(
             status: 'True',
             ...(resize.problem !== undefined && { reason: 'Error', message: resize.problem }),
           };
-  const others = CONDITIONS.filter((type) => type !== said?.type).reduce<readonly PodCondition[]>(
-    withoutCondition,
-    conditions,
-  );
-  if (said === undefined) {
+  const others = CONDITIONS.filter((type) => type !== condition?.type).reduce<
+    readonly PodCondition[]
+  >(withoutCondition, conditions);
+  if (condition === undefined) {
     return others.length === conditions.length ? status : { ...status, conditions: [...others] };
   }
   const observed = generation === undefined ? {} : { observedGeneration: generation };
-  const next = withCondition(others, { ...said, ...observed }, timestamp(nowMs));
+  const next = withCondition(others, { ...condition, ...observed }, timestamp(nowMs));
   return { ...status, conditions: [...next] };
 }

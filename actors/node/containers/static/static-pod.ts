@@ -30,19 +30,20 @@ export function readStaticPods(
   nodeName: string,
   nowMs: number,
 ): Result<readonly Stored<'Pod'>[]> {
-  const wrong = (why: string): Result<never> =>
+  const invalid = (why: string): Result<never> =>
     failed(new SkeinError('invalid', `${file} is not a valid static pod: ${why}`));
   const pods: Stored<'Pod'>[] = [];
   const documents = readYaml(text);
-  if (!documents.ok) return wrong(documents.error.message);
+  if (!documents.ok) return invalid(documents.error.message);
   for (const given of documents.value as readonly (Pod | null)[]) {
     if (given === null) continue;
-    if (typeof given !== 'object' || given.kind !== 'Pod') return wrong('its kind is not Pod');
+    if (typeof given !== 'object' || given.kind !== 'Pod') return invalid('its kind is not Pod');
     const uid = staticUid(`${nodeName}\n${JSON.stringify(given)}`);
     const foreign = foreignReference(given);
-    if (foreign !== undefined) return wrong(`a static pod cannot refer to API objects, but it uses ${foreign}`);
+    if (foreign !== undefined)
+      return invalid(`a static pod cannot refer to API objects, but it uses ${foreign}`);
     const prepared = prepareCreate('Pod', bound(given, nodeName, uid), { nowMs, uid });
-    if (!prepared.ok) return wrong(prepared.message);
+    if (!prepared.ok) return invalid(prepared.message);
     pods.push(prepared.object);
   }
   return ok(pods);

@@ -140,10 +140,10 @@ export function createPodStreams(
 async function answered(stream: Duplex): Promise<Result<Duplex>> {
   try {
     const { payload } = await readFirstFrame(stream);
-    const answer = JSON.parse(payload.toString('utf8')) as StreamResponse;
-    if (answer.ok) return ok(stream);
+    const response = JSON.parse(payload.toString('utf8')) as StreamResponse;
+    if (response.ok) return ok(stream);
     stream.destroy();
-    return failed(new SkeinError(answer.code, answer.message));
+    return failed(new SkeinError(response.code, response.message));
   } catch (error) {
     stream.destroy();
     return failed(asSkeinError(error));

@@ -107,10 +107,10 @@ function joinSession(session: ExecSession, stream: Duplex): void {
   stream.once('error', () => session.kill());
   void exited.then(async (exit) => {
     if (exit.ok) await Promise.all(outputs);
-    const answer: ExitResponse = exit.ok
+    const response: ExitResponse = exit.ok
       ? { code: exit.value }
       : { error: exit.error.message, errorCode: exit.error.code };
-    send(frameTypes.exit, JSON.stringify(answer));
+    send(frameTypes.exit, JSON.stringify(response));
     stream.end();
   });
 }
@@ -118,10 +118,10 @@ function joinSession(session: ExecSession, stream: Duplex): void {
 /** False when the request has failed. */
 function sendAnswer(stream: Duplex, result: Result<unknown>): boolean {
   if (stream.destroyed) return result.ok;
-  const answer: StreamResponse = result.ok
+  const response: StreamResponse = result.ok
     ? { ok: true }
     : { ok: false, code: result.error.code, message: result.error.message };
-  stream.write(encodeFrame(frameTypes.answer, Buffer.from(JSON.stringify(answer))));
+  stream.write(encodeFrame(frameTypes.answer, Buffer.from(JSON.stringify(response))));
   if (!result.ok) stream.end();
   return result.ok;
 }
@@ -187,7 +187,7 @@ function readExecHeader(
 ): Result<{ readonly target: PodTarget; readonly options: ExecOptions }> {
   const target = targetOf(header);
   const { container, command, stdin, tty } = fieldsOf(fieldsOf(header)['options']);
-  const isCommand = Array.isArray(command) && command.every((word) => typeof word === 'string');
+  const isCommand = Array.isArray(command) && command.every((arg) => typeof arg === 'string');
   if (target === undefined || typeof container !== 'string' || !isCommand) return malformed();
   const options = { container, command, stdin: stdin === true, tty: tty === true };
   return { ok: true, value: { target, options } };

@@ -110,7 +110,9 @@ export function readFirstFrame(stream: Duplex): Promise<Frame> {
       act();
     };
     const onEnd = (error?: Error): void =>
-      settle(() => reject(error ?? new SkeinError('unavailable', 'the other peer closed the connection')));
+      settle(() =>
+        reject(error ?? new SkeinError('unavailable', 'the other peer closed the connection')),
+      );
     const onReadable = (): void => {
       try {
         for (let chunk = read(stream); chunk !== null; chunk = read(stream)) {

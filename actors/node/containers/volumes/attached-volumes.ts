@@ -93,7 +93,7 @@ export function createAttachedVolumes(
     return done;
   };
 
-  const bringerOf = (name: string): Result<VolumeAttacher> => {
+  const attacherOf = (name: string): Result<VolumeAttacher> => {
     const found = bringers.find((one) => one.name === name);
     if (found !== undefined) return ok(found);
     const why = `this peer cannot detach volumes of type ${name}: restart it with the options that it had before`;
@@ -106,18 +106,18 @@ export function createAttachedVolumes(
     record: AttachmentRecord,
     leaving: readonly VolumeUser[],
   ): Promise<Result<void>> => {
-    const bringer = bringerOf(record.bringer);
-    if (!bringer.ok) return bringer;
+    const attacher = attacherOf(record.bringer);
+    if (!attacher.ok) return attacher;
     for (const user of leaving) {
       opened.get(record.id)?.delete(`${user.podUid}/${user.name}`);
-      const closed = (await bringer.value.perPod?.close(record, user)) ?? ok(undefined);
+      const closed = (await attacher.value.perPod?.close(record, user)) ?? ok(undefined);
       if (!closed.ok) return closed;
     }
     const users = record.users.filter((user) => !leaving.some(isUser(user)));
     if (users.length === 0) {
       placed.delete(record.id);
       opened.delete(record.id);
-      const taken = await bringer.value.takeAway(record);
+      const taken = await attacher.value.takeAway(record);
       // The last users stay in the record until the volume is detached, so that the release is retried.
       if (!taken.ok) return taken;
       known.delete(record.id);
@@ -128,7 +128,7 @@ export function createAttachedVolumes(
   /** Recorded before anything is done, so that all of it can be undone. */
   const noted = async (
     known: Map<string, AttachmentRecord>,
-    { bringer, volume }: AttachmentPlan,
+    { bringer: attacher, volume }: AttachmentPlan,
     user: VolumeUser,
   ): Promise<Result<void>> => {
     const before = known.get(volume.id);
@@ -145,22 +145,22 @@ export function createAttachedVolumes(
     const users = known.get(volume.id)?.users ?? [];
     if (users.some(isUser(user))) return ok(undefined);
     const { id, details } = volume;
-    known.set(id, { id, details, bringer, users: [...users, user] });
+    known.set(id, { id, details, bringer: attacher, users: [...users, user] });
     return write(known);
   };
 
   const open = async ({ bringer: name, volume, asked }: AttachmentPlan, user: VolumeUser) => {
-    const bringer = bringerOf(name);
-    if (!bringer.ok) return bringer;
-    const { perPod } = bringer.value;
-    let place = placed.get(volume.id);
-    if (place === undefined) {
-      const brought = await bringer.value.bring(volume, asked);
-      if (!brought.ok) return brought;
-      place = brought.value;
-      placed.set(volume.id, place);
+    const attacher = attacherOf(name);
+    if (!attacher.ok) return attacher;
+    const { perPod } = attacher.value;
+    let attachedPath = placed.get(volume.id);
+    if (attachedPath === undefined) {
+      const attached = await attacher.value.bring(volume, asked);
+      if (!attached.ok) return attached;
+      attachedPath = attached.value;
+      placed.set(volume.id, attachedPath);
     }
-    if (perPod === undefined) return ok(place);
+    if (perPod === undefined) return ok(attachedPath);
     const mine = opened.get(volume.id) ?? new Map<string, AttachedPath>();
     opened.set(volume.id, mine);
     const key = `${user.podUid}/${user.name}`;
@@ -181,23 +181,23 @@ export function createAttachedVolumes(
 
   return {
     planFor: (asked) => {
-      for (const bringer of bringers) {
-        const volume = bringer.volumeFor(asked);
+      for (const attacher of bringers) {
+        const volume = attacher.volumeFor(asked);
         if (volume === undefined) continue;
         if (!volume.ok) return volume;
-        return ok({ type: 'brought', bringer: bringer.name, volume: volume.value, asked });
+        return ok({ type: 'brought', bringer: attacher.name, volume: volume.value, asked });
       }
       return undefined;
     },
     open: (plan) => inTurn(plan.volume.id, () => openFor(plan)),
     refresh: (plan) =>
       inTurn(plan.volume.id, async (): Promise<Result<void>> => {
-        const place = await openFor(plan);
-        if (!place.ok) return place;
-        const bringer = bringerOf(plan.bringer);
-        if (!bringer.ok) return bringer;
-        const { perPod } = bringer.value;
-        const done = await perPod?.refresh?.(plan.volume, plan.asked, place.value);
+        const attachedPath = await openFor(plan);
+        if (!attachedPath.ok) return attachedPath;
+        const attacher = attacherOf(plan.bringer);
+        if (!attacher.ok) return attacher;
+        const { perPod } = attacher.value;
+        const done = await perPod?.refresh?.(plan.volume, plan.asked, attachedPath.value);
         return done ?? ok(undefined);
       }),
     release: async (podUid) => {
@@ -227,7 +227,7 @@ export function createAttachedVolumes(
       return ok([...new Set(users.map(({ podUid }) => podUid))]);
     },
     close: () => {
-      for (const bringer of bringers) bringer.close?.();
+      for (const attacher of bringers) attacher.close?.();
     },
   };
 }

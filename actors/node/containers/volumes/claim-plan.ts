@@ -40,7 +40,10 @@ export function boundClaim(
   }
   const found = objects.get('PersistentVolume', '', volumeName);
   if (found === undefined || !isBoundTo(found, claim)) {
-    return refuse('not-found', `persistentvolume "${volumeName}" does not exist or is not bound to claim "${name}"`);
+    return refuse(
+      'not-found',
+      `persistentvolume "${volumeName}" does not exist or is not bound to claim "${name}"`,
+    );
   }
   return ok({ claim, volume: found });
 }

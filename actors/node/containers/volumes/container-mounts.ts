@@ -46,7 +46,8 @@ export async function containerMounts(
   const mounts: Mount[] = [];
   for (const { name, devicePath } of container.volumeDevices ?? []) {
     const volume = sources.volumes.get(name);
-    if (volume?.isDevice !== true) return wrongMode(name, 'is not a block device: use volumeMounts');
+    if (volume?.isDevice !== true)
+      return wrongMode(name, 'is not a block device: use volumeMounts');
     const { path: hostPath, isReadOnly } = volume;
     mounts.push({ hostPath, containerPath: devicePath, isReadOnly, isDevice: true });
   }

@@ -37,9 +37,9 @@ export function keyedFiles(
       if (optional === true) continue;
       return notFound(`${what} "${name}" references non-existent key: ${key}`);
     }
-    const place = fileInVolume(path);
-    if (!place.ok) return place;
-    files.push({ path: place.value, content, mode });
+    const filePath = fileInVolume(path);
+    if (!filePath.ok) return filePath;
+    files.push({ path: filePath.value, content, mode });
   }
   return ok(files);
 }

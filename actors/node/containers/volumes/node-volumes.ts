@@ -192,13 +192,18 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     mountsOf: (pod, container, sandbox) => {
       const one = hold(pod);
       const { user } = sandbox;
-      const place = { nodeName, hostIP, sandbox, objects };
+      const context = { nodeName, hostIP, sandbox, objects };
       return inTurn(one, async () => {
         if (user !== undefined && one.volumes.size > 0) {
           const given = await disk.giveTo(pod.metadata?.uid ?? '', user);
           if (!given.ok) return given;
         }
-        return containerMounts(pod, container, { disk, volumes: one.volumes, user, place });
+        return containerMounts(pod, container, {
+          disk,
+          volumes: one.volumes,
+          user,
+          place: context,
+        });
       });
     },
     release,
@@ -282,11 +287,11 @@ const hasEnded = (pod: Stored<'Pod'>): boolean =>
 
 /** Whether files of the downward API would change. */
 const changesDownwardFiles = (pod: Stored<'Pod'>, previous: Stored<'Pod'> | undefined): boolean => {
-  const said = ({ metadata, spec }: Stored<'Pod'>): string =>
+  const fingerprint = ({ metadata, spec }: Stored<'Pod'>): string =>
     JSON.stringify([
       metadata?.labels,
       metadata?.annotations,
       spec?.containers.map(({ resources }) => resources),
     ]);
-  return previous === undefined || said(pod) !== said(previous);
+  return previous === undefined || fingerprint(pod) !== fingerprint(previous);
 };

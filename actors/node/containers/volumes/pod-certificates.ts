@@ -57,7 +57,7 @@ export interface PodCertificates {
    */
   readonly credentialsFor: (
     pod: Stored<'Pod'>,
-    wish: CertificateSpec,
+    spec: CertificateSpec,
   ) => Promise<Result<Credentials>>;
   /** When to call again; undefined without certificates. */
   readonly renewAtMs: () => number | undefined;
@@ -77,12 +77,12 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
   const { clock } = options;
   const held = new Map<string, Held>();
   return {
-    credentialsFor: async (pod, wish) => {
-      const one = held.get(wish.request) ?? {};
-      held.set(wish.request, one);
+    credentialsFor: async (pod, spec) => {
+      const one = held.get(spec.request) ?? {};
+      held.set(spec.request, one);
       const { issued } = one;
       if (issued !== undefined && issued.renewAtMs > clock.wallMs()) return ok(issued);
-      const next = await obtain(options, pod, wish, one);
+      const next = await obtain(options, pod, spec, one);
       if (!next.ok) return (issued?.endsAtMs ?? 0) > clock.wallMs() ? ok(issued!) : next;
       one.issued = next.value;
       one.asked = undefined;
@@ -102,37 +102,38 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
 async function obtain(
   options: PodCertificatesOptions,
   pod: Stored<'Pod'>,
-  wish: CertificateSpec,
+  spec: CertificateSpec,
   one: Held,
 ): Promise<Result<Issued>> {
   const { signers, objects, clock } = options;
-  const { signerName, keyType } = wish.source;
-  if (signers === undefined) return refusal('unsupported', 'this peer cannot create keys for pod certificates');
+  const { signerName, keyType } = spec.source;
+  if (signers === undefined)
+    return refusal('unsupported', 'this peer cannot create keys for pod certificates');
   one.asked ??= { ...(await signers.createKey(keyType)), atMs: clock.wallMs() };
   const { key, request: stub, atMs } = one.asked;
-  const request = objects.get(KIND, pod.metadata?.namespace ?? '', wish.request);
-  const about = `${KIND} "${wish.request}"`;
+  const request = objects.get(KIND, pod.metadata?.namespace ?? '', spec.request);
+  const about = `${KIND} "${spec.request}"`;
   const isCurrent = request?.spec?.stubPKCS10Request === stub;
-  const answer = isCurrent ? answerOf(request) : undefined;
-  if (answer?.type === 'Issued') {
+  const outcome = isCurrent ? answerOf(request) : undefined;
+  if (outcome?.type === 'Issued') {
     const { certificateChain = '', beginRefreshAt = '', notAfter = '' } = request!.status!;
     // A signer whose clock is behind must not be asked without a pause.
     const renewAtMs = Math.max(Date.parse(beginRefreshAt), clock.wallMs() + POLL_INTERVAL_MS);
     return ok({ key, chain: certificateChain, renewAtMs, endsAtMs: Date.parse(notAfter) });
   }
-  if (answer !== undefined) {
+  if (outcome !== undefined) {
     if (clock.wallMs() < atMs + DENIAL_RETRY_MS) {
-      const why = `${answer.type}, ${answer.reason}: ${answer.message}`;
+      const why = `${outcome.type}, ${outcome.reason}: ${outcome.message}`;
       return refusal('forbidden', `signer "${signerName}" has answered ${about} with ${why}`);
     }
     one.asked = undefined;
-    return obtain(options, pod, wish, one);
+    return obtain(options, pod, spec, one);
   }
   if (!isCurrent) {
     // Each source has one request, so none pile up. The last one is deleted with its pod.
     const gone = request && (await signers.write({ type: 'delete', kind: KIND, object: request }));
     if (gone?.ok === false) return gone;
-    const object = requestFor(options, pod, wish, stub);
+    const object = requestFor(options, pod, spec, stub);
     if (!object.ok) return object;
     const made = await signers.write({ type: 'create', kind: KIND, object: object.value });
     if (!made.ok) return made;

@@ -34,7 +34,7 @@ export interface PodTokens {
   /**
    * Returns the present token while it is fresh. Errors: not-found (the account does not exist), and those of signing.
    */
-  readonly tokenFor: (pod: Stored<'Pod'>, wish: TokenSpec) => Promise<Result<string>>;
+  readonly tokenFor: (pod: Stored<'Pod'>, spec: TokenSpec) => Promise<Result<string>>;
   /** When the next token must be renewed; undefined without tokens. */
   readonly renewAtMs: () => number | undefined;
 }
@@ -43,13 +43,13 @@ export function createPodTokens(options: PodTokensOptions): PodTokens {
   const { clock } = options;
   const held = new Map<string, PodToken>();
   return {
-    tokenFor: async (pod, wish) => {
-      const key = JSON.stringify(wish);
+    tokenFor: async (pod, spec) => {
+      const key = JSON.stringify(spec);
       const known = held.get(key);
       const isAgeing = (text: string): boolean => options.isAgeing?.(text) ?? false;
       const isFresh = known !== undefined && known.renewAtMs > clock.wallMs();
       if (isFresh && !isAgeing(known.text)) return ok(known.text);
-      const signed = await signToken(options, pod, wish);
+      const signed = await signToken(options, pod, spec);
       if (!signed.ok) return signed;
       if (isAgeing(signed.value.text)) {
         const sentence = 'the signing peer has not received the new signing keys yet';

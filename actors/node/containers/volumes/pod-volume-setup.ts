@@ -50,8 +50,8 @@ export async function setUpVolume(
   const plan = planVolume(one.pod, volume, work);
   if (!plan.ok) {
     // A restarted container keeps the data with which its pod started, even if the object was deleted since.
-    const isKept = one.volumes.has(volume.name) && plan.error.code === 'not-found';
-    return isKept ? ok(undefined) : plan;
+    const isRetained = one.volumes.has(volume.name) && plan.error.code === 'not-found';
+    return isRetained ? ok(undefined) : plan;
   }
   const fileBytes = plan.value.type === 'files' ? bytesOfFiles(plan.value.files) : 0;
   if (isOverLimit(one, volume, fileBytes)) return notSetUp(volume, tooManyFileBytes());
@@ -78,7 +78,12 @@ export function refusePendingRestore(
   );
   if (claim === undefined) return ok(undefined);
   const remedy = pendingRestoreRemedy(namespace, claim);
-  return failed(new SkeinError('unavailable', `the data of claim "${claim}" has not been restored yet: ${remedy}`));
+  return failed(
+    new SkeinError(
+      'unavailable',
+      `the data of claim "${claim}" has not been restored yet: ${remedy}`,
+    ),
+  );
 }
 
 /** Finds a claim that an earlier run of this peer mounted for a running pod. Changes no owner and no mode. */
@@ -103,12 +108,12 @@ async function make(
   plan: VolumePlan,
 ): Promise<Result<ReadyVolume>> {
   const { disk } = work;
-  const place = volumeLocationOf(one.pod, volume);
+  const location = volumeLocationOf(one.pod, volume);
   switch (plan.type) {
     case 'files':
       return at(await writeFiles(work, one, volume, plan), true);
     case 'empty':
-      return at(await disk.makeEmpty(place, plan), false);
+      return at(await disk.makeEmpty(location, plan), false);
     case 'host': {
       const checked = await disk.checkHostPath(plan.path, plan.pathType);
       return checked.ok ? ok({ path: plan.path, isReadOnly: false, isOwned: false }) : checked;
@@ -141,9 +146,9 @@ async function openAttached(
   plan: AttachmentPlan,
 ): Promise<Result<ReadyVolume>> {
   const isKnown = volumes.has(volume.name);
-  const place = await work.brought!.open(plan);
-  if (!place.ok) return place;
-  const { path, isOwned, isDevice = false, takesGroup = false, isRenewed = false } = place.value;
+  const location = await work.brought!.open(plan);
+  if (!location.ok) return location;
+  const { path, isOwned, isDevice = false, takesGroup = false, isRenewed = false } = location.value;
   const { isReadOnly } = plan.asked;
   if (isOwned) {
     const claim = { type: 'claim', path, isReadOnly, isOwned: !isReadOnly } as const;

@@ -36,12 +36,12 @@ const CERTIFICATE_PARTS = {
 /** Errors: not-found, invalid. */
 export function projectedFiles(
   pod: Stored<'Pod'>,
-  { sources: parts = [], defaultMode = FILE_MODE }: ProjectedVolumeSource,
+  { sources: projections = [], defaultMode = FILE_MODE }: ProjectedVolumeSource,
   sources: VolumeSources,
 ): Result<readonly VolumeFile[]> {
   const files = new Map<string, VolumeFile>();
   let bytes = 0;
-  for (const part of parts) {
+  for (const part of projections) {
     const found = filesOf(pod, part, defaultMode, sources);
     if (!found.ok) return found;
     bytes += bytesOfFiles(found.value);
@@ -80,10 +80,10 @@ function tokenFile(
   { path, audience = '', expirationSeconds = TOKEN_SECONDS }: ServiceAccountTokenProjection,
   defaultMode: number,
 ): Result<readonly VolumeFile[]> {
-  const place = fileInVolume(path);
-  if (!place.ok) return place;
+  const filePath = fileInVolume(path);
+  if (!filePath.ok) return filePath;
   const content = { audience, seconds: expirationSeconds };
-  return ok([{ path: place.value, content, ...privateAccess(pod, defaultMode) }]);
+  return ok([{ path: filePath.value, content, ...privateAccess(pod, defaultMode) }]);
 }
 
 function certificateFiles(
@@ -94,10 +94,10 @@ function certificateFiles(
   const request = certificateRequestName(pod, source);
   const files: VolumeFile[] = [];
   for (const field of CERTIFICATE_PATHS.filter((one) => (source[one] ?? '') !== '')) {
-    const place = fileInVolume(source[field]!);
-    if (!place.ok) return place;
+    const filePath = fileInVolume(source[field]!);
+    if (!filePath.ok) return filePath;
     const content = { request, source, parts: CERTIFICATE_PARTS[field] };
-    files.push({ path: place.value, content, ...privateAccess(pod, defaultMode) });
+    files.push({ path: filePath.value, content, ...privateAccess(pod, defaultMode) });
   }
   return ok(files);
 }

@@ -52,13 +52,13 @@ export interface DirectoryUsage {
  * timeout (a hung disk or server, which blocks nothing else).
  */
 export interface VolumeDisk {
-  readonly makeEmpty: (place: VolumeLocation, plan: EmptyPlan) => Promise<Result<string>>;
+  readonly makeEmpty: (location: VolumeLocation, plan: EmptyPlan) => Promise<Result<string>>;
   /**
    * Replaces all files at once: readers see either all old ones or all new ones. Writes nothing if nothing has
    * changed.
    */
   readonly writeFiles: (
-    place: VolumeLocation,
+    location: VolumeLocation,
     files: readonly WrittenFile[],
     isSecret: boolean,
   ) => Promise<Result<string>>;

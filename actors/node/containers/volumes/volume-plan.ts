@@ -75,8 +75,8 @@ function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeSources): Resul
     const asked = { pod, name, source, ...bound.value, isReadOnly };
     return sources.brought?.planFor(asked) ?? claimPlan(volume, bound.value);
   }
-  const brought = sources.brought?.planFor({ pod, name, source: volume, isReadOnly: false });
-  if (brought !== undefined) return brought;
+  const attachedPlan = sources.brought?.planFor({ pod, name, source: volume, isReadOnly: false });
+  if (attachedPlan !== undefined) return attachedPlan;
   const [kind = 'nothing'] = Object.keys(volume).filter((key) => key !== 'name');
   const message = `volumes of type ${kind} are not supported on this peer; use a persistentVolumeClaim or hostPath`;
   return failed(new SkeinError('unsupported', message));

@@ -24,7 +24,8 @@ export const forwardingCheck: Check = ({ peers }) =>
         severity: 'note',
         peers: [name],
         sentence: `the firewall of ${name} denies forwarded traffic: Services may not reach its pods`,
-        remedy: 'firewall-cmd --permanent --zone=trusted --add-source=PODS, with the pod range, then firewall-cmd --reload; with Docker and ufw the peer adds the rules itself within seconds',
+        remedy:
+          'firewall-cmd --permanent --zone=trusted --add-source=PODS, with the pod range, then firewall-cmd --reload; with Docker and ufw the peer adds the rules itself within seconds',
       },
     ];
   });

@@ -47,28 +47,28 @@ function pairsOf({ peers }: Examination): readonly Pair[] {
 
 function findingOf(examination: Examination, pair: Pair): readonly Finding[] {
   const { nameOf } = examination;
-  const said = [...pair.said.values()];
+  const reports = [...pair.said.values()];
   const names = [nameOf(pair.one), nameOf(pair.other)].sort();
   const both = names.join(' and ');
-  const relayed = said.find(({ path }) => path === 'relayed');
+  const relayed = reports.find(({ path }) => path === 'relayed');
   const reasons = [...pair.said]
     .filter(([, { reason }]) => reason !== undefined)
     .map(([peer, { peer: target, reason }]) => `${nameOf(peer)} to ${nameOf(target)}: ${reason}`)
     .sort();
   const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
   if (relayed !== undefined) {
-    const dialsOut = said.every(({ reason }) => reason === DIAL_REASON.noAddress);
+    const dialsOut = reports.every(({ reason }) => reason === DIAL_REASON.noAddress);
     return [
       {
         check: 'links',
-        severity: dialsOut && said.length === 2 ? 'note' : 'fault',
+        severity: dialsOut && reports.length === 2 ? 'note' : 'fault',
         peers: names,
         sentence: `${both} are relayed via ${nameOf(relayed.via ?? '')}, which is slower${why}`,
         ...remedyOf(examination, pair),
       },
     ];
   }
-  if (said.every(({ forMs }) => forMs < GRACE_PERIOD_MS)) return [];
+  if (reports.every(({ forMs }) => forMs < GRACE_PERIOD_MS)) return [];
   return [
     {
       check: 'links',
@@ -85,17 +85,20 @@ const KNOWN_REMEDIES: readonly (readonly [
   remedy: (at: string, of: string) => string,
 ])[] = [
   [DIAL_REASON.silent, (at) => `allow inbound TCP at ${at}`],
-  [DIAL_REASON.refused, (at, of) => `allow inbound TCP at ${at}, where ${of} must listen (--mesh-listen)`],
   [
-    DIAL_REASON.noRoute,
-    (_, of) => `give ${of} a routable address: --announce HOST:PORT`,
+    DIAL_REASON.refused,
+    (at, of) => `allow inbound TCP at ${at}, where ${of} must listen (--mesh-listen)`,
   ],
+  [DIAL_REASON.noRoute, (_, of) => `give ${of} a routable address: --announce HOST:PORT`],
   [
     DIAL_REASON.stranger,
     (at, of) =>
       `check which program listens at ${at}, and give ${of} an address of its own: --announce HOST:PORT`,
   ],
-  [DIAL_REASON.noAddress, (_, of) => `if ${of} accepts inbound connections, announce its address: --announce HOST:PORT`],
+  [
+    DIAL_REASON.noAddress,
+    (_, of) => `if ${of} accepts inbound connections, announce its address: --announce HOST:PORT`,
+  ],
 ];
 
 /** The remedy for the first reason that has one. */

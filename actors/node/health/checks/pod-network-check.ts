@@ -35,7 +35,9 @@ export const podNetworkCheck: Check = ({ peers }) =>
     }
     if (podRange !== undefined) {
       const sentence = `${name} does not reach all pods of other machines: ${podRange}`;
-      findings.push(fault(sentence, 'renumber that network, or remove the machine from the cluster'));
+      findings.push(
+        fault(sentence, 'renumber that network, or remove the machine from the cluster'),
+      );
     }
     return findings;
   });

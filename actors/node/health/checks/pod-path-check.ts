@@ -27,7 +27,7 @@ export const podPathCheck: Check = ({ peers }) => {
   const carried = peers.flatMap(({ name, machine }) =>
     (machine?.podWays ?? [])
       .filter(({ isOpen, link }) => isOpen && link === MESH_LINK)
-      .map((way) => ({ name, way })),
+      .map((path) => ({ name, way: path })),
   );
   // Each pair once, although both ends report it.
   const pairs = new Map(carried.map((one) => [[one.name, one.way.node].sort().join(), one]));

@@ -10,7 +10,7 @@ export const webhookCheck: Check = ({ peers, servers = [] }) =>
     const seen = peers.flatMap(({ name, extensions }) =>
       (extensions?.webhooks ?? [])
         .filter(({ id }) => id === webhook?.id)
-        .map((trouble) => ({ ...trouble, name })),
+        .map((failure) => ({ ...failure, name })),
     );
     if (webhook === undefined || seen.length === 0) return [];
     const sum = (of: 'passed' | 'refused'): number => seen.reduce((all, one) => all + one[of], 0);

@@ -19,15 +19,15 @@ const bindAddressesIn = (text: string): ReadonlyMap<string, number> =>
 export async function checkBindAddresses(
   next: string,
   running: string,
-  kept: readonly number[] = [],
+  reserved: readonly number[] = [],
 ): Promise<Result<void>> {
   const held = bindAddressesIn(running);
   let first: { readonly code: string; readonly at: string } | undefined;
   const marks = new Set<string>();
   for (const [at, port] of bindAddressesIn(next)) {
-    const isUsual = DEFAULT_LISTEN_PORTS.some((door) => door.port === port);
-    const isKept = !isUsual && kept.some((one) => at.endsWith(`:${one}`));
-    const code = isKept ? 'EADDRINUSE' : held.has(at) ? undefined : await refusalAt(at);
+    const isUsual = DEFAULT_LISTEN_PORTS.some((listener) => listener.port === port);
+    const isReserved = !isUsual && reserved.some((one) => at.endsWith(`:${one}`));
+    const code = isReserved ? 'EADDRINUSE' : held.has(at) ? undefined : await refusalAt(at);
     if (code !== 'EADDRINUSE' && code !== 'EACCES') continue;
     if (isUsual) return failed(portError(code, at, {}));
     first ??= { code, at };

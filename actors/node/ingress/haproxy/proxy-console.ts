@@ -15,7 +15,7 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
     const socket = connect(path);
     const waiting = [...commands];
     let asked: ProxyCommand | undefined = { text: 'prompt', answer: /^/ };
-    let answer = '';
+    let response = '';
     const end = (result: Result<void>): void => {
       socket.destroy();
       settle(result);
@@ -26,20 +26,22 @@ export function command(path: string, commands: readonly ProxyCommand[]): Promis
       end(failed(new SkeinError('unavailable', 'the proxy does not answer'))),
     );
     socket.on('error', (error) => end(failed(asSkeinError(error))));
-    socket.on('close', () => end(failed(new SkeinError('unavailable', 'the proxy closed the connection'))));
+    socket.on('close', () =>
+      end(failed(new SkeinError('unavailable', 'the proxy closed the connection'))),
+    );
     socket.on('connect', () => ask(asked!));
     socket.on('data', (chunk: string) => {
-      answer += chunk;
-      if (!PROMPT.test(answer)) return;
+      response += chunk;
+      if (!PROMPT.test(response)) return;
       // While HAProxy reads a payload, it prompts for each line with a plus.
-      const words = answer
+      const excerpt = response
         .replace(PROMPT, '')
         .replace(/^(\+ )+/, '')
         .trim();
-      answer = '';
-      if (asked !== undefined && !asked.answer.test(words)) {
+      response = '';
+      if (asked !== undefined && !asked.answer.test(excerpt)) {
         const what = asked.text.split('\n', 1)[0]!;
-        end(failed(new SkeinError('conflict', `the proxy answers \`${what}\` with: ${words}`)));
+        end(failed(new SkeinError('conflict', `the proxy answers \`${what}\` with: ${excerpt}`)));
         return;
       }
       asked = waiting.shift();
@@ -56,12 +58,12 @@ export function sendCommand(path: string, text: string): Promise<string | undefi
   return new Promise((settle) => {
     // HAProxy closes the connection once our side has ended.
     const socket = connect(path, () => void socket.end(`${text}\n`));
-    let answer = '';
+    let response = '';
     socket.setEncoding('utf8');
     socket.setTimeout(RESPONSE_TIMEOUT_MS, () => socket.destroy());
-    socket.on('data', (chunk: string) => (answer += chunk));
+    socket.on('data', (chunk: string) => (response += chunk));
     socket.on('error', () => settle(undefined));
-    socket.on('close', () => settle(answer));
+    socket.on('close', () => settle(response));
   });
 }
 
@@ -84,8 +86,8 @@ export interface ProxyMaster {
 }
 
 export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
-  const answer = await sendCommand(path, 'show proc');
-  const found = /^(\d+)\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(answer ?? '');
+  const response = await sendCommand(path, 'show proc');
+  const found = /^(\d+)\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(response ?? '');
   if (found === null) return undefined;
   const [, pid, reloads, failures = '0'] = found;
   return { pid: Number(pid), reloads: Number(reloads), failures: Number(failures) };

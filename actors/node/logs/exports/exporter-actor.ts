@@ -88,7 +88,9 @@ function handlePolled(
     return { ...state, session, isStuck: false };
   }
   if (!state.isStuck) {
-    ctx.log.warn('logs cannot be sent to the export sink; retrying', { why: outcome.error.message });
+    ctx.log.warn('logs cannot be sent to the export sink; retrying', {
+      why: outcome.error.message,
+    });
   }
   ctx.after('look', EXPORT_RETRY_MS, { type: 'look' });
   return { ...state, session: undefined, isStuck: true };

@@ -37,7 +37,7 @@ export function lokiStreams(
 ): readonly LokiStream[] {
   const { labels, namespace, name } = pod;
   const app = labels['app.kubernetes.io/name'] ?? labels['app'];
-  const place = { namespace, pod: name, container: readLogName(log)?.container ?? '', node };
+  const source = { namespace, pod: name, container: readLogName(log)?.container ?? '', node };
   const streams = new Map<CriStream, LokiStream>();
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   for (let start = 0; start < text.length;) {
@@ -49,7 +49,7 @@ export function lokiStreams(
     // A line truncated by a full disk.
     if (at === undefined) continue;
     const known = streams.get(line!.stream) ?? {
-      stream: { ...place, stream: line!.stream, ...(app !== undefined && { app }) },
+      stream: { ...source, stream: line!.stream, ...(app !== undefined && { app }) },
       values: [],
     };
     streams.set(line!.stream, known);

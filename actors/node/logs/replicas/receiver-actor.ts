@@ -47,16 +47,16 @@ export const logReceiverActor: Actor<LogReceiverMessage, LogReceiverState, LogRe
 function answer<T>(
   ctx: Context<LogReceiverMessage>,
   work: () => Promise<T>,
-  tell: (reply: T | { readonly refused: string }) => void,
+  respond: (reply: T | { readonly refused: string }) => void,
 ): void {
   const reply = (outcome: Result<T>): void =>
-    tell(outcome.ok ? outcome.value : { refused: outcome.error.message });
+    respond(outcome.ok ? outcome.value : { refused: outcome.error.message });
   ctx.run(work, (outcome) => ({ type: 'done', answer: () => reply(outcome) }));
 }
 
 function advertiseReplicas(state: LogReceiverState): LogReceiverState {
   const logCopies = state.held.nodes();
-  const told = JSON.stringify(logCopies);
-  if (told !== state.told) state.mesh.setFacts({ logCopies });
-  return { ...state, told };
+  const serialized = JSON.stringify(logCopies);
+  if (serialized !== state.told) state.mesh.setFacts({ logCopies });
+  return { ...state, told: serialized };
 }

@@ -49,13 +49,13 @@ export function createReplicationProgress(
     const name = fileName(file);
     if (!whole.has(name)) put(name, { file });
   }
-  let roomBytes = held.roomBytes;
+  let freeBytes = held.roomBytes;
   for (const file of files.toSorted(newestFirst)) {
     const name = fileName(file);
     if (file.endedMs === undefined || entries.has(name)) continue;
     const isHeld = file.endedMs < held.upToMs || whole.has(name);
-    if (!isHeld) roomBytes -= file.bytes ?? 0;
-    put(name, { file, isWhole: isHeld || roomBytes < 0 });
+    if (!isHeld) freeBytes -= file.bytes ?? 0;
+    put(name, { file, isWhole: isHeld || freeBytes < 0 });
   }
 
   return {

@@ -36,7 +36,7 @@ export async function openReplicationSession(
   const archived = await own.archivedSince(held.upToMs, held.roomBytes);
   const progress = createReplicationProgress(held, files, archived);
   /** Pods whose records the holder already has. */
-  const told = new Set<string>();
+  const sentRecords = new Set<string>();
 
   const collect = async (
     atMs: number,
@@ -72,7 +72,7 @@ export async function openReplicationSession(
       left -= bytes.length;
       isPast &&= file.bytes === undefined;
       // Its labels may have changed since.
-      if (!told.has(pod.uid) || endedMs !== undefined) pods.set(pod.uid, pod);
+      if (!sentRecords.has(pod.uid) || endedMs !== undefined) pods.set(pod.uid, pod);
     }
     return { batch: { parts, pods: [...pods.values()], atMs, isAll }, isPast };
   };
@@ -86,7 +86,7 @@ export async function openReplicationSession(
         const { parts, pods, isAll } = batch;
         if (parts.length === 0) return false;
         const sizes = await link.take(batch);
-        for (const { uid } of pods) told.add(uid);
+        for (const { uid } of pods) sentRecords.add(uid);
         for (const [index, part] of parts.entries()) progress.taken(part, sizes[index] ?? 0);
         if (isAll) return false;
         // Files that are already in the archive are not urgent.

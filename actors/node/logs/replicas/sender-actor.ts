@@ -130,8 +130,8 @@ async function replicateTo(
   const isEmpty = files.length === 0;
   let session = current;
   if (session === undefined) {
-    const isSilent = files.every(({ bytes }) => bytes === 0);
-    if (isSilent && (await own.archivedSince(0, 1)).length === 0) {
+    const isIdle = files.every(({ bytes }) => bytes === 0);
+    if (isIdle && (await own.archivedSince(0, 1)).length === 0) {
       return { session, hasMore: false, isEmpty };
     }
     session = await openReplicationSession(linkTo(holder, options), own, clock, files);
@@ -170,25 +170,25 @@ function linkTo(
     new SkeinError('unavailable', `${mesh.member(holder)?.facts.name ?? holder}: ${why}`);
   return {
     begin: async () => {
-      const answer = await system.ask(
+      const response = await system.ask(
         ref,
         (replyTo) => ({ type: 'begin', peer: mesh.self, node, keptMs, replyTo }),
         REQUEST_TIMEOUT_MS,
       );
-      if (!answer.ok) throw answer.error;
-      const reply = beginReply.parse(answer.value);
+      if (!response.ok) throw response.error;
+      const reply = beginReply.parse(response.value);
       if ('refused' in reply) throw refusedBy(reply.refused);
       return reply;
     },
     take: async (lines) => {
       const batch = await own.zip(lines);
-      const answer = await system.ask(
+      const response = await system.ask(
         ref,
         (replyTo) => ({ type: 'take', peer: mesh.self, batch, replyTo }),
         REQUEST_TIMEOUT_MS,
       );
-      if (!answer.ok) throw answer.error;
-      const reply = takeReply.parse(answer.value);
+      if (!response.ok) throw response.error;
+      const reply = takeReply.parse(response.value);
       if ('refused' in reply) throw refusedBy(reply.refused);
       return reply;
     },

@@ -35,37 +35,37 @@ const EVENTS_MS = 86_400_000;
 const LEFT_OVER_MS = 86_400_000;
 
 export function compressArchive(task: CompressTask): CompressReport {
-  const places = archivePaths(task.directory);
-  takeIdleEvents(places);
-  const copies = allLogReplicas(task.directory);
-  const rounds = [places, ...copies].map(compressInbox);
+  const paths = archivePaths(task.directory);
+  takeIdleEvents(paths);
+  const replicas = allLogReplicas(task.directory);
+  const rounds = [paths, ...replicas].map(compressInbox);
   return {
     packed: rounds.reduce((sum, { packed }) => sum + packed, 0),
     trouble: rounds.find(({ trouble }) => trouble !== undefined)?.trouble,
-    ...keepWithinBudget(task, places, copies),
+    ...keepWithinBudget(task, paths, replicas),
   };
 }
 
-function compressInbox(places: ArchivePaths): Pick<CompressReport, 'packed' | 'trouble'> {
-  removeLeftOvers(places);
-  const known = new Set(compressedSegments(places).map(identityOf));
+function compressInbox(paths: ArchivePaths): Pick<CompressReport, 'packed' | 'trouble'> {
+  removeLeftOvers(paths);
+  const known = new Set(compressedSegments(paths).map(identityOf));
   const packed: Segment[] = [];
-  let trouble: string | undefined;
-  for (const piece of inboxSegments(places)) {
+  let problem: string | undefined;
+  for (const segment of inboxSegments(paths)) {
     try {
-      if (!known.has(identityOf(piece))) compressSegment(places, piece);
-      packed.push(piece);
+      if (!known.has(identityOf(segment))) compressSegment(paths, segment);
+      packed.push(segment);
     } catch (error) {
       // The file stays in the inbox, where it can still be searched, and the next round tries again.
-      trouble = (error as Error).message;
+      problem = (error as Error).message;
     }
   }
   if (packed.length > 0) {
     // Delete the originals only once the renames are durable.
-    syncDirectory(places.packed);
+    syncDirectory(paths.packed);
     for (const { path } of packed) rmSync(path, { force: true });
   }
-  return { packed: packed.length, trouble };
+  return { packed: packed.length, trouble: problem };
 }
 
 /** Removes partial files left by a crash. In the inbox, another process may still be writing them. */
@@ -93,10 +93,10 @@ function takeIdleEvents({ events, inbox }: ArchivePaths): void {
   }
 }
 
-function compressSegment({ packed }: ArchivePaths, piece: Segment): void {
-  const name = basename(piece.path);
+function compressSegment({ packed }: ArchivePaths, segment: Segment): void {
+  const name = basename(segment.path);
   const part = join(packed, `.${name}.${process.pid}.part`);
-  const source = openSegment(piece);
+  const source = openSegment(segment);
   if (source === undefined) return;
   const target = openSync(part, 'w', 0o600);
   let begunMs: number | undefined;
@@ -104,7 +104,7 @@ function compressSegment({ packed }: ArchivePaths, piece: Segment): void {
     for (let index = 0; index < source.blocks; index++) {
       const lines = source.read(index);
       if (lines.length === 0) continue;
-      const ended = { time: '', atMs: piece.endedMs };
+      const ended = { time: '', atMs: segment.endedMs };
       const [first, last] = timesOf(lines) ?? [ended, ended];
       begunMs ??= first.atMs;
       writeAll(target, compressBlock(lines, first, last));
@@ -117,7 +117,7 @@ function compressSegment({ packed }: ArchivePaths, piece: Segment): void {
     closeSync(target);
     source.close();
   }
-  renameSync(part, join(packed, compressedName(name, begunMs ?? piece.endedMs)));
+  renameSync(part, join(packed, compressedName(name, begunMs ?? segment.endedMs)));
 }
 
 function syncDirectory(path: string): void {

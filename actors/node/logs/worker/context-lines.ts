@@ -12,21 +12,23 @@ export function linesAround<T>(
   lines: Buffer,
   { start, end }: LinePosition,
   count: number,
-  held: (block: Buffer, place: LinePosition, index: number) => T,
+  held: (block: Buffer, position: LinePosition, index: number) => T,
 ): readonly T[] {
   const take = (block: Buffer, at: number, from: number, wanted: number): readonly T[] => {
-    const places = [...everyLine.find(block.subarray(0, from < 0 ? undefined : from))];
-    return places.slice(-wanted).map((place) => held(block, place, at));
+    const positions = [...everyLine.find(block.subarray(0, from < 0 ? undefined : from))];
+    return positions.slice(-wanted).map((position) => held(block, position, at));
   };
   const before = [...take(lines, index, start, count)];
   for (let at = index - 1; at >= 0 && before.length < count; at--) {
     before.unshift(...take(readable(open, at), at, -1, count - before.length));
   }
-  const after = [...following(lines, end + 1, count)].map((place) => held(lines, place, index));
+  const after = [...following(lines, end + 1, count)].map((position) =>
+    held(lines, position, index),
+  );
   for (let at = index + 1; at < open.blocks && after.length < count; at++) {
     const block = readable(open, at);
-    const places = [...following(block, 0, count - after.length)];
-    after.push(...places.map((place) => held(block, place, at)));
+    const positions = [...following(block, 0, count - after.length)];
+    after.push(...positions.map((position) => held(block, position, at)));
   }
   return [...before, ...after];
 }

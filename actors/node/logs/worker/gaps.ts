@@ -15,15 +15,15 @@ export interface Gap {
  * every long log loses them.
  */
 export function missingSegments(
-  pieces: readonly Segment[],
+  segments: readonly Segment[],
   { sinceMs = -Infinity, untilMs = Infinity, contains, regexp }: PeerLogQuery,
 ): readonly Gap[] {
   const isWhole = contains.length + regexp.length === 0;
   const logs = new Map<string, Segment[]>();
-  for (const piece of pieces) {
-    const others = logs.get(piece.log);
-    if (others === undefined) logs.set(piece.log, [piece]);
-    else others.push(piece);
+  for (const segment of segments) {
+    const others = logs.get(segment.log);
+    if (others === undefined) logs.set(segment.log, [segment]);
+    else others.push(segment);
   }
   const gaps: Gap[] = [];
   for (const log of logs.values()) {

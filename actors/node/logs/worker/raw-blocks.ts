@@ -26,14 +26,14 @@ export function readRawBlock(file: number, size: number, index: number): Buffer 
     read = read.subarray(first);
   }
   if (read.length === 0 || read.at(-1) === NEWLINE) return read;
-  const pieces = [read];
+  const chunks = [read];
   for (let at = end; at < size; at += MORE_BYTES) {
     const more = bytesAt(file, at, Math.min(MORE_BYTES, size - at));
     const last = more.indexOf(NEWLINE);
-    pieces.push(last === -1 ? more : more.subarray(0, last + 1));
+    chunks.push(last === -1 ? more : more.subarray(0, last + 1));
     if (last !== -1) break;
   }
-  return Buffer.concat(pieces);
+  return Buffer.concat(chunks);
 }
 
 function bytesAt(file: number, offset: number, length: number): Buffer {

@@ -29,8 +29,8 @@ export function readReplicaMetadata({
 /** A machine that has sent nothing for this long may be gone permanently. */
 const INACTIVE_AFTER_MS = 86_400_000;
 
-export const isInactive = (places: Pick<LogReplicaPaths, 'about'>): boolean =>
-  (readReplicaMetadata(places)?.upToMs ?? 0) < Date.now() - INACTIVE_AFTER_MS;
+export const isInactive = (paths: Pick<LogReplicaPaths, 'about'>): boolean =>
+  (readReplicaMetadata(paths)?.upToMs ?? 0) < Date.now() - INACTIVE_AFTER_MS;
 
 /** Records that the replica has everything written up to `upToMs`. */
 export const markCompleteUpTo = (
@@ -39,13 +39,13 @@ export const markCompleteUpTo = (
 ): void => utimesSync(path, upToMs / 1_000, upToMs / 1_000);
 
 export function writeReplicaMetadata(
-  places: Pick<LogReplicaPaths, 'about'>,
-  told: ReplicaMetadata,
+  paths: Pick<LogReplicaPaths, 'about'>,
+  metadata: ReplicaMetadata,
 ): void {
-  const before = readReplicaMetadata(places);
-  if (before?.node === told.node && before.keptMs === told.keptMs) return;
-  writeFileSync(places.about, JSON.stringify(told), { mode: 0o600 });
-  markCompleteUpTo(places, before?.upToMs ?? 0);
+  const before = readReplicaMetadata(paths);
+  if (before?.node === metadata.node && before.keptMs === metadata.keptMs) return;
+  writeFileSync(paths.about, JSON.stringify(metadata), { mode: 0o600 });
+  markCompleteUpTo(paths, before?.upToMs ?? 0);
 }
 
 /** One for each peer whose logs are replicated here. */

@@ -33,17 +33,17 @@ type Kept = Pick<CompressReport, 'deletedBytes' | 'deletedToMs' | 'bytes' | 'lar
 
 export function keepWithinBudget(
   { budgetBytes, keptSinceMs = -Infinity, living }: CompressTask,
-  places: ArchivePaths,
-  copies: readonly LogReplicaPaths[],
+  paths: ArchivePaths,
+  replicas: readonly LogReplicaPaths[],
 ): Kept {
-  const copiesBytes = trimReplicas(copies, budgetBytes, keptSinceMs);
-  const held = storedSegments(places);
+  const replicasBytes = trimReplicas(replicas, budgetBytes, keptSinceMs);
+  const held = storedSegments(paths);
   const tooOld = held.filter(({ endedMs }) => endedMs < keptSinceMs);
   const left = held.filter(({ endedMs }) => endedMs >= keptSinceMs);
-  const tooMuch = beyondBudget(left, budgetBytes - copiesBytes);
+  const tooMuch = beyondBudget(left, budgetBytes - replicasBytes);
   const gone = [...tooOld, ...tooMuch];
   deleteAll(gone);
-  forgetPods(places, new Set(living));
+  forgetPods(paths, new Set(living));
   const deletedBytes = sumOf(gone);
   return {
     deletedBytes,
@@ -55,20 +55,20 @@ export function keepWithinBudget(
 
 /** Returns the size of the replicas afterwards. */
 function trimReplicas(
-  copies: readonly LogReplicaPaths[],
+  replicas: readonly LogReplicaPaths[],
   budgetBytes: number,
-  keptSinceMs: number,
+  retainedSinceMs: number,
 ): number {
   let growingBytes = 0;
-  const held = copies.flatMap((places) => {
-    const { keptMs = Infinity } = readReplicaMetadata(places) ?? {};
+  const held = replicas.flatMap((paths) => {
+    const { keptMs = Infinity } = readReplicaMetadata(paths) ?? {};
     // The source peer's age limit applies to its replicas too.
-    const sinceMs = Math.max(keptSinceMs, Date.now() - keptMs);
-    const growing = growingSegments(places);
-    const isGone = isInactive(places);
+    const sinceMs = Math.max(retainedSinceMs, Date.now() - keptMs);
+    const growing = growingSegments(paths);
+    const isGone = isInactive(paths);
     if (!isGone) growingBytes += sumOf(growing);
-    const pieces = [...storedSegments(places), ...(isGone ? growing : [])];
-    return pieces.map((piece) => ({ ...piece, isOld: piece.endedMs < sinceMs }));
+    const segments = [...storedSegments(paths), ...(isGone ? growing : [])];
+    return segments.map((segment) => ({ ...segment, isOld: segment.endedMs < sinceMs }));
   });
   const left = held.filter(({ isOld }) => !isOld);
   const share = replicaBudget(budgetBytes);
@@ -77,9 +77,9 @@ function trimReplicas(
     ...beyondBudget(left, Math.max(0, share.bytes - growingBytes), share.files),
   ];
   deleteAll(gone);
-  for (const places of copies) {
-    forgetPods(places, new Set());
-    removeIfEmpty(places);
+  for (const paths of replicas) {
+    forgetPods(paths, new Set());
+    removeIfEmpty(paths);
   }
   return growingBytes + sumOf(held) - sumOf(gone);
 }
@@ -94,40 +94,40 @@ export function shrinkArchive({ directory }: ShrinkTask): ShrinkReport {
   return { deletedBytes: sumOf(gone), deletedToMs: newestOf(gone) };
 }
 
-const sumOf = (pieces: readonly StoredSegment[]): number =>
-  pieces.reduce((sum, { bytes }) => sum + bytes, 0);
+const sumOf = (segments: readonly StoredSegment[]): number =>
+  segments.reduce((sum, { bytes }) => sum + bytes, 0);
 
-const newestOf = (pieces: readonly StoredSegment[]): number | undefined =>
-  pieces.length === 0
+const newestOf = (segments: readonly StoredSegment[]): number | undefined =>
+  segments.length === 0
     ? undefined
-    : pieces.reduce((newest, { endedMs }) => Math.max(newest, endedMs), 0);
+    : segments.reduce((newest, { endedMs }) => Math.max(newest, endedMs), 0);
 
-function deleteAll(pieces: readonly StoredSegment[]): void {
-  for (const { path } of pieces) rmSync(path, { force: true });
+function deleteAll(segments: readonly StoredSegment[]): void {
+  for (const { path } of segments) rmSync(path, { force: true });
 }
 
 /** Includes the segments that could not be compressed. */
-const storedSegments = (places: ArchivePaths): readonly StoredSegment[] =>
-  onDisk(places, [...compressedSegments(places), ...inboxSegments(places)]);
+const storedSegments = (paths: ArchivePaths): readonly StoredSegment[] =>
+  onDisk(paths, [...compressedSegments(paths), ...inboxSegments(paths)]);
 
 /** These are not evicted while their peer is still appending to them. */
-const growingSegments = (places: LogReplicaPaths): readonly StoredSegment[] =>
+const growingSegments = (paths: LogReplicaPaths): readonly StoredSegment[] =>
   onDisk(
-    places,
-    namesIn(places.growing).map((name) => ({
-      path: join(places.growing, name),
+    paths,
+    namesIn(paths.growing).map((name) => ({
+      path: join(paths.growing, name),
       podUid: readGrowingName(name)?.podUid ?? '',
     })),
   );
 
 function onDisk(
-  places: ArchivePaths,
+  paths: ArchivePaths,
   files: readonly { readonly path: string; readonly podUid: string; readonly endedMs?: number }[],
 ): readonly StoredSegment[] {
   const holders = new Map<string, Pick<StoredSegment, 'namespace' | 'holder'>>();
   const holder = (uid: string): Pick<StoredSegment, 'namespace' | 'holder'> => {
     if (!holders.has(uid)) {
-      const record = readPodRecord(places, uid) ?? unknownPod(uid);
+      const record = readPodRecord(paths, uid) ?? unknownPod(uid);
       holders.set(uid, { namespace: record.namespace, holder: holderOf(record) });
     }
     return holders.get(uid)!;
@@ -142,17 +142,17 @@ function onDisk(
 
 /** Deletes the records of pods that are gone and have no logs left. */
 function forgetPods(
-  places: ArchivePaths & Partial<LogReplicaPaths>,
+  paths: ArchivePaths & Partial<LogReplicaPaths>,
   living: ReadonlySet<string>,
 ): void {
-  const pieces = [...compressedSegments(places), ...inboxSegments(places)];
-  const growing = namesIn(places.growing ?? '').map((name) => readGrowingName(name)?.podUid);
-  const events = namesIn(places.events).map((name) => basename(name, '.log'));
-  const needed = new Set([...pieces.map(({ podUid }) => podUid), ...growing, ...events]);
+  const segments = [...compressedSegments(paths), ...inboxSegments(paths)];
+  const growing = namesIn(paths.growing ?? '').map((name) => readGrowingName(name)?.podUid);
+  const events = namesIn(paths.events).map((name) => basename(name, '.log'));
+  const needed = new Set([...segments.map(({ podUid }) => podUid), ...growing, ...events]);
   const now = new Date();
-  for (const name of namesIn(places.pods)) {
+  for (const name of namesIn(paths.pods)) {
     const uid = basename(name, '.json');
-    const path = join(places.pods, name);
+    const path = join(paths.pods, name);
     // The time of the file says when its pod was last here.
     if (living.has(uid)) utimesSync(path, now, now);
     if (needed.has(uid) || living.has(uid)) continue;
@@ -162,8 +162,8 @@ function forgetPods(
 }
 
 /** Eventually nothing remains of a machine that is gone permanently. */
-function removeIfEmpty(places: LogReplicaPaths): void {
-  const { about, growing, inbox, packed } = places;
-  if ([growing, inbox, packed].some((place) => namesIn(place).length > 0)) return;
-  if (isInactive(places)) rmSync(dirname(about), { recursive: true, force: true });
+function removeIfEmpty(paths: LogReplicaPaths): void {
+  const { about, growing, inbox, packed } = paths;
+  if ([growing, inbox, packed].some((path) => namesIn(path).length > 0)) return;
+  if (isInactive(paths)) rmSync(dirname(about), { recursive: true, force: true });
 }

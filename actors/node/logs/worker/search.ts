@@ -51,10 +51,10 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
     isLate: () => performance.now() > untilMs,
   };
   const records = new Map<string, PodRecord | undefined>();
-  const places = archivePaths(directory);
+  const paths = archivePaths(directory);
   const recordOf = (uid: string): PodRecord | undefined => {
     if (!records.has(uid)) {
-      const record = readPodRecord(places, uid) ?? unknownPod(uid);
+      const record = readPodRecord(paths, uid) ?? unknownPod(uid);
       records.set(uid, matchesQuery(question, record) ? record : undefined);
     }
     return records.get(uid);
@@ -62,23 +62,23 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
   const { sinceMs = -Infinity, container } = question;
   const listed = (): readonly Segment[] =>
     allSegments(directory, live)
-      .filter((piece) => container === undefined || piece.container === container)
+      .filter((segment) => container === undefined || segment.container === container)
       .filter(({ podUid }) => recordOf(podUid) !== undefined)
       .sort((a, b) => b.endedMs - a.endedMs);
-  const pieces = listed();
-  for (const gap of missingSegments(pieces, question)) {
+  const segments = listed();
+  for (const gap of missingSegments(segments, question)) {
     searching.newest.add(heldGap(gap, recordOf(gap.after.podUid)!));
   }
   let searchedToMs: number | undefined;
-  for (const piece of pieces) {
+  for (const segment of segments) {
     // The remaining segments ended earlier. File times are in whole milliseconds, while line times have fractions.
-    if (piece.endedMs + 1 < Math.max(sinceMs, searching.newest.floorMs())) break;
-    if ((piece.begunMs ?? -Infinity) > (question.untilMs ?? Infinity)) continue;
-    const open = openSegment(piece) ?? openMoved(piece, pieces, listed);
+    if (segment.endedMs + 1 < Math.max(sinceMs, searching.newest.floorMs())) break;
+    if ((segment.begunMs ?? -Infinity) > (question.untilMs ?? Infinity)) continue;
+    const open = openSegment(segment) ?? openMoved(segment, segments, listed);
     if (open === undefined) continue;
     try {
-      if (!searchSegment(searching, piece, recordOf(piece.podUid)!, open)) {
-        searchedToMs = piece.endedMs;
+      if (!searchSegment(searching, segment, recordOf(segment.podUid)!, open)) {
+        searchedToMs = segment.endedMs;
         break;
       }
     } finally {
@@ -91,14 +91,14 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
 
 /** A file that was moved since it was listed has the same number elsewhere. */
 function openMoved(
-  piece: Segment,
+  segment: Segment,
   before: readonly Segment[],
   listed: () => readonly Segment[],
 ): OpenSegment | undefined {
   const seen = new Set(before.map(({ path, inode }) => `${path} ${inode}`));
   const moved = listed().find(
     ({ log, number, path, inode }) =>
-      log === piece.log && number === piece.number && !seen.has(`${path} ${inode}`),
+      log === segment.log && number === segment.number && !seen.has(`${path} ${inode}`),
   );
   return moved && openSegment(moved);
 }
@@ -106,18 +106,25 @@ function openMoved(
 /** Returns false if the search timed out. */
 function searchSegment(
   { task, test, newest, isLate }: Searching,
-  piece: Segment,
+  segment: Segment,
   record: PodRecord,
   open: OpenSegment,
 ): boolean {
   const { sinceMs = -Infinity, untilMs = Infinity, context } = task.question;
-  const beside = (lines: Buffer, place: LinePosition, index: number): HeldLine => {
-    const held = heldLine(lines, place, timeIn(lines, place, piece), piece, record, index);
+  const beside = (lines: Buffer, position: LinePosition, index: number): HeldLine => {
+    const held = heldLine(
+      lines,
+      position,
+      timeIn(lines, position, segment),
+      segment,
+      record,
+      index,
+    );
     return { ...held, line: { ...held.line, isContext: true } };
   };
   if (!open.isWhole) {
     const text = 'skein: the end of this file is damaged, and its lines are lost';
-    newest.add(heldNote(text, piece.endedMs, piece, record, open.blocks));
+    newest.add(heldNote(text, segment.endedMs, segment, record, open.blocks));
   }
   for (let index = open.blocks - 1; index >= 0; index--) {
     if (isLate()) return false;
@@ -128,12 +135,13 @@ function searchSegment(
       if (head.begunMs >= untilMs) continue;
       if (!test.literals.every((text) => mayContain(head.filter, text))) continue;
     }
-    const lines = linesOf(open, index, piece, record, newest);
-    for (const place of test.find(lines)) {
-      const time = timeIn(lines, place, piece);
+    const lines = linesOf(open, index, segment, record, newest);
+    for (const position of test.find(lines)) {
+      const time = timeIn(lines, position, segment);
       if (time.atMs < fromMs || time.atMs >= untilMs) continue;
-      const around = context === 0 ? [] : linesAround(open, index, lines, place, context, beside);
-      const held = heldLine(lines, place, time, piece, record, index);
+      const around =
+        context === 0 ? [] : linesAround(open, index, lines, position, context, beside);
+      const held = heldLine(lines, position, time, segment, record, index);
       const aroundBytes = around.reduce((sum, { size }) => sum + size, 0);
       newest.add({ ...held, around, size: held.size + aroundBytes / CONTEXT_OVERLAP });
     }
@@ -147,16 +155,16 @@ function searchSegment(
 function linesOf(
   open: OpenSegment,
   index: number,
-  piece: Segment,
+  segment: Segment,
   record: PodRecord,
   newest: NewestLines<HeldLine>,
 ): Buffer {
   try {
     return open.read(index);
   } catch (error) {
-    const atMs = open.head(index)?.endedMs ?? piece.endedMs;
+    const atMs = open.head(index)?.endedMs ?? segment.endedMs;
     const text = `skein: a part of this log is damaged and cannot be read: ${(error as Error).message}`;
-    newest.add(heldNote(text, atMs, piece, record, index));
+    newest.add(heldNote(text, atMs, segment, record, index));
     return Buffer.alloc(0);
   }
 }
@@ -165,15 +173,15 @@ function heldLine(
   lines: Buffer,
   { start, text: from, end }: LinePosition,
   time: LineTime,
-  piece: Segment,
+  segment: Segment,
   record: PodRecord,
   block: number,
 ): HeldLine {
   const { size, ...shown } = shownLine(lines.subarray(from, end));
   return {
     atMs: time.atMs,
-    log: piece.log,
-    place: [piece.number, block, start],
+    log: segment.log,
+    place: [segment.number, block, start],
     size,
     around: [],
     line: {
@@ -181,7 +189,7 @@ function heldLine(
       namespace: record.namespace,
       pod: record.name,
       podUid: record.uid,
-      container: piece.container,
+      container: segment.container,
       ...shown,
     },
   };
@@ -199,12 +207,12 @@ const noteTime = (atMs: number): LineTime => {
 function heldNote(
   text: string,
   atMs: number,
-  piece: Segment,
+  segment: Segment,
   record: PodRecord,
   block: number,
 ): HeldLine {
   const { namespace, name: pod, uid: podUid } = record;
-  const { container, log, number } = piece;
+  const { container, log, number } = segment;
   const line = { ...noteTime(atMs), namespace, pod, podUid, container, text, isGap: true };
   return { atMs: line.atMs, log, place: [number, block, 0], size: text.length, around: [], line };
 }

@@ -29,23 +29,23 @@ export const namesIn = (directory: string): readonly string[] => {
 
 /** A file that is moved between two listings appears in one of them, because files move only towards the archive. */
 export function allSegments(directory: string, live: readonly LiveLog[]): readonly Segment[] {
-  const places = archivePaths(directory);
+  const paths = archivePaths(directory);
   const found = new Map<string, Segment>();
   const inodes = new Set<number>();
-  for (const piece of [...live, ...eventLogs(places)].flatMap(liveSegments)) {
-    found.set(identityOf(piece), piece);
+  for (const segment of [...live, ...eventLogs(paths)].flatMap(liveSegments)) {
+    found.set(identityOf(segment), segment);
   }
   // Several segments may belong to one file and have the same time.
-  for (const piece of growingSegments(directory)) found.set(piece.path, piece);
-  for (const piece of inboxSegments(places)) {
-    found.set(identityOf(piece), piece);
-    inodes.add(piece.inode!);
+  for (const segment of growingSegments(directory)) found.set(segment.path, segment);
+  for (const segment of inboxSegments(paths)) {
+    found.set(identityOf(segment), segment);
+    inodes.add(segment.inode!);
   }
   // The newest file has another time once it is complete.
   for (const [key, { path, inode }] of found) {
-    if (inodes.has(inode!) && !path.startsWith(places.inbox)) found.delete(key);
+    if (inodes.has(inode!) && !path.startsWith(paths.inbox)) found.delete(key);
   }
-  for (const piece of compressedSegments(places)) found.set(identityOf(piece), piece);
+  for (const segment of compressedSegments(paths)) found.set(identityOf(segment), segment);
   return [...found.values()];
 }
 
@@ -78,8 +78,8 @@ const growingSegments = (directory: string): readonly Segment[] =>
     const stat = found && statSync(path, { throwIfNoEntry: false });
     if (stat === undefined) return [];
     const { log, number, podUid, container } = found!;
-    const piece = { log, number, podUid, container, begunMs: undefined, isPacked: false };
-    return [{ ...piece, endedMs: Math.trunc(stat.mtimeMs), path, inode: stat.ino }];
+    const segment = { log, number, podUid, container, begunMs: undefined, isPacked: false };
+    return [{ ...segment, endedMs: Math.trunc(stat.mtimeMs), path, inode: stat.ino }];
   });
 
 export const inboxSegments = ({ inbox }: ArchivePaths): readonly Segment[] =>

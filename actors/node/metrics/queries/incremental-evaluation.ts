@@ -18,7 +18,7 @@ export async function evaluateIncrementally(
   if (PLAIN.includes(leaf.apply)) return answerLeaf(leaf, steps, stored);
   const { startMs, endMs, stepMs } = steps;
   const count = stepCount(steps);
-  const answers: LeafSeries[] = [];
+  const results: LeafSeries[] = [];
   for (const { labels, samples } of stored) {
     const held = samples(startMs - leaf.rangeMs, endMs);
     const visits = visitsPerStep(leaf.apply, steps, leaf.rangeMs, held.times.length);
@@ -31,10 +31,10 @@ export async function evaluateIncrementally(
       if (rest !== undefined) await rest;
       const fromMs = startMs + first * stepMs;
       const some = { startMs: fromMs, endMs: fromMs + (size - 1) * stepMs, stepMs };
-      const [answer] = answerLeaf(leaf, some, [{ labels, samples: () => held }]);
-      if (answer !== undefined) values.set(answer.values, first);
+      const [result] = answerLeaf(leaf, some, [{ labels, samples: () => held }]);
+      if (result !== undefined) values.set(result.values, first);
     }
-    if (values.some((value) => value !== NO_VALUE)) answers.push({ labels, values });
+    if (values.some((value) => value !== NO_VALUE)) results.push({ labels, values });
   }
-  return answers;
+  return results;
 }

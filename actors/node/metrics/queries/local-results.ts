@@ -22,7 +22,7 @@ const FOLDED_LIMIT = 30_000_000;
 export interface LocalQueryEngine {
   /** Yields a few series at a time. Throws a `QueryError` if there are too many. */
   readonly answer: (
-    question: LeafQuery,
+    query: LeafQuery,
     budget?: QueryBudget,
   ) => AsyncGenerator<readonly LeafSeries[]>;
   readonly find: (

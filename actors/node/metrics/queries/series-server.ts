@@ -27,14 +27,14 @@ function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generat
 
 /** The messages of this peer's response to a query. */
 export async function* responsesTo(
-  answers: LocalQueryEngine,
-  question: SeriesQuery,
+  engine: LocalQueryEngine,
+  query: SeriesQuery,
   budget: QueryBudget,
 ): AsyncGenerator<SeriesResponse> {
-  switch (question.type) {
+  switch (query.type) {
     case 'answer':
-      for (const [at, one] of question.questions.entries()) {
-        for await (const series of answers.answer(one, budget)) {
+      for (const [at, one] of query.questions.entries()) {
+        for await (const series of engine.answer(one, budget)) {
           for (const some of inMessages(
             series,
             ({ labels, values }) => labelBytes(labels) / 2 + 16 * values.length,
@@ -46,13 +46,7 @@ export async function* responsesTo(
       return;
     case 'find':
       for (const some of inMessages(
-        await answers.find(
-          question.selectors,
-          question.fromMs,
-          question.untilMs,
-          question.only,
-          budget,
-        ),
+        await engine.find(query.selectors, query.fromMs, query.untilMs, query.only, budget),
         (labels) => labelBytes(labels) / 2,
       )) {
         await budget.spend(MESSAGE_BYTES / 4);
@@ -61,26 +55,26 @@ export async function* responsesTo(
       return;
     case 'describe':
       for (const some of inMessages(
-        await answers.describe(question.selectors, budget),
+        await engine.describe(query.selectors, budget),
         ({ name, help, unit }) => labelBytes([name, help, unit]) / 2,
       )) {
         yield { metrics: some };
       }
       return;
     case 'newest':
-      for await (const lines of answers.newest(question.selectors, budget)) yield { lines };
+      for await (const lines of engine.newest(query.selectors, budget)) yield { lines };
   }
 }
 
 export async function serve(
-  answers: LocalQueryEngine,
+  engine: LocalQueryEngine,
   stream: Duplex,
   budget: QueryBudget,
 ): Promise<void> {
   const talk = openMessageStream(stream);
   try {
-    for await (const question of talk.hear(seriesQuery)) {
-      for await (const answer of responsesTo(answers, question, budget)) await talk.say(answer);
+    for await (const query of talk.hear(seriesQuery)) {
+      for await (const response of responsesTo(engine, query, budget)) await talk.say(response);
       break;
     }
     await talk.say({ end: true } satisfies SeriesResponse);

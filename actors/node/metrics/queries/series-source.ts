@@ -41,25 +41,25 @@ export interface SeriesSource extends LeafSource {
 }
 
 /** An estimate of the memory for a message. */
-function bytesOf(answer: SeriesResponse): number {
+function bytesOf(response: SeriesResponse): number {
   const sum = <T>(all: readonly T[], size: (one: T) => number): number =>
     all.reduce((total, one) => total + size(one), 0);
-  if ('labels' in answer) return sum(answer.labels, labelBytes);
-  if ('metrics' in answer)
-    return sum(answer.metrics, ({ name, help, unit }) => labelBytes([name, help, unit]));
-  if ('series' in answer) {
+  if ('labels' in response) return sum(response.labels, labelBytes);
+  if ('metrics' in response)
+    return sum(response.metrics, ({ name, help, unit }) => labelBytes([name, help, unit]));
+  if ('series' in response) {
     // The values are copied once.
     return sum(
-      answer.series,
+      response.series,
       ({ labels, values, times }) =>
         labelBytes(labels) + 2 * (values.length + (times?.length ?? 0)),
     );
   }
-  return 'lines' in answer ? textBytes(answer.lines) : 0;
+  return 'lines' in response ? textBytes(response.lines) : 0;
 }
 
 /** Takes one message from a peer. Returns it without what other peers have already sent. */
-type Receive = (answer: SeriesResponse) => SeriesResponse;
+type Receive = (response: SeriesResponse) => SeriesResponse;
 
 /** Enforces the budget as messages arrive: many peers together could send more than this one has memory for. */
 function createReceiver(budget: QueryBudget): Receive {
@@ -67,20 +67,20 @@ function createReceiver(budget: QueryBudget): Receive {
   const isNew = (key: string): boolean => seen.size < seen.add(key).size;
   let [series, values] = [0, 0];
   return (message) => {
-    let answer = message;
-    if ('labels' in answer) {
-      answer = { labels: answer.labels.filter((labels) => isNew(labelsKey(labels))) };
-      series += answer.labels.length;
-    } else if ('metrics' in answer) {
-      answer = { metrics: answer.metrics.filter(({ name }) => isNew(name)) };
-    } else if ('series' in answer) {
-      series += answer.series.length;
-      for (const one of answer.series) values += one.values.length / 8;
+    let response = message;
+    if ('labels' in response) {
+      response = { labels: response.labels.filter((labels) => isNew(labelsKey(labels))) };
+      series += response.labels.length;
+    } else if ('metrics' in response) {
+      response = { metrics: response.metrics.filter(({ name }) => isNew(name)) };
+    } else if ('series' in response) {
+      series += response.series.length;
+      for (const one of response.series) values += one.values.length / 8;
     }
     if (series > SERIES_LIMIT) throw tooManySeries();
     if (values > VALUES_LIMIT) throw tooManyValues();
-    budget.hold(bytesOf(answer));
-    return answer;
+    budget.hold(bytesOf(response));
+    return response;
   };
 }
 
@@ -92,8 +92,8 @@ function troubleWith(member: Member | undefined): string | undefined {
   return member.facts.keepsSeries === true ? undefined : 'it stores no metrics';
 }
 
-export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSource {
-  const { node, view, mesh, clock, answers } = parts;
+export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource {
+  const { node, view, mesh, clock, answers } = deps;
   const openBudget = createQueryPool(clock);
   const stop =
     answers === undefined
@@ -108,7 +108,7 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
 
   const askOther = async (
     asked: string,
-    question: SeriesQuery,
+    query: SeriesQuery,
     user: string | undefined,
     receive: Receive,
   ): Promise<SeriesResponse[]> => {
@@ -133,15 +133,15 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
       stream = opened.value;
       if (isLate) throw late();
       const talk = openMessageStream(stream);
-      await talk.say(question);
+      await talk.say(query);
       talk.end();
-      const heard: SeriesResponse[] = [];
-      for await (const answer of talk.hear(seriesResponse)) {
-        if ('refused' in answer) {
-          throw new (answer.isOverload === true ? OverloadError : QueryError)(answer.refused);
+      const received: SeriesResponse[] = [];
+      for await (const response of talk.hear(seriesResponse)) {
+        if ('refused' in response) {
+          throw new (response.isOverload === true ? OverloadError : QueryError)(response.refused);
         }
-        if ('end' in answer) return heard;
-        heard.push(receive(answer));
+        if ('end' in response) return received;
+        received.push(receive(response));
       }
       throw new SkeinError('unavailable', 'its response was cut off');
     } catch (error) {
@@ -154,15 +154,16 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
 
   const askHere = async (
     known: LocalQueryEngine,
-    question: SeriesQuery,
+    query: SeriesQuery,
     user: string | undefined,
     receive: Receive,
   ): Promise<SeriesResponse[]> => {
-    const said: SeriesResponse[] = [];
+    const responses: SeriesResponse[] = [];
     const budget = openBudget(READ_WORK_LIMIT, user);
     try {
-      for await (const answer of responsesTo(known, question, budget)) said.push(receive(answer));
-      return said;
+      for await (const response of responsesTo(known, query, budget))
+        responses.push(receive(response));
+      return responses;
     } finally {
       budget.close();
     }
@@ -175,25 +176,25 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
 
   /** The results of the peers that answer. Stops at the first `QueryError`. */
   const askAll = async (
-    question: SeriesQuery,
+    query: SeriesQuery,
     user: string | undefined,
     budget: QueryBudget,
     nodes = allNodes(),
   ) => {
-    const said: SeriesResponse[] = [];
+    const responses: SeriesResponse[] = [];
     const missing: string[] = [];
     const asked = nodes.values();
     const receive = createReceiver(budget);
-    budget.onClose(() => (said.length = 0));
+    budget.onClose(() => (responses.length = 0));
     const askInTurn = async (): Promise<void> => {
       for (const one of asked) {
         // After a refusal, no further peer is asked.
         budget.charge(0);
         try {
-          const heard = await (one === node && answers !== undefined
-            ? askHere(answers, question, user, receive)
-            : askOther(one, question, user, receive));
-          said.push(...heard);
+          const received = await (one === node && answers !== undefined
+            ? askHere(answers, query, user, receive)
+            : askOther(one, query, user, receive));
+          responses.push(...received);
         } catch (error) {
           if (error instanceof QueryError) throw error;
           missing.push(`${one} did not answer: ${asSkeinError(error).message}`);
@@ -202,15 +203,15 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
     };
     await Promise.all(Array.from({ length: CONCURRENT_PEERS_LIMIT }, askInTurn));
     budget.charge(0);
-    return { said, missing: missing.sort() };
+    return { said: responses, missing: missing.sort() };
   };
 
   /** The caller accounts for the messages from here on. */
-  const collect = async (question: SeriesQuery, user: string | undefined) => {
+  const collect = async (query: SeriesQuery, user: string | undefined) => {
     const budget = openBudget(READ_WORK_LIMIT, user);
     try {
-      const { said, missing } = await askAll(question, user, budget);
-      return { said: [...said], missing };
+      const { said: responses, missing } = await askAll(query, user, budget);
+      return { said: [...responses], missing };
     } finally {
       budget.close();
     }
@@ -220,37 +221,46 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
     openBudget,
     answer: async (asked, user) => {
       if (asked.length === 0) return { series: [], missing: [] };
-      const questions = asked.map(({ leaf, steps }) => ({
+      const queries = asked.map(({ leaf, steps }) => ({
         leaf: { ...leaf, matchers: [...leaf.matchers], numbers: [...leaf.numbers] },
         steps,
       }));
-      const { said, missing } = await collect({ type: 'answer', questions }, user);
-      const series = questions.map((): LeafSeries[] => []);
-      for (const answer of said) {
-        if (!('series' in answer)) continue;
-        series[answer.question]?.push(...answer.series.map(receivedSeries));
+      const { said: responses, missing } = await collect(
+        { type: 'answer', questions: queries },
+        user,
+      );
+      const series = queries.map((): LeafSeries[] => []);
+      for (const response of responses) {
+        if (!('series' in response)) continue;
+        series[response.question]?.push(...response.series.map(receivedSeries));
       }
       return { series, missing };
     },
     find: async (selectors, fromMs, untilMs, only, user) => {
       const wanted = selectors.map((matchers) => [...matchers]);
       const times = { fromMs, untilMs, ...(only !== undefined && { only }) };
-      const { said, missing } = await collect({ type: 'find', selectors: wanted, ...times }, user);
+      const { said: responses, missing } = await collect(
+        { type: 'find', selectors: wanted, ...times },
+        user,
+      );
       return {
-        series: said.flatMap((answer) => ('labels' in answer ? answer.labels : [])),
+        series: responses.flatMap((response) => ('labels' in response ? response.labels : [])),
         missing,
       };
     },
     describe: async (selectors, user) => {
       const wanted = selectors.map((matchers) => [...matchers]);
-      const { said, missing } = await collect({ type: 'describe', selectors: wanted }, user);
+      const { said: responses, missing } = await collect(
+        { type: 'describe', selectors: wanted },
+        user,
+      );
       return {
-        metrics: said.flatMap((answer) => ('metrics' in answer ? answer.metrics : [])),
+        metrics: responses.flatMap((response) => ('metrics' in response ? response.metrics : [])),
         missing,
       };
     },
     newest: async function* (selectors, user) {
-      const question: SeriesQuery = {
+      const query: SeriesQuery = {
         type: 'newest',
         selectors: selectors.map((matchers) => [...matchers]),
       };
@@ -259,9 +269,9 @@ export function createSeriesSource(parts: SeriesSourceDependencies): SeriesSourc
         const budget = openBudget(READ_WORK_LIMIT, user);
         try {
           const some = nodes.slice(first, first + WHOLE_LIMIT);
-          const { said, missing } = await askAll(question, user, budget, some);
+          const { said: responses, missing } = await askAll(query, user, budget, some);
           for (const sentence of missing) yield `# ${sentence.replaceAll('\n', ' ')}\n`;
-          for (const answer of said) if ('lines' in answer) yield answer.lines;
+          for (const response of responses) if ('lines' in response) yield response.lines;
           // If the pool closed the budget while a slow client was reading, lines are missing.
           budget.charge(0);
         } finally {

@@ -116,14 +116,14 @@ export async function visitSeries(
   parts: readonly SeriesPart[],
   { matchers, fromMs, untilMs, apply = 'newest' }: Wanted,
   budget: QueryBudget,
-  visit: (labels: Labels, piece: SeriesChunk) => number,
+  visit: (labels: Labels, chunk: SeriesChunk) => number,
 ): Promise<void> {
   const { chosen, fullFromMs } = partsFor(parts, fromMs, untilMs);
   // Most queries read the head and at most one file, and gain little from a cache.
   const labelsOf = createLabelReader(matchers, budget, chosen.length > 2 ? CACHE_LIMIT_BYTES : 0);
   await budget.spend(0);
   const fitsName = nameTest(matchers, budget);
-  let keptBytes = budget.heldBytes;
+  let retainedBytes = budget.heldBytes;
   const visitList = async (
     part: SeriesPart,
     times: Float64Array,
@@ -148,7 +148,7 @@ export async function visitSeries(
       if (bytes === 0) continue;
       // The text is counted already, and now stays.
       listBytes -= textBytes(one.text);
-      keptBytes += HEAP_FACTOR * (textBytes(one.text) + bytes);
+      retainedBytes += HEAP_FACTOR * (textBytes(one.text) + bytes);
       budget.hold(HEAP_FACTOR * bytes);
     }
     budget.hold(-HEAP_FACTOR * listBytes);
@@ -167,7 +167,7 @@ export async function visitSeries(
     }
     budget.charge(5 * names);
   }
-  budget.holdOnly(keptBytes);
+  budget.holdOnly(retainedBytes);
 }
 
 /** All matching series with data in the time range. `check` is called with their number as it grows. */
@@ -178,16 +178,16 @@ export async function findSeries(
   check: (count: number) => void,
 ): Promise<readonly FoundSeries[]> {
   const found = new Map<string, { readonly labels: Labels; readonly pieces: SeriesChunk[] }>();
-  await visitSeries(parts, wanted, budget, (labels, piece) => {
+  await visitSeries(parts, wanted, budget, (labels, chunk) => {
     // A digest, because the key itself would be a second copy of all labels.
     const key = createHash('sha256').update(labelsKey(labels)).digest('base64');
     const known = found.get(key);
     if (known !== undefined) {
-      known.pieces.push(piece);
+      known.pieces.push(chunk);
       return CHUNK_BYTES;
     }
     check(found.size + 1);
-    found.set(key, { labels, pieces: [piece] });
+    found.set(key, { labels, pieces: [chunk] });
     // The labels are slices of the text.
     return CHUNK_BYTES + 100 + 24 * labels.length;
   });

@@ -188,8 +188,8 @@ function* ofServiceMonitor(
     const { port: asked, targetPort } = endpoint;
     const ofService = service.spec?.ports?.find((one) => one.name === asked);
     const target = targetPort ?? ofService?.targetPort ?? ofService?.port ?? '';
-    const told = { job, service: name, endpoint: String(asked ?? target) };
-    yield wanted(endpoint, portOfPod(pod, target), told);
+    const targetLabels = { job, service: name, endpoint: String(asked ?? target) };
+    yield wanted(endpoint, portOfPod(pod, target), targetLabels);
   }
 }
 

@@ -87,7 +87,7 @@ function wantedPorts(
 export function scrapeTargets(
   node: string,
   view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'podsOnNode'>,
-  placeOf: (podUid: string) => PodScrapeAddress | undefined,
+  addressOf: (podUid: string) => PodScrapeAddress | undefined,
 ): ScrapePlan {
   const monitors = monitorsIn(view);
   const targets: ScrapeTarget[] = [];
@@ -100,10 +100,10 @@ export function scrapeTargets(
         sentence: `pod ${namespace}/${name} is not fully scraped: ${why}`,
       }),
     );
-    const place = wanted.size === 0 ? undefined : placeOf(uid);
-    if (place === undefined) continue;
+    const address = wanted.size === 0 ? undefined : addressOf(uid);
+    if (address === undefined) continue;
     for (const [key, { port, path, isTls, labels }] of wanted) {
-      const served = place.portFor(port);
+      const served = address.portFor(port);
       if (served === undefined) continue;
       const container = containerWith(pod, port);
       targets.push({
@@ -112,7 +112,7 @@ export function scrapeTargets(
         labels: labelsOf(
           Object.entries({
             ...labels,
-            instance: `${place.address}:${port}`,
+            instance: `${address.address}:${port}`,
             namespace,
             [NAMESPACE_UID]: uidOfNamespace(view, namespace),
             pod: name,
@@ -121,7 +121,7 @@ export function scrapeTargets(
           }),
         ),
         address: {
-          host: place.address,
+          host: address.address,
           port: served,
           path: path.startsWith('/') ? path : `/${path}`,
           isTls,

@@ -53,9 +53,9 @@ function valueAt(text: string, from: number, end: number): number | undefined {
   let until = at;
   while (until < end && !isBlank(text.charCodeAt(until))) until++;
   if (at === until) return undefined;
-  const word = text.slice(at, until);
-  const value = Number(word);
-  return Number.isNaN(value) ? WORDS[word.trim().toLowerCase()] : value;
+  const token = text.slice(at, until);
+  const value = Number(token);
+  return Number.isNaN(value) ? WORDS[token.trim().toLowerCase()] : value;
 }
 
 /** Copies a substring, which would otherwise keep the whole response in memory. */
@@ -80,7 +80,7 @@ export function* readExported(
   const known = new Float64Array(series.length).fill(NO_VALUE);
   const added = new Map<string, number>();
   let [expected, samples, line] = [0, 0, 0];
-  const wrong = (from: number, end: number, why: string): Result<never> => {
+  const invalid = (from: number, end: number, why: string): Result<never> => {
     const shown = JSON.stringify(text.slice(from, Math.min(end, from + 80)));
     return failed(new SkeinError('invalid', `line ${line} is not a metric, ${why}: ${shown}`));
   };
@@ -114,7 +114,7 @@ export function* readExported(
     const from = at;
     at = end + 1;
     if (from === end || text.charCodeAt(from) === HASH) continue;
-    let place: number | undefined = expected;
+    let position: number | undefined = expected;
     let said = '';
     let valueFrom = from + (next?.length ?? 0);
     if (!isExpected) {
@@ -123,14 +123,14 @@ export function* readExported(
       if (begin === end || text.charCodeAt(begin) === HASH) continue;
       valueFrom = endOfSeries(text, begin, end);
       said = text.slice(begin, valueFrom);
-      place = places.get(said);
+      position = places.get(said);
     }
     const value = valueAt(text, valueFrom, end);
-    if (value === undefined) return wrong(from, end, 'it has no value');
+    if (value === undefined) return invalid(from, end, 'it has no value');
     if (++samples > samplesLimit) return tooMany();
-    if (place !== undefined) {
-      known[place] = value;
-      expected = place + 1;
+    if (position !== undefined) {
+      known[position] = value;
+      expected = position + 1;
       continue;
     }
     const problem =
@@ -142,7 +142,7 @@ export function* readExported(
     // In this peer's own metrics, such a text comes from a user, for example an image name. It must not fail the other
     // series.
     if (problem !== undefined && table.isOwn) continue;
-    if (problem !== undefined) return wrong(from, end, problem);
+    if (problem !== undefined) return invalid(from, end, problem);
     added.set(copyString(said), value);
   }
   const values = new Float64Array(known.length + added.size);
@@ -161,7 +161,7 @@ const COMMENTS_LIMIT = 15_000;
 export function readDescriptions(text: string): readonly MetricDescription[] {
   const known = new Map<string, MetricDescription>();
   let comments = 0;
-  for (const [, word, name = '', rest = ''] of text.matchAll(
+  for (const [, token, name = '', rest = ''] of text.matchAll(
     /^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(\S+)[ \t]*(.*)$/gm,
   )) {
     if (++comments > COMMENTS_LIMIT) break;
@@ -176,7 +176,7 @@ export function readDescriptions(text: string): readonly MetricDescription[] {
     const type = (TYPES.includes(said) ? said : 'unknown') as MetricDescription['type'];
     known.set(name, {
       ...before,
-      ...(word === 'HELP' ? { help: said } : word === 'UNIT' ? { unit: said } : { type }),
+      ...(token === 'HELP' ? { help: said } : token === 'UNIT' ? { unit: said } : { type }),
     });
   }
   return [...known.values()];

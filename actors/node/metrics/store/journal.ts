@@ -48,7 +48,7 @@ const bytesOf = (array: Uint32Array | Float64Array): Uint8Array =>
  */
 export function journalRecord(
   head: SeriesHead,
-  told: JournalCursor,
+  cursor: JournalCursor,
   atMs: number,
   row: Float64Array,
 ): Generator<void, Uint8Array> {
@@ -58,14 +58,14 @@ export function journalRecord(
   let count = 0;
   for (let series = 0; series < row.length; series++) {
     const value = row[series]!;
-    if (series < told.series && Object.is(value, columns.last(series))) continue;
+    if (series < cursor.series && Object.is(value, columns.last(series))) continue;
     changed[count] = series;
     values[count++] = value;
   }
   const content: Record = [
     atMs,
-    head.tables.slice(told.tables).map(({ key, labels, isOwn }) => [key, labels, isOwn]),
-    texts.slice(told.series).map((text, at) => [tableOf[told.series + at]!, text]),
+    head.tables.slice(cursor.tables).map(({ key, labels, isOwn }) => [key, labels, isOwn]),
+    texts.slice(cursor.series).map((text, at) => [tableOf[cursor.series + at]!, text]),
     bytesOf(changed.subarray(0, count)),
     bytesOf(values.subarray(0, count)),
   ];
@@ -101,14 +101,14 @@ export function replayJournal(journal: Uint8Array, head: SeriesHead): number {
     if (length === 0 || end > file.length) break;
     const body = file.subarray(at + HEADER_BYTES, end);
     if (crc32c(body) >>> 0 !== file.readUInt32LE(at + 4)) break;
-    const [atMs, tables, series, places, values] = unpack(body, VALUES_LIMIT) as Record;
+    const [atMs, tables, series, positions, values] = unpack(body, VALUES_LIMIT) as Record;
     for (const [key, labels, isOwn] of tables) openTable(head, key, labels, isOwn);
     for (const [table, text] of series) addSeries(head, head.tables[table]!, text);
     const next = new Float64Array(head.texts.length);
     next.set(row);
     row = next;
     const numbers = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
-    const changed = Buffer.from(places.buffer, places.byteOffset, places.byteLength);
+    const changed = Buffer.from(positions.buffer, positions.byteOffset, positions.byteLength);
     for (let index = 0; index * 4 < changed.length; index++) {
       row[changed.readUInt32LE(index * 4)] = numbers.readDoubleLE(index * 8);
     }

@@ -100,10 +100,10 @@ export function filesToDownsample(
   files: readonly SeriesFile[],
   budgetBytes: number,
 ): readonly SeriesFile[] {
-  const outlines = newestFirst(files, 'outline');
-  const last = outlines[0]?.number ?? -1;
+  const downsampled = newestFirst(files, 'outline');
+  const last = downsampled[0]?.number ?? -1;
   const waiting = newestFirst(files, 'series').filter(({ number }) => number > last);
-  const isFull = bytesOf(waiting) >= FULL * (budgetBytes - bytesOf(outlines));
+  const isFull = bytesOf(waiting) >= FULL * (budgetBytes - bytesOf(downsampled));
   const day: SeriesFile[] = [];
   let time = 0;
   for (const file of waiting.toReversed()) {

@@ -45,7 +45,7 @@ export async function openSeriesFiles(
   const pathOf = (name: string): string => `${directory}/${name}`;
   await disk.makeDirectory(directory);
   const names = await disk.list(directory);
-  let kept: readonly SeriesFile[] = await Promise.all(
+  let stored: readonly SeriesFile[] = await Promise.all(
     names
       .flatMap((name) => readFileName(name) ?? [])
       .map(async (file) => ({
@@ -54,7 +54,7 @@ export async function openSeriesFiles(
       })),
   );
   const isSealed = (number: number): boolean =>
-    kept.some((file) => file.kind === 'series' && file.number === number);
+    stored.some((file) => file.kind === 'series' && file.number === number);
   const journals: number[] = [];
   for (const name of names) {
     const number = Number(/^journal-(\d+)$/.exec(name)?.[1] ?? NaN);
@@ -64,7 +64,7 @@ export async function openSeriesFiles(
 
   const remove = async (gone: readonly SeriesFile[]): Promise<void> => {
     for (const file of gone) {
-      kept = kept.filter((one) => one !== file);
+      stored = stored.filter((one) => one !== file);
       await disk.remove(pathOf(file.name));
     }
   };
@@ -77,12 +77,12 @@ export async function openSeriesFiles(
     const bytes = await writeWhole(disk, `${path}${PART}`, parts);
     await disk.rename(`${path}${PART}`, path);
     await disk.syncDirectory(directory);
-    kept = [...kept, { ...file, name, bytes }];
-    await remove(filesToDelete(kept, budgetBytes));
+    stored = [...stored, { ...file, name, bytes }];
+    await remove(filesToDelete(stored, budgetBytes));
   };
 
   const files: SeriesFiles = {
-    kept: () => kept,
+    kept: () => stored,
     write,
     openJournal: async (number) => {
       const file = await disk.open(pathOf(journalName(number)), 'write');
@@ -100,7 +100,7 @@ export async function openSeriesFiles(
     },
     removeJournal: (number) => disk.remove(pathOf(journalName(number))),
     makeRoom: async (bytes) => {
-      const gone = oldestFiles(kept, bytes);
+      const gone = oldestFiles(stored, bytes);
       await remove(gone);
       const freed = gone.reduce((sum, file) => sum + file.bytes, 0);
       if (freed > 0)

@@ -122,7 +122,8 @@ export function layOut(head: SeriesHead, readings: readonly Reading[], ownLimit:
   const row = new Float64Array(head.texts.length).fill(NO_VALUE);
   for (const { table, values } of readings) {
     const { series } = table;
-    for (let place = 0; place < series.length; place++) row[series[place]!] = values[place]!;
+    for (let position = 0; position < series.length; position++)
+      row[series[position]!] = values[position]!;
   }
   return { row, refused };
 }

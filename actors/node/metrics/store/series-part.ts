@@ -105,7 +105,7 @@ async function readColumns(
   series: readonly PartSeries[],
 ): Promise<readonly Uint8Array[]> {
   const columns: Uint8Array[] = [];
-  const order = series.map((_, place) => place).sort((a, b) => series[a]!.at - series[b]!.at);
+  const order = series.map((_, position) => position).sort((a, b) => series[a]!.at - series[b]!.at);
   for (let first = 0; first < order.length;) {
     const from = series[order[first]!]!.at;
     let end = from;
@@ -117,9 +117,9 @@ async function readColumns(
       end = Math.max(end, at + length);
     }
     const bytes = await handle.read(from, end - from);
-    for (const place of order.slice(first, next)) {
-      const { at, length } = series[place]!;
-      columns[place] = bytes.subarray(at - from, at - from + length);
+    for (const position of order.slice(first, next)) {
+      const { at, length } = series[position]!;
+      columns[position] = bytes.subarray(at - from, at - from + length);
     }
     first = next;
   }

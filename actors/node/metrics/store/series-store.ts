@@ -95,13 +95,13 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   let waiting: Waiting | undefined;
   /** The head before this one, until this one has a row. */
   let sealed: SeriesHead | undefined;
-  let trouble: string | undefined;
+  let diskError: string | undefined;
 
-  const told = new Set<string>();
+  const logged = new Set<string>();
   const damaged = (file: SeriesFile, why: Error): void => {
     // The file may just have been deleted by retention.
-    if (told.has(file.name) || !files.kept().includes(file)) return;
-    told.add(file.name);
+    if (logged.has(file.name) || !files.kept().includes(file)) return;
+    logged.add(file.name);
     log.warn('failed to read a metrics file; skipping it', {
       file: file.name,
       why: why.message,
@@ -111,8 +111,8 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
 
   const troubled = (error: unknown): void => {
     const why = (error as Error).message;
-    if (trouble === undefined) log.warn('metrics cannot be written to the disk', { why });
-    trouble = why;
+    if (diskError === undefined) log.warn('metrics cannot be written to the disk', { why });
+    diskError = why;
   };
 
   /** True once it is in a file. */
@@ -129,17 +129,17 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       return false;
     }
     waiting = undefined;
-    trouble = undefined;
+    diskError = undefined;
     return true;
   };
 
-  const drawOutline = async (): Promise<void> => {
+  const downsampleDay = async (): Promise<void> => {
     const day = filesToDownsample(files.kept(), options.budgetBytes);
     const last = day.at(-1);
     if (last === undefined) return;
-    const outline = await downsample(day.map(partOf));
-    if (outline === undefined) return;
-    const { times, parts } = outline;
+    const downsampled = await downsample(day.map(partOf));
+    if (downsampled === undefined) return;
+    const { times, parts } = downsampled;
     await files.write({ kind: 'outline', number: last.number, times }, parts);
   };
 
@@ -159,7 +159,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     head = successorOf(head);
     journal = newJournal(journal.number + 1);
     await options.pause?.();
-    if (await sealWaiting()) await drawOutline().catch(troubled);
+    if (await sealWaiting()) await downsampleDay().catch(troubled);
   };
 
   const write = async (record: Uint8Array): Promise<void> => {
@@ -243,7 +243,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       ...(waiting === undefined ? [] : [headPart(waiting.head)]),
       headPart(head),
     ],
-    trouble: () => trouble,
+    trouble: () => diskError,
     close: async () => {
       await journal.file?.close();
     },

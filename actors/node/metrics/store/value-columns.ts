@@ -58,7 +58,7 @@ export function createValueColumns(): ValueColumns {
   let bits = new Uint32Array(64);
   let firsts = new Int32Array(64);
   let tails = new Int32Array(64);
-  let ways = new Uint8Array(64);
+  let encodings = new Uint8Array(64);
   /** For the bit encoding, the leading and trailing zeros; for the decimal encoding, the scale and the width. */
   let befores = new Uint8Array(64);
   let afters = new Uint8Array(64);
@@ -69,7 +69,7 @@ export function createValueColumns(): ValueColumns {
     bits = larger(new Uint32Array(size), bits);
     firsts = larger(new Int32Array(size), firsts);
     tails = larger(new Int32Array(size), tails);
-    ways = larger(new Uint8Array(size), ways);
+    encodings = larger(new Uint8Array(size), encodings);
     befores = larger(new Uint8Array(size), befores);
     afters = larger(new Uint8Array(size), afters);
   };
@@ -97,10 +97,10 @@ export function createValueColumns(): ValueColumns {
       const slab = slabs[tail >>> SLAB_BITS]!;
       const begin = (tail % SLAB_BLOCKS) * BLOCK_BYTES;
       const end = begin + BLOCK_BYTES;
-      for (let place = begin + (inBlock >>> 3); left > 0 && place < end; place++) {
+      for (let position = begin + (inBlock >>> 3); left > 0 && position < end; position++) {
         const free = 8 - (at & 7);
         const take = free < left ? free : left;
-        slab[place]! |= ((value >>> (left - take)) & ((1 << take) - 1)) << (free - take);
+        slab[position]! |= ((value >>> (left - take)) & ((1 << take) - 1)) << (free - take);
         at += take;
         left -= take;
       }
@@ -131,7 +131,7 @@ export function createValueColumns(): ValueColumns {
 
   /** Reuses the last decimal encoding if the value fits it, and returns whether it did. */
   const putDigitsAgain = (column: number, last: number, value: number): boolean => {
-    if (ways[column] !== BY_DIGITS) return false;
+    if (encodings[column] !== BY_DIGITS) return false;
     const difference = differenceIn(befores[column]!, last, value);
     const width = 32 - Math.clz32(difference);
     const known = afters[column]!;
@@ -165,7 +165,7 @@ export function createValueColumns(): ValueColumns {
       lowest === 0 ? 63 - Math.clz32(highest & -highest) : 31 - Math.clz32(lowest & -lowest);
     const width = 64 - leading - trailing;
     const isAgain =
-      ways[column] === BY_BITS &&
+      encodings[column] === BY_BITS &&
       leading >= befores[column]! &&
       trailing >= afters[column]! &&
       64 - befores[column]! - afters[column]! <= width + ENCODING_SWITCH_BITS;
@@ -178,13 +178,13 @@ export function createValueColumns(): ValueColumns {
       if (difference === 0) continue;
       const digits = 32 - Math.clz32(difference);
       if (digits >= width) break;
-      ways[column] = BY_DIGITS;
+      encodings[column] = BY_DIGITS;
       befores[column] = scale;
       afters[column] = digits;
       put(column, (7 << 8) | (scale << 5) | (digits - 1), 11);
       return put(column, difference, digits);
     }
-    ways[column] = BY_BITS;
+    encodings[column] = BY_BITS;
     befores[column] = leading;
     afters[column] = trailing;
     put(column, (6 << 11) | (leading << 6) | (width & 63), 14);
@@ -194,7 +194,7 @@ export function createValueColumns(): ValueColumns {
   return {
     add: () => {
       if (count === lasts.length) grow();
-      ways[count] = NO_WAY;
+      encodings[count] = NO_WAY;
       return count++;
     },
     append,
@@ -239,12 +239,12 @@ export function readValues(bytes: Uint8Array, count: number): Float64Array {
   halves[1] = take(32);
   halves[0] = take(32);
   let value = one[0]!;
-  let [way, width, trailing, scale] = [NO_WAY, 0, 0, 0];
+  let [encoding, width, trailing, scale] = [NO_WAY, 0, 0, 0];
   for (let index = 0; index < count; index++) {
     if (index > 0 && take(1) === 1) {
       if (take(1) === 1) {
-        way = take(1) === 1 ? BY_DIGITS : BY_BITS;
-        if (way === BY_DIGITS) {
+        encoding = take(1) === 1 ? BY_DIGITS : BY_BITS;
+        if (encoding === BY_DIGITS) {
           scale = take(3);
           width = take(5) + 1;
         } else {
@@ -253,7 +253,7 @@ export function readValues(bytes: Uint8Array, count: number): Float64Array {
           trailing = Math.max(0, 64 - leading - width);
         }
       }
-      if (way === BY_DIGITS) value = steppedBy(scale, value, take(width));
+      if (encoding === BY_DIGITS) value = steppedBy(scale, value, take(width));
       else {
         one[0] = value;
         const top = width > 32 ? take(width - 32) : 0;

@@ -97,8 +97,8 @@ export const endpointHealthActor: Actor<
       for (const uid of message.uids) if (paused.has(uid)) paused.set(uid, isPodServed(view, uid));
     }
     const unready = [...paused].filter(([, isContradicted]) => isContradicted).map(([uid]) => uid);
-    const told = unready.sort().slice(0, UNREADY_LIMIT);
-    mesh.setFacts({ unready: told.length === 0 ? undefined : told });
+    const reported = unready.sort().slice(0, UNREADY_LIMIT);
+    mesh.setFacts({ unready: reported.length === 0 ? undefined : reported });
     return state;
   },
   stopped: ({ stop }) => stop(),

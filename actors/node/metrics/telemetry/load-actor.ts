@@ -42,8 +42,8 @@ interface LoadState extends LoadOptions {
 const rounded = (fraction: number): number =>
   Math.round(Math.round(fraction / step) * step * 100) / 100;
 
-const hasMoved = (told: Load, now: Load): boolean =>
-  Math.abs(told.cpu - now.cpu) > step || Math.abs(told.memory - now.memory) > step;
+const hasMoved = (published: Load, now: Load): boolean =>
+  Math.abs(published.cpu - now.cpu) > step || Math.abs(published.memory - now.memory) > step;
 
 const isSameHeld = (one: Held | undefined, other: Held | undefined): boolean =>
   one?.cpuMillis === other?.cpuMillis &&

@@ -97,9 +97,9 @@ function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doi
     ctx.log.warn('failed to read the resource usage of pods', { why: outcome.error.message });
     return { ...state, isSampling: false, waiting: [] };
   }
-  const looked = { ...state, newest: outcome.value, isSampling: false };
-  if (isFirst) return looked;
-  const next = { ...looked, usage: usageBetween(newest, outcome.value), waiting: [] };
+  const sampled = { ...state, newest: outcome.value, isSampling: false };
+  if (isFirst) return sampled;
+  const next = { ...sampled, usage: usageBetween(newest, outcome.value), waiting: [] };
   for (const replyTo of waiting) answer(next, replyTo, ctx);
   return next;
 }

@@ -40,12 +40,12 @@ export function createUsageCollection({
     const ref = system.ref<Question>(
       formatAddress({ peer: member.peer, path: usageProtocol.path }),
     );
-    const answer = await system.ask<Question, UsageReport>(
+    const response = await system.ask<Question, UsageReport>(
       ref,
       (replyTo) => ({ type: 'usage', replyTo }),
       REQUEST_TIMEOUT_MS,
     );
-    const report = answer.ok ? readUsageReport(answer.value) : undefined;
+    const report = response.ok ? readUsageReport(response.value) : undefined;
     if (report === undefined) return undefined;
     const usage = nodeUsage(report, clock.wallMs() - report.ageMs);
     known.set(node, { untilMs: clock.monotonicMs() + FRESH_MS - report.ageMs, usage });
@@ -53,8 +53,8 @@ export function createUsageCollection({
   };
   /** Concurrent callers share one request. */
   const usageOf = (node: string): Promise<NodeUsage | undefined> => {
-    const kept = known.get(node);
-    return kept === undefined ? asking(node, () => ask(node)) : Promise.resolve(kept.usage);
+    const cached = known.get(node);
+    return cached === undefined ? asking(node, () => ask(node)) : Promise.resolve(cached.usage);
   };
 
   return {

@@ -67,10 +67,10 @@ function listen(state: DnsState, ctx: Context<DnsMessage>): void {
   const { clock, random } = ctx;
   const forward = createDnsForwarder({ exchange, servers, clock, random });
   const ranges = [...network.services, ...network.pods];
-  const answer = createDnsServer({ view, forward, ranges });
+  const handle = createDnsServer({ view, forward, ranges });
   ctx.run<Open>(
     async (signal) => {
-      const opening = await sockets.listen(address, answer);
+      const opening = await sockets.listen(address, handle);
       // The actor has stopped meanwhile, so the address must be released.
       if (signal.aborted && opening.ok) opening.value.close();
       return opening;

@@ -47,12 +47,12 @@ interface Attempt {
 /** The reply to send now, given the state of all attempts; undefined while an attempt must still be waited for. */
 function chooseReply(tries: readonly Attempt[]): Buffer | undefined {
   const isWaitedFor = ({ state }: Attempt): boolean => state === 'planned' || state === 'asked';
-  const said = tries.find(({ server, reply }, index) => {
+  const answered = tries.find(({ server, reply }, index) => {
     if (reply === undefined || isRetryableReply(reply)) return false;
     const before = tries.slice(0, index).filter((one) => one.server !== server);
     return hasAnswers(reply) || !before.some(isWaitedFor);
   });
-  if (said !== undefined || tries.some(isWaitedFor)) return said?.reply;
+  if (answered !== undefined || tries.some(isWaitedFor)) return answered?.reply;
   return tries.findLast(({ reply }) => reply !== undefined)?.reply;
 }
 
@@ -60,36 +60,36 @@ function chooseReply(tries: readonly Attempt[]): Buffer | undefined {
 export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
   const { exchange, servers, clock, random } = options;
   const health = createServerHealth();
-  const places = createFairSlots(IN_FLIGHT_LIMIT);
+  const slots = createFairSlots(IN_FLIGHT_LIMIT);
 
   /** Calls `heard` when the server has answered, failed or timed out. */
-  const send = (one: Attempt, question: Buffer, isDatagram: boolean, heard: () => void): void => {
+  const send = (one: Attempt, query: Buffer, isDatagram: boolean, onReply: () => void): void => {
     const { server } = one;
     one.state = 'asked';
-    const patience = clock.setTimer(SERVER_TIMEOUT_MS, () => {
+    const timeout = clock.setTimer(SERVER_TIMEOUT_MS, () => {
       one.state = 'silent';
       health.note(server, true, clock.monotonicMs());
-      heard();
+      onReply();
     });
     // Uses a new random id, which an attacker cannot know.
-    const own = Buffer.from(question);
+    const own = Buffer.from(query);
     own.writeUInt16BE(random.integer(2 ** 16), 0);
     const end = (reply: Buffer | undefined): void => {
-      patience.cancel();
+      timeout.cancel();
       one.state = 'over';
       health.note(server, reply === undefined, clock.monotonicMs());
       if (reply !== undefined) {
         one.reply = Buffer.from(reply);
-        one.reply.writeUInt16BE(question.readUInt16BE(0), 0);
+        one.reply.writeUInt16BE(query.readUInt16BE(0), 0);
       }
-      heard();
+      onReply();
     };
     exchange(server, own, isDatagram, (bytes) => isReplyTo(own, bytes)).then(end, () =>
       end(undefined),
     );
   };
 
-  const ask = (question: Buffer, isDatagram: boolean): Promise<Buffer | undefined> =>
+  const ask = (query: Buffer, isDatagram: boolean): Promise<Buffer | undefined> =>
     new Promise((resolve) => {
       const order = health.sorted(servers().slice(0, SERVERS_LIMIT));
       if (order.length === 0) return resolve(undefined);
@@ -115,7 +115,7 @@ export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
         if (one === undefined || isDone) return;
         const next = (): void => start(tries.find(({ state }) => state === 'planned'));
         const later = clock.setTimer(NEXT_SERVER_DELAY_MS, next);
-        send(one, question, isDatagram, () => {
+        send(one, query, isDatagram, () => {
           if (isDone) return;
           if (one.state === 'over') {
             // The same server would give the same answer again.
@@ -137,11 +137,11 @@ export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
       start(tries.find(({ server, state }) => server === due && state === 'planned'));
     });
 
-  return async (question, isDatagram, client) => {
-    const leave = places.take(client);
+  return async (query, isDatagram, client) => {
+    const leave = slots.take(client);
     if (leave === undefined) return undefined;
     try {
-      return await ask(question, isDatagram);
+      return await ask(query, isDatagram);
     } finally {
       leave();
     }

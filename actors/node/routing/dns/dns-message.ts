@@ -112,13 +112,14 @@ function refusal(message: Buffer, rcode: number): ParsedQuery {
 /** As many answers as fit; if some are missing, the client asks again over TCP. */
 export function printReply(asked: DnsQuery, { rcode, answers, authorities }: DnsOutcome): Buffer {
   const extension = asked.hasExtension ? [printExtension()] : [];
-  let room = asked.mostBytes - HEADER_BYTES - asked.section.length - extension.length * OPT_BYTES;
+  let freeBytes =
+    asked.mostBytes - HEADER_BYTES - asked.section.length - extension.length * OPT_BYTES;
   const fitting = (records: readonly Answer[]): readonly Buffer[] => {
     const taken: Buffer[] = [];
     for (const record of records) {
       const bytes = printRecord(asked, record);
-      if (bytes.length > room) break;
-      room -= bytes.length;
+      if (bytes.length > freeBytes) break;
+      freeBytes -= bytes.length;
       taken.push(bytes);
     }
     return taken;

@@ -55,9 +55,9 @@ export function dnsRuleChanges(
   const usable = isOfFamily(address) ? others.filter(isOfFamily).slice(0, SLOTS) : [];
   return [
     ...(isOfFamily(address) ? [{ type: 'element', in: ADDRESS_SET, key: address } as const] : []),
-    ...Array.from({ length: SLOTS }, (_, place): RulesetChange => {
-      const value = usable[place % usable.length];
-      const at = { in: OTHERS_MAP, key: String(place) };
+    ...Array.from({ length: SLOTS }, (_, slot): RulesetChange => {
+      const value = usable[slot % usable.length];
+      const at = { in: OTHERS_MAP, key: String(slot) };
       return value === undefined
         ? { type: 'no-element', ...at }
         : { type: 'element', ...at, value };

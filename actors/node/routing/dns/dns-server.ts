@@ -50,8 +50,8 @@ function find({ view, ranges }: DnsServerDependencies, name: string): ClusterLoo
   return { zone: asked.zone, records: names?.map((data) => ({ type: 'PTR', data })) };
 }
 
-export function createDnsServer(parts: DnsServerDependencies): DnsQueryHandler {
-  const { forward } = parts;
+export function createDnsServer(deps: DnsServerDependencies): DnsQueryHandler {
+  const { forward } = deps;
   /** Asks another server for the target of an alias. */
   const askAbout = async (
     name: string,
@@ -74,7 +74,7 @@ export function createDnsServer(parts: DnsServerDependencies): DnsQueryHandler {
     const aliases: Answer[] = [];
     let current = name;
     while (aliases.length <= ALIASES_LIMIT) {
-      const found = find(parts, current);
+      const found = find(deps, current);
       if (found === undefined) {
         if (aliases.length === 0) return undefined;
         const { rcode, answers } = await askAbout(current, type, client);

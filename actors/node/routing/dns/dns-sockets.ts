@@ -4,7 +4,7 @@ import type { Result } from '../../../../runtime/index.ts';
 
 /** `client` is the source address of the query. Resolves to undefined for no answer. Never rejects. */
 export type DnsQueryHandler = (
-  question: Buffer,
+  query: Buffer,
   isDatagram: boolean,
   client: string,
 ) => Promise<Buffer | undefined>;
@@ -13,12 +13,12 @@ export interface DnsSockets {
   /** Listens on port 53 of this address, over UDP and TCP, until it is closed. Errors: those of ProxyListener.listen. */
   readonly listen: (
     address: string,
-    answer: DnsQueryHandler,
+    handle: DnsQueryHandler,
   ) => Promise<Result<{ readonly close: () => void }>>;
   /** The first reply of this server that `isReply` accepts; undefined when none arrives in time. */
   readonly exchange: (
     server: string,
-    question: Buffer,
+    query: Buffer,
     isDatagram: boolean,
     isReply: (reply: Buffer) => boolean,
   ) => Promise<Buffer | undefined>;

@@ -21,10 +21,10 @@ const EXCHANGE_TIMEOUT_MS = 4_000;
 
 export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_TIMEOUT_MS): DnsSockets {
   return {
-    listen: async (address, answer) => {
-      const datagrams = await openDatagrams(address, port, answer);
+    listen: async (address, handle) => {
+      const datagrams = await openDatagrams(address, port, handle);
       if (!datagrams.ok) return datagrams;
-      const streams = await openStreams(address, port, answer);
+      const streams = await openStreams(address, port, handle);
       if (!streams.ok) {
         datagrams.value.close();
         return streams;
@@ -35,10 +35,10 @@ export function createNodeDnsSockets(port = PORT, exchangeMs = EXCHANGE_TIMEOUT_
       };
       return ok({ close });
     },
-    exchange: (server, question, isDatagram, isReply) =>
+    exchange: (server, query, isDatagram, isReply) =>
       isDatagram
-        ? exchangeDatagrams(server, port, question, exchangeMs, isReply)
-        : exchangeStream(server, port, question, exchangeMs, isReply),
+        ? exchangeDatagrams(server, port, query, exchangeMs, isReply)
+        : exchangeStream(server, port, query, exchangeMs, isReply),
   };
 }
 
@@ -48,7 +48,7 @@ const refused = (at: string, error: NodeJS.ErrnoException): Result<never> =>
 function openDatagrams(
   address: string,
   port: number,
-  answer: DnsQueryHandler,
+  handle: DnsQueryHandler,
 ): Promise<Result<DatagramSocket>> {
   return new Promise((resolve) => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
@@ -57,9 +57,9 @@ function openDatagrams(
       if (!isBound) socket.close();
       resolve(refused(`${address}:${port}, UDP`, error));
     });
-    socket.on('message', (question, client) => {
-      if (question.length > QUESTION_LIMIT) return;
-      answer(question, true, client.address).then(
+    socket.on('message', (query, client) => {
+      if (query.length > QUESTION_LIMIT) return;
+      handle(query, true, client.address).then(
         (reply) => {
           // If the socket is closed or the client is gone, the client will ask again.
           if (reply !== undefined) trySend(socket, reply, client.port, client.address);
@@ -85,12 +85,12 @@ function trySend(socket: DatagramSocket, reply: Buffer, port: number, address: s
 function openStreams(
   address: string,
   port: number,
-  answer: DnsQueryHandler,
+  handle: DnsQueryHandler,
 ): Promise<Result<{ readonly close: () => void }>> {
   return new Promise((resolve) => {
-    const places = createFairSlots(STREAMS_LIMIT);
+    const slots = createFairSlots(STREAMS_LIMIT);
     const server = createServer((socket) => {
-      const leave = places.take(socket.remoteAddress ?? '');
+      const leave = slots.take(socket.remoteAddress ?? '');
       socket.on('error', () => socket.destroy());
       if (leave === undefined) {
         socket.destroy();
@@ -98,7 +98,7 @@ function openStreams(
       }
       socket.on('close', leave);
       socket.setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
-      serve(socket, answer).then(
+      serve(socket, handle).then(
         () => socket.end(),
         () => socket.destroy(),
       );
@@ -112,11 +112,11 @@ function openStreams(
  * Answers queries out of order, so that none waits for the previous one. Ends when the connection does, or when a query
  * is too long.
  */
-async function serve(socket: Socket, answer: DnsQueryHandler): Promise<void> {
+async function serve(socket: Socket, handle: DnsQueryHandler): Promise<void> {
   const pending = new Set<Promise<void>>();
   const client = socket.remoteAddress ?? '';
-  const answerOne = async (question: Buffer): Promise<void> => {
-    const reply = await answer(question, false, client);
+  const answerOne = async (query: Buffer): Promise<void> => {
+    const reply = await handle(query, false, client);
     if (reply !== undefined) await write(socket, framed(reply));
   };
   let held = Buffer.alloc(0);
@@ -158,7 +158,7 @@ type IsReply = (reply: Buffer) => boolean;
 function exchangeDatagrams(
   server: string,
   port: number,
-  question: Buffer,
+  query: Buffer,
   limitMs: number,
   isReply: IsReply,
 ): Promise<Buffer | undefined> {
@@ -182,7 +182,7 @@ function exchangeDatagrams(
     // A connected socket receives only this server's packets, and fails at once if nothing listens there. The
     // `connect` callback would also be called with errors, such as a missing route, so events are used instead.
     socket.on('connect', () =>
-      socket.send(question, (error) => {
+      socket.send(query, (error) => {
         if (error !== null) settle();
       }),
     );
@@ -193,7 +193,7 @@ function exchangeDatagrams(
 function exchangeStream(
   server: string,
   port: number,
-  question: Buffer,
+  query: Buffer,
   limitMs: number,
   isReply: IsReply,
 ): Promise<Buffer | undefined> {
@@ -213,6 +213,6 @@ function exchangeStream(
       const reply = firstOf(held);
       if (reply !== undefined) settle(isReply(reply) ? reply : undefined);
     });
-    socket.write(framed(question));
+    socket.write(framed(query));
   });
 }

@@ -9,28 +9,29 @@ export interface ServerHealth {
   readonly isSilent: (server: string) => boolean;
   /** The unresponsive server that is due for a retry. */
   readonly due: (servers: readonly string[], nowMs: number) => string | undefined;
-  readonly note: (server: string, isSilent: boolean, nowMs: number) => void;
+  readonly note: (server: string, isUnreachable: boolean, nowMs: number) => void;
 }
 
 export function createServerHealth(): ServerHealth {
   /** When each unresponsive server is retried. */
-  const silent = new Map<string, number>();
+  const unreachable = new Map<string, number>();
   return {
     sorted: (servers) => {
       // The machine's list may have changed.
-      for (const server of silent.keys()) if (!servers.includes(server)) silent.delete(server);
-      const answering = servers.filter((server) => !silent.has(server));
-      return [...answering, ...servers.filter((server) => silent.has(server))];
+      for (const server of unreachable.keys())
+        if (!servers.includes(server)) unreachable.delete(server);
+      const answering = servers.filter((server) => !unreachable.has(server));
+      return [...answering, ...servers.filter((server) => unreachable.has(server))];
     },
-    isSilent: (server) => silent.has(server),
+    isSilent: (server) => unreachable.has(server),
     due: (servers, nowMs) => {
-      const found = servers.find((server) => (silent.get(server) ?? Infinity) <= nowMs);
-      if (found !== undefined) silent.set(found, nowMs + RETRY_MS);
+      const found = servers.find((server) => (unreachable.get(server) ?? Infinity) <= nowMs);
+      if (found !== undefined) unreachable.set(found, nowMs + RETRY_MS);
       return found;
     },
-    note: (server, isSilent, nowMs) => {
-      if (!isSilent) silent.delete(server);
-      else if (!silent.has(server)) silent.set(server, nowMs + RETRY_MS);
+    note: (server, isUnreachable, nowMs) => {
+      if (!isUnreachable) unreachable.delete(server);
+      else if (!unreachable.has(server)) unreachable.set(server, nowMs + RETRY_MS);
     },
   };
 }

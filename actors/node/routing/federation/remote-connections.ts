@@ -37,7 +37,7 @@ export function routeRemoteConnections(
   options: RemoteConnectionOptions,
 ): CrossZoneHandlers['service'] {
   const { records, view, streams, judge, clock, random } = options;
-  const outlook: EndpointHealth = {
+  const health: EndpointHealth = {
     node: options.node,
     isReachable: (node) => nodeHealthOf(options, node).isReachable,
     isDoubted: (node, pod) => nodeHealthOf(options, node).unready.includes(pod),
@@ -51,9 +51,9 @@ export function routeRemoteConnections(
   return async (from, { namespace, service: name, port, client }): Promise<Duplex | undefined> => {
     const sharing = sharingOf(records, namespace);
     if (sharing === undefined || ![...sharing.among, sharing.home].includes(from)) return undefined;
-    const led = proxiedService(view, namespace, name);
-    if (led === undefined) return undefined;
-    const route = routesOf(led.service, led.slices, outlook).find(
+    const proxied = proxiedService(view, namespace, name);
+    if (proxied === undefined) return undefined;
+    const route = routesOf(proxied.service, proxied.slices, health).find(
       (one) => one.protocol === 'TCP' && (one.port === port || one.portName === port),
     );
     if (route === undefined) return undefined;

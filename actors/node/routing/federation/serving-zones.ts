@@ -44,11 +44,11 @@ export function servingZones(
   zones: ReturnType<FederationLinks['zones']>,
   { namespace, service }: Pick<SoughtServicePort, 'namespace' | 'service'>,
 ): readonly ServingZone[] {
-  const heard = zones.filter(({ isHeard }) => isHeard);
-  const sharing = heard.length === 0 ? undefined : sharingOf(records, namespace);
+  const reachable = zones.filter(({ isHeard }) => isHeard);
+  const sharing = reachable.length === 0 ? undefined : sharingOf(records, namespace);
   if (sharing === undefined) return [];
   const name = { resource: 'services', namespace, name: service } as const;
-  return heard
+  return reachable
     .filter((zone) => sharing.among.includes(zone.name))
     .map((zone) => ({ ...zone, pods: countsOf(records, zone.name, name)?.ready ?? 0 }))
     .filter(({ pods }) => pods > 0)
@@ -58,7 +58,7 @@ export function servingZones(
 
 export function createRemoteZoneRouter(
   store: Pick<Store, 'view' | 'watch'>,
-  ties: Pick<FederationLinks, 'zones' | 'open'>,
+  links: Pick<FederationLinks, 'zones' | 'open'>,
   clock: Clock,
 ): RemoteZoneRouter {
   const { view: records } = store;
@@ -66,7 +66,7 @@ export function createRemoteZoneRouter(
   const stays = new Map<string, string>();
   return {
     zones: (route) => {
-      const zones = servingZones(records, ties.zones(), route);
+      const zones = servingZones(records, links.zones(), route);
       const stay = zones.find(({ name }) => name === stays.get(route.key));
       return stay === undefined ? zones : [stay, ...zones.filter((zone) => zone !== stay)];
     },
@@ -74,10 +74,10 @@ export function createRemoteZoneRouter(
     onShared: (changed) =>
       watchAlways(store, charterKey, `${charterKey}\0`, { events: changed, skipped: changed }),
     connect: async (zone, { key, namespace, service, port, isSticky }, client) => {
-      const passage = { to: 'service', namespace, service, port, client } as const;
-      const reached = await connectToZone(ties, clock, {
+      const target = { to: 'service', namespace, service, port, client } as const;
+      const reached = await connectToZone(links, clock, {
         zone,
-        passage,
+        passage: target,
         withinMs: CROSS_ZONE_CONNECT_TIMEOUT_MS,
       });
       if (reached.ok && isSticky) {

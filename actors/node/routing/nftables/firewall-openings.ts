@@ -60,12 +60,12 @@ function allowed(
 ): Readonly<Record<'FORWARD' | 'INPUT', readonly string[]>> {
   const isOfFamily = (range: string): boolean => familyOf(range) === family;
   const ranges = pods.filter(isOfFamily);
-  const led = '-m conntrack --ctstate DNAT';
+  const dnatMatch = '-m conntrack --ctstate DNAT';
   const { wire, probes } = portsOf(podPort);
   return {
-    FORWARD: [led, ...ranges.flatMap((range) => [`-s ${range}`, `-d ${range}`])],
+    FORWARD: [dnatMatch, ...ranges.flatMap((range) => [`-s ${range}`, `-d ${range}`])],
     INPUT: [
-      led,
+      dnatMatch,
       // Userspace proxy listeners and DNS.
       ...services.filter(isOfFamily).map((range) => `-d ${range}`),
       // Overlay traffic between machines. The peer's own rules decide which senders it trusts.

@@ -27,14 +27,14 @@ interface Running {
 }
 
 /** `words` is the command line, such as `['nft', '-i']`. */
-export function createNftProcess(words: readonly [string, ...string[]]): NftProgram {
+export function createNftProcess(argv: readonly [string, ...string[]]): NftProgram {
   let running: Running | undefined;
   let directory: string | undefined;
   let count = 0;
   removeStaleDirectories();
 
   const start = (): Running => {
-    const [program, ...args] = words;
+    const [program, ...args] = argv;
     // nft would write its command history to the home directory.
     const env = { ...process.env, HOME: '/dev/null' };
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'pipe'], env });
@@ -45,7 +45,7 @@ export function createNftProcess(words: readonly [string, ...string[]]): NftProg
       started.heard();
     };
     child.on('error', ({ message }) => ended(message));
-    child.on('close', () => ended(`${words.join(' ')} has exited`));
+    child.on('close', () => ended(`${argv.join(' ')} has exited`));
     // The process has exited, which is handled above.
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
@@ -82,7 +82,7 @@ export function createNftProcess(words: readonly [string, ...string[]]): NftProg
       // nft prints nothing on success. So each command is followed by an invalid token, whose error marks the end of
       // the output.
       const mark = `end-${count++}`;
-      const answer = new RegExp(`[^\\n]*\\n${mark}\\n[^\\n]*\\n`);
+      const responsePattern = new RegExp(`[^\\n]*\\n${mark}\\n[^\\n]*\\n`);
       asked.said = '';
       const settle = (why: string): void => {
         clearTimeout(timer);
@@ -94,10 +94,10 @@ export function createNftProcess(words: readonly [string, ...string[]]): NftProg
       const timer = setTimeout(() => {
         asked.child.kill('SIGKILL');
         if (running === asked) running = undefined;
-        settle(`${words.join(' ')} has not answered for ${COMMAND_TIMEOUT_MS} ms`);
+        settle(`${argv.join(' ')} has not answered for ${COMMAND_TIMEOUT_MS} ms`);
       }, COMMAND_TIMEOUT_MS);
       asked.heard = () => {
-        const at = asked.said.search(answer);
+        const at = asked.said.search(responsePattern);
         if (at >= 0) settle(asked.said.slice(0, at));
         else if (running !== asked) settle(asked.said);
       };

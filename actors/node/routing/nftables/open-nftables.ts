@@ -63,20 +63,17 @@ export async function openNftables(
   }
   const { program, shell, hasShortWays, choosing, release } = opened.value;
   const keepOpen = async (): Promise<void> => {
-    const said = await shell.ask(openFirewall(settings()));
-    const chains = new Set(said.match(/^(?:FORWARD|INPUT)$/gm));
+    const output = await shell.ask(openFirewall(settings()));
+    const chains = new Set(output.match(/^(?:FORWARD|INPUT)$/gm));
     if (chains.size > 0) {
-      log.info(
-        "added rules for pod and Service traffic to this machine's firewall",
-        {
-          chains: [...chains].join(' and '),
-        },
-      );
+      log.info("added rules for pod and Service traffic to this machine's firewall", {
+        chains: [...chains].join(' and '),
+      });
     }
   };
   // Docker makes the firewall deny by default when it starts, which may be at any time.
   const once = createSingleFlight<void>();
-  const onLook = (): void => void once('firewall', keepOpen);
+  const onCheck = (): void => void once('firewall', keepOpen);
   const rules = createRulesetWriter({
     program,
     parts: ruleSections,
@@ -85,7 +82,7 @@ export async function openNftables(
     log,
     choosing,
     ask: shell.ask,
-    onLook,
+    onLook: onCheck,
   });
   await keepOpen();
   const close = (): void => {

@@ -57,11 +57,11 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
 
   const later = (delayMs: number): void => {
     timer?.cancel();
-    timer = clock.setTimer(delayMs, () => void look());
+    timer = clock.setTimer(delayMs, () => void poll());
   };
 
   const areThere = async (): Promise<boolean> =>
-    (await program.write(all.map(({ look }) => look).join('; '))).ok;
+    (await program.write(all.map(({ look: poll }) => poll).join('; '))).ok;
 
   /** Changes made before the first write are included in it. */
   const begin = (): void => void (first ??= firstWrite.due(areThere).then(write));
@@ -88,7 +88,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
    * more.
    */
   const writeWhole = async (): Promise<Result<void>> => {
-    const said = await Promise.all(
+    const outputs = await Promise.all(
       all.map(async (table) => {
         const command = table.recall();
         return command === undefined || ask === undefined ? '' : ask(command);
@@ -96,8 +96,8 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
     );
     // A write after closing would start nft again.
     if (isClosed) return ok(undefined);
-    const written = await program.write(all.map((table, i) => table.whole(said[i])).join(''));
-    if (written.ok || said.every((text) => text === '')) return written;
+    const written = await program.write(all.map((table, i) => table.whole(outputs[i])).join(''));
+    if (written.ok || outputs.every((text) => text === '')) return written;
     return program.write(all.map((table) => table.whole()).join(''));
   };
 
@@ -130,9 +130,9 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
       break;
     }
     isWriting = false;
-    const told = waiting;
+    const waiters = waiting;
     waiting = [];
-    for (const tell of told) tell(outcome);
+    for (const notify of waiters) notify(outcome);
     if (!isClosed) later(CHECK_INTERVAL_MS);
   };
 
@@ -160,7 +160,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
   };
 
   /** Checks that the table still exists, removes unreferenced chains and sets, and retries what failed. */
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (isClosed || isWriting) return;
     onLook?.();
     if (isLoaded) {

@@ -22,12 +22,12 @@ export const printElement = (key: string, { value }: Element): string =>
 
 /** `at` is the family and name of the table. */
 export const elementCommands = (
-  doing: 'add' | 'delete',
+  verb: 'add' | 'delete',
   at: string,
   set: string,
   elements: readonly string[],
 ): readonly string[] =>
-  elements.length === 0 ? [] : [`${doing} element ${at} ${set} { ${elements.join(', ')} }`];
+  elements.length === 0 ? [] : [`${verb} element ${at} ${set} { ${elements.join(', ')} }`];
 
 /** A whole table, which replaces one that is there. */
 export function printTable(

@@ -74,7 +74,7 @@ interface TrackedSet extends NamedSet {
 
 export function createTableState(
   family: Family,
-  parts: readonly RuleSection[],
+  sections: readonly RuleSection[],
   choosing: EndpointSelectionMode = 'numbers',
 ): TableState {
   const sets = new Map<string, TrackedSet>();
@@ -94,20 +94,23 @@ export function createTableState(
     assert(!sets.has(name), `two sections define the set ${name}`);
     sets.set(name, { kind, holds, elements: new Map(), before: new Map() });
   };
-  for (const part of parts) {
-    for (const [words, holds] of Object.entries(part.sets(family, choosing))) {
-      const [kind = '', name = ''] = words.split(' ');
+  for (const part of sections) {
+    for (const [declaration, holds] of Object.entries(part.sets(family, choosing))) {
+      const [kind = '', name = ''] = declaration.split(' ');
       addSet(kind, name, holds);
     }
     for (const [name, rules] of Object.entries(part.chains(family))) {
-      assert(!fixed.has(name) && !(name in hookDeclarations), `two sections define the chain ${name}`);
+      assert(
+        !fixed.has(name) && !(name in hookDeclarations),
+        `two sections define the chain ${name}`,
+      );
       fixed.set(name, rules);
     }
   }
   for (const hook of Object.keys(hookDeclarations) as Hook[]) {
     fixed.set(hook, [
       hookDeclarations[hook],
-      ...parts.flatMap((part) => part.hooks(family)[hook] ?? []),
+      ...sections.flatMap((part) => part.hooks(family)[hook] ?? []),
     ]);
   }
 
@@ -117,7 +120,7 @@ export function createTableState(
     return set;
   };
   /** The kernel has none of the entries that were left out, and gets them all in the next transaction. */
-  const bringBack = (name: string): void => {
+  const restore = (name: string): void => {
     if (!leftOut.delete(name)) return;
     for (const [at, { elements, before }] of sets) {
       for (const [key, { of }] of elements) {
@@ -134,7 +137,7 @@ export function createTableState(
       if (each === undefined) continue;
       const owner = ownerOf(name, key, each.of);
       sinceTrial?.add(owner);
-      bringBack(owner);
+      restore(owner);
     }
     if (!before.has(key)) before.set(key, old?.value ?? null);
     if (next === undefined) elements.delete(key);
@@ -161,19 +164,22 @@ export function createTableState(
       case 'no-chain':
         return putChain(change.name, undefined);
       case 'set': {
-        const kept = sets.get(change.name);
-        assert(kept === undefined || kept.holds === change.holds, `the set ${change.name} already exists with another type`);
-        if (kept !== undefined) return;
+        const existing = sets.get(change.name);
+        assert(
+          existing === undefined || existing.holds === change.holds,
+          `the set ${change.name} already exists with another type`,
+        );
+        if (existing !== undefined) return;
         addSet('set', change.name, change.holds);
         newSets.add(change.name);
         return;
       }
       case 'no-set': {
-        const kept = sets.get(change.name);
+        const existing = sets.get(change.name);
         sets.delete(change.name);
         // It counts as left over from the next transaction on, not among those that are being removed now.
-        if (kept !== undefined && !newSets.delete(change.name))
-          goneSets.set(change.name, kept.holds);
+        if (existing !== undefined && !newSets.delete(change.name))
+          goneSets.set(change.name, existing.holds);
       }
     }
   };

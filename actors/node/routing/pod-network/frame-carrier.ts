@@ -57,51 +57,55 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
   const counters: FrameCounters = { carried: 0, lost: 0 };
   const byAddress = new Map<string, PeerId>();
   const rangesOf = new Map<PeerId, readonly string[]>();
-  const ways = new Map<PeerId, FrameStream>();
+  const streams = new Map<PeerId, FrameStream>();
   const incoming = new Map<PeerId, Duplex>();
 
-  const connect = async (peer: PeerId, way: FrameStream): Promise<void> => {
-    way.state = 'opening';
+  const connect = async (peer: PeerId, frameStream: FrameStream): Promise<void> => {
+    frameStream.state = 'opening';
     const opened = await mesh.openStream(peer, PROTOCOL, {});
-    if (!opened.ok || ways.get(peer) !== way) {
+    if (!opened.ok || streams.get(peer) !== frameStream) {
       if (opened.ok) opened.value.destroy();
-      way.state = 'closed';
-      way.notBeforeMs = clock.monotonicMs() + OPEN_RETRY_MS;
-      counters.lost += way.first.splice(0).length;
+      frameStream.state = 'closed';
+      frameStream.notBeforeMs = clock.monotonicMs() + OPEN_RETRY_MS;
+      counters.lost += frameStream.first.splice(0).length;
       return;
     }
     const stream = opened.value;
     stream.on('error', () => stream.destroy());
     stream.on('close', () => {
-      way.stream = undefined;
-      way.state = 'closed';
+      frameStream.stream = undefined;
+      frameStream.state = 'closed';
     });
     // The other machine sends on a stream of its own, and only ends this one.
     stream.resume();
-    way.stream = stream;
-    way.state = 'open';
-    for (const frame of way.first.splice(0)) stream.write(frame);
+    frameStream.stream = stream;
+    frameStream.state = 'open';
+    for (const frame of frameStream.first.splice(0)) stream.write(frame);
   };
 
   const take = (frame: Buffer): void => {
     const peer = byAddress.get(destinationOf(frame));
-    const way = peer === undefined ? undefined : ways.get(peer);
-    if (peer === undefined || way === undefined) {
+    const frameStream = peer === undefined ? undefined : streams.get(peer);
+    if (peer === undefined || frameStream === undefined) {
       counters.lost++;
       return;
     }
-    if (way.stream !== undefined && way.stream.writableLength < WAITING_LIMIT_BYTES) {
-      way.stream.write(withLength(frame));
+    if (
+      frameStream.stream !== undefined &&
+      frameStream.stream.writableLength < WAITING_LIMIT_BYTES
+    ) {
+      frameStream.stream.write(withLength(frame));
       counters.carried++;
       return;
     }
-    const mayWait = way.stream === undefined && way.first.length < FIRST_FRAMES_LIMIT;
-    if (!mayWait || clock.monotonicMs() < way.notBeforeMs) {
+    const mayWait =
+      frameStream.stream === undefined && frameStream.first.length < FIRST_FRAMES_LIMIT;
+    if (!mayWait || clock.monotonicMs() < frameStream.notBeforeMs) {
       counters.lost++;
       return;
     }
-    way.first.push(withLength(frame));
-    if (way.state === 'closed') void connect(peer, way);
+    frameStream.first.push(withLength(frame));
+    if (frameStream.state === 'closed') void connect(peer, frameStream);
   };
 
   const opened = await open(take);
@@ -135,21 +139,21 @@ export async function openFrameCarrier(options: CarrierOptions): Promise<Result<
         byAddress.set(linkAddress.replaceAll(':', ''), peer);
         rangesOf.set(peer, ranges);
         peers.add(peer);
-        if (ways.has(peer)) continue;
-        ways.set(peer, { stream: undefined, first: [], state: 'closed', notBeforeMs: 0 });
+        if (streams.has(peer)) continue;
+        streams.set(peer, { stream: undefined, first: [], state: 'closed', notBeforeMs: 0 });
       }
-      for (const [peer, { stream }] of ways) {
+      for (const [peer, { stream }] of streams) {
         if (peers.has(peer)) continue;
-        ways.delete(peer);
+        streams.delete(peer);
         stream?.destroy();
       }
     },
     close: () => {
       stopHandling();
       socket.close();
-      for (const { stream } of ways.values()) stream?.destroy();
+      for (const { stream } of streams.values()) stream?.destroy();
       for (const stream of incoming.values()) stream.destroy();
-      ways.clear();
+      streams.clear();
     },
   });
 }

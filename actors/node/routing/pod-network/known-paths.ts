@@ -42,7 +42,7 @@ export interface KnownPaths {
     nowMs: number,
   ) => readonly { readonly machine: KnownMachine; readonly candidate: Candidate }[];
   /** `way` is undefined if no probe got through. */
-  readonly found: (peer: PeerId, way: PodPath | undefined, nowMs: number) => void;
+  readonly found: (peer: PeerId, path: PodPath | undefined, nowMs: number) => void;
   /** Milliseconds until a search may start; undefined if none is planned, or a running one must end first. */
   readonly dueInMs: (nowMs: number) => number | undefined;
 }
@@ -68,8 +68,8 @@ export function createKnownPaths(
 ): KnownPaths {
   const known = new Map<PeerId, Known>();
 
-  const isDue = ({ machine, candidates, way, isBusy }: Known): boolean =>
-    machine.isAlive && !isBusy && candidates.length > 0 && way.link === 'skein-mesh';
+  const isDue = ({ machine, candidates, way: path, isBusy }: Known): boolean =>
+    machine.isAlive && !isBusy && candidates.length > 0 && path.link === 'skein-mesh';
 
   const busy = (): number => [...known.values()].filter(({ isBusy }) => isBusy).length;
 
@@ -79,9 +79,9 @@ export function createKnownPaths(
       known.clear();
       for (const machine of machines) {
         const { peer, key, address, hosts, ranges } = machine;
-        const said = JSON.stringify([key, address, hosts, ranges]);
+        const fingerprint = JSON.stringify([key, address, hosts, ranges]);
         const old = before.get(peer);
-        if (old?.said === said) {
+        if (old?.said === fingerprint) {
           // A machine that comes back may now be reachable by another path.
           const isBack = machine.isAlive && !old.machine.isAlive;
           known.set(peer, { ...old, machine, ...(isBack && { atMs: nowMs }) });
@@ -89,14 +89,20 @@ export function createKnownPaths(
         }
         const candidates = candidatesFor(machine, own);
         const isNew = old === undefined && !machine.isAlive;
-        const kept = isNew ? earlier.get(ranges[0] ?? '') : undefined;
+        const previous = isNew ? earlier.get(ranges[0] ?? '') : undefined;
         // The kernel already has the working WireGuard endpoint.
-        const wireHost =
-          kept === undefined
+        const wireGuardHost =
+          previous === undefined
             ? candidates.find(({ link }) => link === 'skein-wire')?.host
             : undefined;
-        const fresh = { way: kept ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
-        known.set(peer, { machine, said, candidates, wireHost, ...fresh });
+        const fresh = { way: previous ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
+        known.set(peer, {
+          machine,
+          said: fingerprint,
+          candidates,
+          wireHost: wireGuardHost,
+          ...fresh,
+        });
       }
     },
     to: (peer) => known.get(peer)?.way ?? MESH_PATH,
@@ -110,12 +116,12 @@ export function createKnownPaths(
         return { machine: one.machine, candidate };
       });
     },
-    found: (peer, way, nowMs) => {
+    found: (peer, path, nowMs) => {
       const one = known.get(peer);
       if (one === undefined) return;
       one.isBusy = false;
-      one.way = way ?? MESH_PATH;
-      if (way !== undefined) {
+      one.way = path ?? MESH_PATH;
+      if (path !== undefined) {
         one.searches = 0;
         return;
       }

@@ -93,9 +93,9 @@ export async function openPodNetwork(
   clock: Clock,
 ): Promise<Result<OpenPodNetwork>> {
   const { links, mesh, openFrames, wireKeys, address } = options;
-  const wire = await links.ask(CHECK_WIREGUARD);
-  if (!wire.ok) return wire;
-  const wireKey = wire.value.includes('yes') ? wireKeys.secret : undefined;
+  const wireGuardCheck = await links.ask(CHECK_WIREGUARD);
+  if (!wireGuardCheck.ok) return wireGuardCheck;
+  const wireKey = wireGuardCheck.value.includes('yes') ? wireKeys.secret : undefined;
   const machine: MachineLinks = { own, wireKey, ...linksFor(network, address) };
   const left = await links.ask(LIST_ENTRIES);
   if (!left.ok) return left;
@@ -126,11 +126,11 @@ export async function adaptPodNetwork(
   network: ZoneNetwork,
 ): Promise<Result<OpenPodNetwork>> {
   const machine = { ...old, ...linksFor(network, options.address) };
-  const parts = { network, machine, entries: new Map(), earlier: new Map() };
-  if (machine.podPort === old.podPort) return ok(together(parts, carrier, probes));
+  const initial = { network, machine, entries: new Map(), earlier: new Map() };
+  if (machine.podPort === old.podPort) return ok(together(initial, carrier, probes));
   const opened = await probesFor(options, machine);
   if (!opened.ok) return opened;
-  return ok(together(parts, carrier, opened.value));
+  return ok(together(initial, carrier, opened.value));
 }
 
 const linksFor = (
@@ -152,11 +152,11 @@ const probesFor = (
   );
 
 const together = (
-  parts: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier'>,
+  initial: Pick<OpenPodNetwork, 'network' | 'machine' | 'entries' | 'earlier'>,
   carrier: FrameCarrier,
   probes: PathProbes,
 ): OpenPodNetwork => ({
-  ...parts,
+  ...initial,
   carrier,
   probes,
   close: () => {

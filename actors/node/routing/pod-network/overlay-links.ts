@@ -116,11 +116,8 @@ export function machineEntries(machine: MachineLinks): LinkEntries {
     );
   }
   const nowhere = zone.map((range): readonly [string, LinkEntry] => {
-    const words = `unreachable ${range} metric 4278198272 proto ${ROUTE_PROTOCOL}`;
-    return [
-      `nowhere ${range}`,
-      { put: `ip route replace ${words}`, drop: `ip route del ${words}` },
-    ];
+    const args = `unreachable ${range} metric 4278198272 proto ${ROUTE_PROTOCOL}`;
+    return [`nowhere ${range}`, { put: `ip route replace ${args}`, drop: `ip route del ${args}` }];
   });
   return new Map([['forwarding', forwarding(own)], ...links, ...nowhere]);
 }
@@ -151,9 +148,9 @@ const hostRange = (range: string): string =>
   `${tunnelAddress(range)}/${range.includes(':') ? '128 nodad' : '32'}`;
 
 /** An existing link with the same arguments is left alone, so that pods do not notice a restart of their peer. */
-function link(name: string, words: string, then: readonly LinkStep[]): [string, LinkEntry] {
-  const isThere = `ip link show ${name} 2>/dev/null | grep -qF 'alias ${words}'`;
-  const make = `ip link del ${name} 2>/dev/null; ip link add ${name} ${words} && ip link set ${name} alias '${words}'`;
+function link(name: string, args: string, then: readonly LinkStep[]): [string, LinkEntry] {
+  const isThere = `ip link show ${name} 2>/dev/null | grep -qF 'alias ${args}'`;
+  const make = `ip link del ${name} 2>/dev/null; ip link add ${name} ${args} && ip link set ${name} alias '${args}'`;
   return linkThat(isThere, name, make, then);
 }
 
@@ -165,8 +162,8 @@ function linkThat(
 ): [string, LinkEntry] {
   // Routing may be asymmetric, so use loose reverse path filtering (2). The kernel takes the higher of this value and
   // the one for `all`.
-  const anyWay = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
-  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), anyWay].join('; ')}`;
+  const looseRpFilter = `echo 2 > /proc/sys/net/ipv4/conf/${name}/rp_filter`;
+  const put = `${isThere} || { ${make}; }; ${[...then.map(({ command }) => command), looseRpFilter].join('; ')}`;
   const expected = [
     ...then.flatMap((step) => (step.expected ? [step.expected] : [])),
     [`${name}/rp_filter:2`],

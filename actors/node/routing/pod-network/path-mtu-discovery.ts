@@ -42,8 +42,8 @@ export async function discoverPathMtu(
   signal: AbortSignal,
 ): Promise<number | undefined> {
   const alone = `${to} ${words} proto ${ROUTE_PROTOCOL}`;
-  const led = await links.run([`ip route replace ${alone} src ${from}`]);
-  if (!led.ok) return undefined;
+  const routed = await links.run([`ip route replace ${alone} src ${from}`]);
+  if (!routed.ok) return undefined;
   const passes = async (bytes: number, attempts: number): Promise<boolean> => {
     for (let attempt = 0; attempt < attempts && !signal.aborted; attempt++) {
       if (await probes.ask(to, bytes, PROBE_TIMEOUT_MS)) return true;
@@ -67,10 +67,10 @@ export async function isPathOpen(
   probes: PathProbes,
   to: string,
   mtu: number,
-  answerMs = PROBE_TIMEOUT_MS,
+  timeoutMs = PROBE_TIMEOUT_MS,
 ): Promise<boolean> {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    if (await probes.ask(to, mtu, answerMs)) return true;
+    if (await probes.ask(to, mtu, timeoutMs)) return true;
   }
   return false;
 }
@@ -78,6 +78,6 @@ export async function isPathOpen(
 /** The MTU of the interface through which packets to this address leave the machine. */
 async function lanMtu(links: NetworkLinks, host: string): Promise<number> {
   const link = `ip route get ${host} | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p'`;
-  const said = await links.ask(`ip link show dev "$(${link})"`);
-  return Number((said.ok ? / mtu (\d+)/.exec(said.value)?.[1] : undefined) ?? USUAL_MTU);
+  const output = await links.ask(`ip link show dev "$(${link})"`);
+  return Number((output.ok ? / mtu (\d+)/.exec(output.value)?.[1] : undefined) ?? USUAL_MTU);
 }

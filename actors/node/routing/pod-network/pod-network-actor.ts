@@ -126,17 +126,17 @@ function follow(
   { view, mesh, store }: PodNetworkOptions,
   changed: () => void,
 ): readonly (() => void)[] {
-  const saidBy = (node: KubernetesObject | undefined): string =>
+  const fingerprintOf = (node: KubernetesObject | undefined): string =>
     JSON.stringify([(node as Stored<'Node'> | undefined)?.spec?.podCIDRs, peerOfNode(node)]);
   const settings = { events: changed, skipped: changed };
   return [
     watchAlways(store, networkKey, `${networkKey}\0`, settings),
     view.watch(['Node'], ({ object, previous }) => {
-      if (saidBy(object) !== saidBy(previous)) changed();
+      if (fingerprintOf(object) !== fingerprintOf(previous)) changed();
     }),
     mesh.onMember((event) => {
-      const isNews = (key: string): boolean => key === 'podNetwork' || key === 'nodeAddress';
-      if (event.type === 'status' || event.keys.some(isNews)) changed();
+      const isRelevant = (key: string): boolean => key === 'podNetwork' || key === 'nodeAddress';
+      if (event.type === 'status' || event.keys.some(isRelevant)) changed();
     }),
   ];
 }
@@ -174,14 +174,19 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
   for (const { machine, candidate } of searches) {
     const { peer, ranges } = machine;
     const { range, ...ends } = endsOf(working.machine, ranges);
-    const words = routeArguments(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
-    const searched = { ...candidate, ...ends, words };
+    const routeArgs = routeArguments(
+      range,
+      linkAddress(ranges[0]!),
+      candidate.link,
+      candidate.host,
+    );
+    const searched = { ...candidate, ...ends, words: routeArgs };
     ctx.run(
       (signal) => discoverPathMtu(state.links, working.probes, searched, signal),
       (outcome) => {
         const mtu = outcome.ok ? outcome.value : undefined;
-        const way = mtu === undefined ? undefined : { link: candidate.link, mtu };
-        return { type: 'found', known, peer, way };
+        const path = mtu === undefined ? undefined : { link: candidate.link, mtu };
+        return { type: 'found', known, peer, way: path };
       },
     );
   }
@@ -230,7 +235,9 @@ function applySettings(
   }
   const why = step === 'later' ? awaited : undefined;
   if (why !== undefined && why !== state.awaited) {
-    ctx.log.info('the pod network keeps its old settings until an unreachable peer returns', { node: why });
+    ctx.log.info('the pod network keeps its old settings until an unreachable peer returns', {
+      node: why,
+    });
   }
   state.awaited = why;
   if (step === 'part') {
@@ -308,13 +315,13 @@ function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, c
 function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
   const { known, probes, machine } = working;
   for (const { peer, ranges, isAlive } of state.machines) {
-    const way = known.to(peer);
-    if (!isAlive || way.link === 'skein-mesh') continue;
+    const path = known.to(peer);
+    if (!isAlive || path.link === 'skein-mesh') continue;
     ctx.run(
-      () => isPathOpen(probes, endsOf(machine, ranges).to, way.mtu),
+      () => isPathOpen(probes, endsOf(machine, ranges).to, path.mtu),
       (outcome) => {
         const isOpen = outcome.ok && outcome.value;
-        return { type: 'found', known, peer, way: isOpen ? way : undefined };
+        return { type: 'found', known, peer, way: isOpen ? path : undefined };
       },
     );
   }

@@ -90,6 +90,7 @@ export type Ctx = Context<PodNetworkMessage>;
 
 /** Reports why pods cannot reach all other pods yet. */
 export function reportTrouble(state: PodNetworkState, why: string, ctx: Ctx): void {
-  if (state.trouble !== why) ctx.log.warn('the pod network is not fully set up on this machine yet', { why });
+  if (state.trouble !== why)
+    ctx.log.warn('the pod network is not fully set up on this machine yet', { why });
   state.trouble = why;
 }

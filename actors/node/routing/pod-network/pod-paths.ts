@@ -66,7 +66,7 @@ export function createPodPathTable(): PodPathTable {
       const next = textsOf();
       const nodes = [...new Set([...old.keys(), ...next.keys()])];
       const changed = nodes.filter((node) => old.get(node) !== next.get(node));
-      if (changed.length > 0) for (const tell of listeners) tell(changed);
+      if (changed.length > 0) for (const notify of listeners) notify(changed);
     },
   };
 }

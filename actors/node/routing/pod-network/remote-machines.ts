@@ -92,10 +92,10 @@ export function otherMachines(
     if (member === undefined || member.peer === mesh.self || ranges.length === 0) return [];
     const { status, facts, peer } = member;
     if (status === 'left') return [];
-    const standing = { isAlive: status === 'alive', isDead: status === 'dead' };
+    const health = { isAlive: status === 'alive', isDead: status === 'dead' };
     if (facts.podNetwork === undefined) {
       const known = before.find((one) => one.peer === peer && one.ranges.join() === ranges.join());
-      return known === undefined ? [] : [{ ...known, ...standing }];
+      return known === undefined ? [] : [{ ...known, ...health }];
     }
     const { key = '' } = facts.podNetwork;
     return [
@@ -103,7 +103,7 @@ export function otherMachines(
         node,
         peer,
         ranges,
-        ...standing,
+        ...health,
         returnsWithinMs: facts.returnsWithinMs ?? 0,
         key: isWireGuardKey(key) ? key : undefined,
         address: facts.nodeAddress,
@@ -115,8 +115,8 @@ export function otherMachines(
 
 function hostsOf({ facts, addresses }: Member): readonly string[] {
   // A relay's address has another form.
-  const said = addresses.flatMap((each) => /^\[?([^\]]+)\]?:\d+$/.exec(each)?.[1] ?? []);
-  return [...new Set([facts.nodeAddress ?? '', ...said])].filter(isIpAddress);
+  const announced = addresses.flatMap((each) => /^\[?([^\]]+)\]?:\d+$/.exec(each)?.[1] ?? []);
+  return [...new Set([facts.nodeAddress ?? '', ...announced])].filter(isIpAddress);
 }
 
 const LAN_KINDS = new Set(['private', 'uniqueLocal', 'linkLocal']);

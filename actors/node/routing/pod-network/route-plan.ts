@@ -88,18 +88,18 @@ function entriesOf(
   const [main] = ranges;
   if (main === undefined) return [];
   const mac = linkAddress(main);
-  const places = { 'skein-mesh': CARRIER_ADDRESS, 'skein-lan': lanAddress } as const;
+  const destinations = { 'skein-mesh': CARRIER_ADDRESS, 'skein-lan': lanAddress } as const;
   const frames = (['skein-mesh', 'skein-lan'] as const).flatMap((link) => {
-    const to = places[link];
+    const to = destinations[link];
     if (to === undefined || !links.includes(link)) return [];
-    const place: readonly [string, LinkEntry] = [
+    const fdbEntry: readonly [string, LinkEntry] = [
       `place ${mac} ${link}`,
       {
         put: `bridge fdb replace ${mac} dev ${link} dst ${to} self permanent`,
         drop: `bridge fdb del ${mac} dev ${link} dst ${to} self`,
       },
     ];
-    return [place, ...ranges.map((range) => neighbourOf(range, mac, link))];
+    return [fdbEntry, ...ranges.map((range) => neighbourOf(range, mac, link))];
   });
   const routes = ranges.flatMap((range) => {
     const source = own.find((each) => each.includes(':') === range.includes(':'));
@@ -120,11 +120,11 @@ function neighbourOf(range: string, mac: string, link: PodLink): readonly [strin
 /** `own` is this machine's pod range, whose first address is the source address for host processes. */
 function routeTo(
   range: string,
-  way: string,
+  nextHop: string,
   own: string,
   mtu: number,
 ): readonly [string, LinkEntry] {
-  const words = `${way} proto ${ROUTE_PROTOCOL} src ${tunnelAddress(own)} mtu ${mtu}`;
+  const args = `${nextHop} proto ${ROUTE_PROTOCOL} src ${tunnelAddress(own)} mtu ${mtu}`;
   const drop = `ip route del ${range} proto ${ROUTE_PROTOCOL}`;
-  return [`route ${range}`, { put: `ip route replace ${range} ${words}`, drop }];
+  return [`route ${range}`, { put: `ip route replace ${range} ${args}`, drop }];
 }

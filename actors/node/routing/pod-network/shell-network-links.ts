@@ -20,7 +20,7 @@ interface Running {
 }
 
 /** `words` is the shell's command line, such as `['sh']`. Calls run one at a time. */
-export function createShellNetworkLinks(words: readonly [string, ...string[]]): NetworkLinks {
+export function createShellNetworkLinks(argv: readonly [string, ...string[]]): NetworkLinks {
   let running: Running | undefined;
   let count = 0;
   let last: Promise<unknown> = Promise.resolve();
@@ -28,7 +28,7 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
   let closings = 0;
 
   const start = (): Running => {
-    const [program, ...args] = words;
+    const [program, ...args] = argv;
     const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'ignore'] });
     const started: Running = { child, said: '', heard: () => undefined };
     const ended = (): void => {
@@ -65,28 +65,28 @@ export function createShellNetworkLinks(words: readonly [string, ...string[]]): 
       asked.heard = () => {
         const at = asked.said.indexOf(`\n${end}\n`);
         if (at >= 0) settle(ok(asked.said.slice(0, at)));
-        else if (running !== asked) refuse(`${words.join(' ')} has exited`);
+        else if (running !== asked) refuse(`${argv.join(' ')} has exited`);
       };
       asked.child.stdin!.write(`${script}\nprintf '\\n%s\\n' ${end}\n`);
     });
 
   const inTurn = (script: string): Promise<Result<string>> => {
     const asked = closings;
-    const said = last.then(() =>
+    const output = last.then(() =>
       asked === closings
         ? say(script)
         : failed(new SkeinError('unavailable', 'the shell is closed')),
     );
-    last = said;
-    return said;
+    last = output;
+    return output;
   };
 
   return {
     run: async (commands) => {
       if (commands.length === 0) return ok(undefined);
-      const said = await inTurn(scriptOf(commands));
-      if (!said.ok) return said;
-      const why = said.value.trim().replaceAll(/\s*\n\s*/g, ': ');
+      const output = await inTurn(scriptOf(commands));
+      if (!output.ok) return output;
+      const why = output.value.trim().replaceAll(/\s*\n\s*/g, ': ');
       return why === ''
         ? ok(undefined)
         : failed(new SkeinError('unavailable', why.slice(0, OUTPUT_LIMIT)));

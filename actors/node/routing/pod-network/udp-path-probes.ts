@@ -44,17 +44,17 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
           ask: (to, bytes, limitMs) =>
             new Promise((answered) => {
               const number = count++ >>> 0;
-              const question = Buffer.alloc(bytes - headersOf(to));
-              question[0] = QUESTION;
-              question.writeUInt32BE(number, 1);
-              const settle = (isHeard: boolean): void => {
+              const packet = Buffer.alloc(bytes - headersOf(to));
+              packet[0] = QUESTION;
+              packet.writeUInt32BE(number, 1);
+              const settle = (isAnswered: boolean): void => {
                 clearTimeout(timer);
                 waiting.delete(number);
-                answered(isHeard);
+                answered(isAnswered);
               };
               const timer = setTimeout(() => afterReading(() => settle(false)), limitMs);
               waiting.set(number, { from: to, heard: () => settle(true) });
-              socket.send(question, port, to, lost);
+              socket.send(packet, port, to, lost);
             }),
           isUp: (to, limitMs) => isRefused(to, port, limitMs),
           close: () => socket.close(),

@@ -15,10 +15,10 @@ export interface WireGuardPeer {
 export const wireGuardPeers = (peers: readonly WireGuardPeer[], port: number): LinkEntries =>
   new Map(
     peers.map(({ key, host, ranges }) => {
-      const place = host?.includes(':') ? `[${host}]` : host;
-      const endpoint = place === undefined ? '' : ` endpoint ${place}:${port}`;
-      const words = `allowed-ips ${ranges.join()} persistent-keepalive ${KEEPALIVE_SECONDS}`;
-      const put = `wg set skein-wire peer ${key}${endpoint} ${words}`;
+      const bracketed = host?.includes(':') ? `[${host}]` : host;
+      const endpoint = bracketed === undefined ? '' : ` endpoint ${bracketed}:${port}`;
+      const args = `allowed-ips ${ranges.join()} persistent-keepalive ${KEEPALIVE_SECONDS}`;
+      const put = `wg set skein-wire peer ${key}${endpoint} ${args}`;
       return [`wire ${key}`, { put, drop: `wg set skein-wire peer ${key} remove` }];
     }),
   );

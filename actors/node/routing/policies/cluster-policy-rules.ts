@@ -115,14 +115,14 @@ function choiceOf({ namespaces, pods }: PodsPeer): PodSelection | undefined {
   return spaces && chosen && { namespaces: spaces, pods: chosen };
 }
 
-function portOf({ destinationNamedPort, ...wishes }: ProtocolSpec): PortMatch | undefined {
+function portOf({ destinationNamedPort, ...byProtocol }: ProtocolSpec): PortMatch | undefined {
   if (destinationNamedPort !== undefined) {
     return { protocol: undefined, name: destinationNamedPort };
   }
   for (const protocol of ['tcp', 'udp', 'sctp'] as const) {
-    const wish = wishes[protocol];
-    if (wish === undefined) continue;
-    const { number, range } = wish.destinationPort ?? { range: { start: 1, end: LAST_PORT } };
+    const portSpec = byProtocol[protocol];
+    if (portSpec === undefined) continue;
+    const { number, range } = portSpec.destinationPort ?? { range: { start: 1, end: LAST_PORT } };
     const [first, last] = [number ?? range?.start, number ?? range?.end];
     if (!isPort(first) || !isPort(last)) return undefined;
     return { protocol: protocol.toUpperCase() as Protocol, first, last };

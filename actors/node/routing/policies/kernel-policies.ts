@@ -35,7 +35,7 @@ export interface PolicyChanges {
 
 export interface KernelPolicies {
   /** The changes that make the kernel's rules right again. */
-  readonly follow: (news: PolicyChanges) => readonly RulesetChange[];
+  readonly follow: (changes: PolicyChanges) => readonly RulesetChange[];
   /** The same, but recomputed without the cached state of pods. */
   readonly renew: () => readonly RulesetChange[];
   /** Whether changes to pods on other machines can matter. */

@@ -87,15 +87,18 @@ interface PolicyState extends PolicyOptions {
 
 export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
   start: (options, ctx) => {
-    const news: PendingChanges = {
+    const pending: PendingChanges = {
       areRulesNew: false,
       areNodesNew: false,
       pods: new Set(),
       isTold: false,
     };
     renew(options);
-    const stops = watchChanges(options, news, () => ctx.self.tell({ type: 'changed' }));
-    return reportNew({ ...options, news, stops, isSettling: false, reported: new Set() }, ctx);
+    const stops = watchChanges(options, pending, () => ctx.self.tell({ type: 'changed' }));
+    return reportNew(
+      { ...options, news: pending, stops, isSettling: false, reported: new Set() },
+      ctx,
+    );
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
@@ -189,15 +192,15 @@ function refresh({ news, memory, rules }: PolicyState): void {
 /** Watches the store, collects changes, and sends the actor one message for them. */
 function watchChanges(
   { view, memory, ways }: PolicyOptions,
-  news: PendingChanges,
-  tell: () => void,
+  pending: PendingChanges,
+  notify: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {
-    if (!news.isTold) tell();
-    news.isTold = true;
+    if (!pending.isTold) notify();
+    pending.isTold = true;
   };
   const addPods = (pods: readonly Stored<'Pod'>[]): void => {
-    for (const { metadata } of pods) news.pods.add(metadata?.uid ?? '');
+    for (const { metadata } of pods) pending.pods.add(metadata?.uid ?? '');
   };
   const changed = ({ kind, key, object, previous }: ObjectChange): void => {
     if (kind === 'Pod') {
@@ -206,16 +209,16 @@ function watchChanges(
       const isHere = [object, previous].some((pod) => nodeOf(pod) === memory.node);
       if (!isHere && !hasSets(memory)) return;
       if (uids.size === 1 && sameValue(seenOfPod(object), seenOfPod(previous))) return;
-      for (const uid of uids) news.pods.add(uid);
-      news.areRulesNew ||= isHere;
+      for (const uid of uids) pending.pods.add(uid);
+      pending.areRulesNew ||= isHere;
     } else if (kind === 'Namespace') {
       if (sameValue(object?.metadata?.labels, previous?.metadata?.labels)) return;
-      news.areRulesNew = true;
+      pending.areRulesNew = true;
       addPods(view.list('Pod', key.name));
     } else if (kind === 'Node') {
       if (sameValue(seenOfNode(object), seenOfNode(previous))) return;
-      news.areNodesNew = true;
-    } else news.areRulesNew = true;
+      pending.areNodesNew = true;
+    } else pending.areRulesNew = true;
     noted();
   };
   return [

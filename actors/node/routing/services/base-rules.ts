@@ -15,9 +15,9 @@ function backends(
   choosing: EndpointSelectionMode,
 ): Readonly<Record<string, string>> {
   const maps = PROTOCOLS.map((protocol) => {
-    const place = `${family} daddr . ${protocol} dport`;
+    const frontendKey = `${family} daddr . ${protocol} dport`;
     const slot = choosing === 'numbers' ? 'numgen random mod 65536' : `${protocol} sport`;
-    return [`map ${protocol}-backends`, `typeof ${place} . ${slot} : ${place};`];
+    return [`map ${protocol}-backends`, `typeof ${frontendKey} . ${slot} : ${frontendKey};`];
   });
   return Object.fromEntries(maps) as Record<string, string>;
 }
@@ -41,12 +41,12 @@ const withoutRefusal = (family: Family): string =>
 export const serviceRuleSection: RuleSection = {
   sets: (family, choosing) => {
     const address = typeOf(family);
-    const place = `${address} . inet_proto . inet_service`;
+    const frontendKey = `${address} . inet_proto . inet_service`;
     return {
-      'map services': `type ${place} : verdict;`,
+      'map services': `type ${frontendKey} : verdict;`,
       // Frontends for local pods and host processes, where external clients must connect to a machine that has an
       // endpoint.
-      'map near-services': `type ${place} : verdict;`,
+      'map near-services': `type ${frontendKey} : verdict;`,
       ...backends(family, choosing),
       ...sources(address),
       // Hairpin: pods that reach themselves through a Service.

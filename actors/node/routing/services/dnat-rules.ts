@@ -32,27 +32,27 @@ export const frontendKey = ({ address, protocol, port, isNear }: Frontend): stri
  * if there is nothing to route to.
  */
 export function frontendRules(
-  place: Frontend,
-  front: TargetAddress | undefined,
+  frontend: Frontend,
+  listener: TargetAddress | undefined,
   of?: string,
   choosing: EndpointSelectionMode = 'numbers',
 ): FrontendRules | undefined {
-  const family = familyOf(place.address);
-  const targets = targetsOf(place, family, front).slice(0, ENDPOINTS_LIMIT);
+  const family = familyOf(frontend.address);
+  const targets = targetsOf(frontend, family, listener).slice(0, ENDPOINTS_LIMIT);
   if (targets.length === 0) return undefined;
-  const { address, port, isNear, isSticky, staySeconds: seconds, sources } = place;
-  const protocol = place.protocol.toLowerCase();
+  const { address, port, isNear, isSticky, staySeconds: seconds, sources } = frontend;
+  const protocol = frontend.protocol.toLowerCase();
   // Other frontends may need the same chains and addresses.
   const owned = of === undefined ? {} : { of };
   const { chain, kept } = isSticky
-    ? affinitySelection(targets, { family, protocol, of: of ?? frontendKey(place), seconds })
-    : randomSelection(place, targets, choosing, owned);
-  const guard = guardOf(family, chain, place);
+    ? affinitySelection(targets, { family, protocol, of: of ?? frontendKey(frontend), seconds })
+    : randomSelection(frontend, targets, choosing, owned);
+  const guard = guardOf(family, chain, frontend);
   const allowed = sources.filter((source) => familyOf(source) === family);
   const key = `${address} . ${protocol} . ${port}`;
   const unique = [...new Map(targets.map((target) => [target.address, target])).values()];
   return {
-    place,
+    place: frontend,
     targets: new Set(targets.map(textOf)),
     kept: [
       ...kept,
@@ -72,7 +72,7 @@ export function frontendRules(
       })),
       // With one endpoint, or with session affinity, a retry would reach the same endpoint, so a prompt refusal is
       // better.
-      ...(place.isRetried === true && unique.length > 1 && !isSticky && choosing === 'numbers'
+      ...(frontend.isRetried === true && unique.length > 1 && !isSticky && choosing === 'numbers'
         ? [{ type: 'element', in: 'retried', key: address } as const]
         : []),
       ...unique.flatMap(({ address: at, among }): RuleObject[] => {

@@ -9,18 +9,18 @@ export interface FrontendTable {
   /** Replaces all frontends of an owner. */
   readonly put: (
     owner: string,
-    places: ReadonlyMap<string, FrontendRules>,
+    frontends: ReadonlyMap<string, FrontendRules>,
   ) => {
     readonly changes: readonly RulesetChange[];
     /** Frontends that may have stale conntrack entries, as `ADDRESS . PROTOCOL . PORT`. */
     readonly left: readonly string[];
   };
   /** The current targets of a frontend, as `ADDRESS PORT`; undefined if it has no owner. */
-  readonly targetsOf: (place: string) => ReadonlySet<string> | undefined;
+  readonly targetsOf: (frontend: string) => ReadonlySet<string> | undefined;
 }
 
 export function createFrontendTable(): FrontendTable {
-  const placesOf = new Map<string, ReadonlySet<string>>();
+  const frontendsOf = new Map<string, ReadonlySet<string>>();
   /** The first claimant owns the frontend. */
   const claims = new Map<string, Map<string, FrontendRules>>();
   /** How many frontends need each element, chain or set. */
@@ -31,45 +31,45 @@ export function createFrontendTable(): FrontendTable {
     next: FrontendRules | undefined,
     touched: Map<string, RulesetChange>,
   ): void => {
-    for (const kept of next?.kept ?? []) {
-      const name = nameOf(kept);
+    for (const object of next?.kept ?? []) {
+      const name = nameOf(object);
       uses.set(name, (uses.get(name) ?? 0) + 1);
-      touched.set(name, kept);
+      touched.set(name, object);
     }
-    for (const kept of old?.kept ?? []) {
-      const name = nameOf(kept);
+    for (const object of old?.kept ?? []) {
+      const name = nameOf(object);
       const left = uses.get(name)! - 1;
       if (left > 0) uses.set(name, left);
       else {
         uses.delete(name);
-        touched.set(name, removalOf(kept));
+        touched.set(name, removalOf(object));
       }
     }
   };
 
   return {
-    put: (owner, places) => {
+    put: (owner, frontends) => {
       const touched = new Map<string, RulesetChange>();
       const left: string[] = [];
-      for (const place of new Set([...(placesOf.get(owner) ?? []), ...places.keys()])) {
-        const here = claims.get(place) ?? new Map<string, FrontendRules>();
+      for (const frontend of new Set([...(frontendsOf.get(owner) ?? []), ...frontends.keys()])) {
+        const here = claims.get(frontend) ?? new Map<string, FrontendRules>();
         const [old] = here.values();
-        const wanted = places.get(place);
+        const wanted = frontends.get(frontend);
         if (wanted === undefined) here.delete(owner);
         else here.set(owner, wanted);
         const [next] = here.values();
-        if (here.size === 0) claims.delete(place);
-        else claims.set(place, here);
+        if (here.size === 0) claims.delete(frontend);
+        else claims.set(frontend, here);
         if (old === next) continue;
         swap(old, next, touched);
-        if (mayHaveStaleFlows(old, next)) left.push(place.replace(NEAR, ''));
+        if (mayHaveStaleFlows(old, next)) left.push(frontend.replace(NEAR, ''));
       }
-      if (places.size === 0) placesOf.delete(owner);
-      else placesOf.set(owner, new Set(places.keys()));
+      if (frontends.size === 0) frontendsOf.delete(owner);
+      else frontendsOf.set(owner, new Set(frontends.keys()));
       return { changes: [...touched.values()], left };
     },
-    targetsOf: (place) => {
-      const found = [place, `${NEAR}${place}`].flatMap((key) => [
+    targetsOf: (frontend) => {
+      const found = [frontend, `${NEAR}${frontend}`].flatMap((key) => [
         ...(claims.get(key)?.values().next().value?.targets ?? []),
       ]);
       return found.length === 0 ? undefined : new Set(found);
@@ -77,13 +77,13 @@ export function createFrontendTable(): FrontendTable {
   };
 }
 
-const nameOf = (kept: RuleObject): string =>
-  kept.type === 'element' ? `${kept.in} ${kept.key}` : `${kept.type} ${kept.name}`;
+const nameOf = (object: RuleObject): string =>
+  object.type === 'element' ? `${object.in} ${object.key}` : `${object.type} ${object.name}`;
 
-const removalOf = (kept: RuleObject): RulesetChange =>
-  kept.type === 'element'
-    ? { type: 'no-element', in: kept.in, key: kept.key }
-    : { type: `no-${kept.type}`, name: kept.name };
+const removalOf = (object: RuleObject): RulesetChange =>
+  object.type === 'element'
+    ? { type: 'no-element', in: object.in, key: object.key }
+    : { type: `no-${object.type}`, name: object.name };
 
 /** Flows that began while the address had no endpoints still go nowhere. */
 const mayHaveStaleFlows = (

@@ -24,16 +24,16 @@ export interface Target extends TargetAddress {
 export function targetsOf(
   { endpoints }: Frontend,
   family: Family,
-  front: TargetAddress | undefined,
+  listener: TargetAddress | undefined,
 ): readonly Target[] {
-  const behindFront = (endpoint?: Endpoint): readonly Target[] => {
+  const behindListener = (endpoint?: Endpoint): readonly Target[] => {
     const identity = endpoint === undefined ? '' : identityOf(endpoint);
-    return front === undefined ? [] : [{ ...front, identity, among: undefined }];
+    return listener === undefined ? [] : [{ ...listener, identity, among: undefined }];
   };
-  if (endpoints.length === 0) return behindFront();
+  if (endpoints.length === 0) return behindListener();
   return endpoints.flatMap((endpoint) => {
     const address = directAddress(endpoint, family);
-    if (address === undefined) return behindFront(endpoint);
+    if (address === undefined) return behindListener(endpoint);
     const among = 'podUid' in endpoint ? 'itself' : 'strangers';
     return [{ address, port: endpoint.port, identity: identityOf(endpoint), among }];
   });

@@ -40,7 +40,7 @@ export const familyOf = (address: string): Family => (address.includes(':') ? 'i
 export function frontendsOf(
   route: Route,
   nodeAddresses: readonly string[],
-  isKept: (address: string, port: number) => boolean = () => false,
+  isDenied: (address: string, port: number) => boolean = () => false,
 ): readonly Frontend[] {
   const { port, protocol, isSticky, staySeconds, clusterIPs, endpoints, outside, nodePort } = route;
   const inside = {
@@ -65,13 +65,13 @@ export function frontendsOf(
   ];
   return [
     ...clusterIPs.map((address) => ({ ...cluster, address })),
-    ...outer.flatMap((place): Frontend[] => {
-      if (isKept(place.address, place.port)) return [];
-      if (!outside.isLocal) return [{ ...inside, ...place }];
+    ...outer.flatMap((frontend): Frontend[] => {
+      if (isDenied(frontend.address, frontend.port)) return [];
+      if (!outside.isLocal) return [{ ...inside, ...frontend }];
       const { endpoints: local } = outside;
       return [
-        { ...inside, ...place, endpoints: local, side: 'outside' },
-        { ...inside, ...place, isNear: true },
+        { ...inside, ...frontend, endpoints: local, side: 'outside' },
+        { ...inside, ...frontend, isNear: true },
       ];
     }),
   ];

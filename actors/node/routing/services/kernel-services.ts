@@ -18,8 +18,10 @@ export interface KernelServices {
    */
   readonly put: (
     owner: string,
-    places: readonly Frontend[],
-    frontOf: (place: Frontend) => { readonly address: string; readonly port: number } | undefined,
+    frontends: readonly Frontend[],
+    listenerOf: (
+      frontend: Frontend,
+    ) => { readonly address: string; readonly port: number } | undefined,
   ) => void;
   /** Adds or removes the address of a pod of this machine. */
   readonly putPod: (address: string, isHere: boolean) => void;
@@ -65,40 +67,40 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   /** Only after the rules have changed, or the same conntrack entry would be created again. */
   const endFlows = async (): Promise<void> => {
     const written = await rules.settled();
-    const places = left;
+    const frontends = left;
     left = new Set();
     if (!written.ok) return;
-    for (const [family, book] of books) {
-      const here = [...places].filter((place) => familyOf(place) === family);
+    for (const [family, table] of books) {
+      const here = [...frontends].filter((frontend) => familyOf(frontend) === family);
       if (here.length === 0) continue;
-      const protocols = new Set(here.map((place) => place.split(' . ')[1]!));
+      const protocols = new Set(here.map((frontend) => frontend.split(' . ')[1]!));
       const printed = await shell.ask(listFlows(family, protocols));
-      const strays = staleFlows(printed, ({ protocol, address, port }) => {
-        const place = `${address} . ${protocol} . ${port}`;
+      const stale = staleFlows(printed, ({ protocol, address, port }) => {
+        const frontend = `${address} . ${protocol} . ${port}`;
         // Services may also have been deleted unnoticed.
         const isOurs =
-          places.has(place) || (isService(address) && isLedByOthers?.(address) !== true);
-        return book.targetsOf(place) ?? (isOurs ? NOWHERE : undefined);
+          frontends.has(frontend) || (isService(address) && isLedByOthers?.(address) !== true);
+        return table.targetsOf(frontend) ?? (isOurs ? NOWHERE : undefined);
       });
-      if (strays.length > 0) shell.run(strays.map(deleteFlow));
+      if (stale.length > 0) shell.run(stale.map(deleteFlow));
     }
   };
-  const leave = (places: readonly string[]): void => {
-    if (places.length > 0 && left.size === 0) void endFlows();
-    for (const place of places) left.add(place);
+  const leave = (frontends: readonly string[]): void => {
+    if (frontends.length > 0 && left.size === 0) void endFlows();
+    for (const frontend of frontends) left.add(frontend);
   };
 
-  const put: KernelServices['put'] = (owner, places, frontOf) => {
+  const put: KernelServices['put'] = (owner, frontends, listenerOf) => {
     oldOwners.delete(owner);
-    if (places.length === 0) owners.delete(owner);
+    if (frontends.length === 0) owners.delete(owner);
     else owners.add(owner);
-    for (const [family, book] of books) {
-      const here = places.filter(({ address }) => familyOf(address) === family);
-      const found = here.flatMap((place): (readonly [string, FrontendRules])[] => {
-        const made = frontendRules(place, frontOf(place), owner, choosing);
-        return made === undefined ? [] : [[frontendKey(place), made]];
+    for (const [family, table] of books) {
+      const here = frontends.filter(({ address }) => familyOf(address) === family);
+      const found = here.flatMap((frontend): (readonly [string, FrontendRules])[] => {
+        const made = frontendRules(frontend, listenerOf(frontend), owner, choosing);
+        return made === undefined ? [] : [[frontendKey(frontend), made]];
       });
-      const { changes, left: behind } = book.put(owner, new Map(found));
+      const { changes, left: behind } = table.put(owner, new Map(found));
       if (changes.length > 0) rules.change(family, changes);
       leave(behind);
     }
@@ -118,13 +120,13 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     putPod,
     begin: () => {
       [oldOwners, oldPods] = [new Set(owners), new Set(pods)];
-      const tellKnown = rules.expect('Services');
+      const markSynced = rules.expect('Services');
       return () => {
         for (const owner of oldOwners) put(owner, [], () => undefined);
         for (const address of oldPods) putPod(address, false);
         // Services and pods anywhere in the ranges may have been deleted while this peer was down.
         leave(network.services.map((range) => `${range} . udp . 0`));
-        tellKnown();
+        markSynced();
       };
     },
     isOwnAddress: async (address) =>

@@ -58,29 +58,29 @@ export function watchLocalPods(
   node: string,
   nodeAddresses: readonly string[],
   kernel: Pick<KernelServices, 'put' | 'putPod' | 'isOwnAddress'>,
-  isKept: (place: Frontend, pod: Stored<'Pod'>) => boolean,
-  stray: (pod: string, address: string) => void,
+  isDenied: (frontend: Frontend, pod: Stored<'Pod'>) => boolean,
+  onForeignAddress: (pod: string, address: string) => void,
 ): { readonly refresh: () => void; readonly stop: () => void } {
   const addresses = new Map<string, string>();
   /** The host IPs of each pod that have been checked. */
   const named = new Map<string, ReadonlySet<string>>();
-  const examine = (pod: Stored<'Pod'>, places: readonly Frontend[]): void => {
+  const examine = (pod: Stored<'Pod'>, frontends: readonly Frontend[]): void => {
     const { uid = '', namespace, name } = pod.metadata ?? {};
     const before = named.get(uid);
-    const all = new Set(places.flatMap(({ address, isNamed }) => (isNamed ? [address] : [])));
+    const all = new Set(frontends.flatMap(({ address, isNamed }) => (isNamed ? [address] : [])));
     if (all.size === 0) return void named.delete(uid);
     named.set(uid, all);
     for (const address of all) {
       if (before?.has(address) === true) continue;
       void kernel.isOwnAddress(address).then((isOwn) => {
-        if (!isOwn) stray(`${namespace}/${name}`, address);
+        if (!isOwn) onForeignAddress(`${namespace}/${name}`, address);
       });
     }
   };
   const put = (pod: Stored<'Pod'>, isHere: boolean): void => {
     const uid = pod.metadata?.uid ?? '';
-    const places = isHere ? hostPortFrontends(pod, nodeAddresses) : [];
-    const free = places.filter((place) => !isKept(place, pod));
+    const frontends = isHere ? hostPortFrontends(pod, nodeAddresses) : [];
+    const free = frontends.filter((frontend) => !isDenied(frontend, pod));
     kernel.put(`pod ${uid}`, free, () => undefined);
     examine(pod, free);
     const [old, next] = [addresses.get(uid), isHere ? ownAddress(pod) : undefined];

@@ -74,7 +74,7 @@ export const watchHostPorts = (
     options.nodeName,
     [options.nodeAddress],
     kernel,
-    (place, pod) => isDenied(options, podClaimant(pod), place),
+    (frontend, pod) => isDenied(options, podClaimant(pod), frontend),
     (pod, hostIP) =>
       log.warn('a host port has no effect', {
         pod,

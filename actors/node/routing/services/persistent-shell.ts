@@ -5,12 +5,12 @@ import type { NetworkLinks } from '../pod-network/network-links.ts';
 import type { MachineShell } from './machine-shell.ts';
 
 export function createPersistentShell(shell: NetworkLinks, log: Logger): MachineShell {
-  const told = new Set<string>();
+  const logged = new Set<string>();
   let isClosed = false;
-  const notice = (said: string): void => {
-    for (const [, missing = ''] of said.matchAll(/(\S+): (?:command )?not found/g)) {
-      if (told.has(missing)) continue;
-      told.add(missing);
+  const notice = (output: string): void => {
+    for (const [, missing = ''] of output.matchAll(/(\S+): (?:command )?not found/g)) {
+      if (logged.has(missing)) continue;
+      logged.add(missing);
       log.warn('a program that Service routing needs is missing', {
         why: `the program ${missing} was not found: install its package`,
       });
@@ -24,10 +24,10 @@ export function createPersistentShell(shell: NetworkLinks, log: Logger): Machine
     },
     ask: async (command) => {
       if (isClosed) return '';
-      const said = await shell.ask(`{ { ${command}; } 2>&1; }`);
-      if (!said.ok) return '';
-      notice(said.value);
-      return said.value;
+      const output = await shell.ask(`{ { ${command}; } 2>&1; }`);
+      if (!output.ok) return '';
+      notice(output.value);
+      return output.value;
     },
     close: () => {
       isClosed = true;

@@ -32,15 +32,17 @@ export type AffinityRule = Extract<RulesetChange, { type: 'chain' | 'set' }>;
 /** The chain that selects the endpoint, and the chains and sets that it needs. */
 export function affinitySelection(
   targets: readonly Target[],
-  place: AffinityFrontend,
+  frontend: AffinityFrontend,
 ): { readonly chain: string; readonly kept: readonly AffinityRule[] } {
-  const ways = new Map(targets.map((target) => [textOf(target), affinityTargetOf(target, place)]));
-  const known = [...ways.values()].map(
-    ({ clients, at }) => `${place.family} saddr @${clients.name} goto ${at.name}`,
+  const byTarget = new Map(
+    targets.map((target) => [textOf(target), affinityTargetOf(target, frontend)]),
   );
-  const choice = chainOf('stay', [...known, firstChoice(targets, ways, place)]);
-  const kept = [...ways.values()].flatMap(({ clients, at }) => [clients, at]);
-  return { chain: choice.name, kept: [...kept, choice] };
+  const known = [...byTarget.values()].map(
+    ({ clients, at }) => `${frontend.family} saddr @${clients.name} goto ${at.name}`,
+  );
+  const choice = chainOf('stay', [...known, firstChoice(targets, byTarget, frontend)]);
+  const objects = [...byTarget.values()].flatMap(({ clients, at }) => [clients, at]);
+  return { chain: choice.name, kept: [...objects, choice] };
 }
 
 interface AffinityTarget {
@@ -54,11 +56,11 @@ function affinityTargetOf(
 ): AffinityTarget {
   const { among, identity, address, port } = target;
   // A proxy listener gets a new port at each start of its peer, and its clients must keep their affinity.
-  const who = among === undefined ? 'front' : `${identity} ${port}`;
+  const owner = among === undefined ? 'front' : `${identity} ${port}`;
   const type = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
   const clients = {
     type: 'set',
-    name: nameOf('clients', [of, protocol, who]),
+    name: nameOf('clients', [of, protocol, owner]),
     holds: `type ${type}; flags dynamic,timeout;`,
   } as const;
   const host = family === 'ip' ? address : `[${address}]`;
@@ -72,11 +74,11 @@ function affinityTargetOf(
 
 function firstChoice(
   targets: readonly Target[],
-  ways: ReadonlyMap<string, AffinityTarget>,
+  byTarget: ReadonlyMap<string, AffinityTarget>,
   { family, seconds }: AffinityFrontend,
 ): string {
-  const goTo = (target: Target): string => `goto ${ways.get(textOf(target))!.at.name}`;
-  if (ways.size === 1) return goTo(targets[0]!);
+  const goTo = (target: Target): string => `goto ${byTarget.get(textOf(target))!.at.name}`;
+  if (byTarget.size === 1) return goTo(targets[0]!);
   const wanted = 2 ** Math.ceil(Math.log2(targets.length * 2));
   const count = Math.min(BUCKETS.most, Math.max(BUCKETS.least, wanted));
   const parts = Array.from(

@@ -31,7 +31,7 @@ export const listFlows = (family: Family, protocols: Iterable<string>): string =
 /** `leadsTo` returns the targets of a frontend, as `ADDRESS PORT`; undefined if it belongs to no Service. */
 export function staleFlows(
   printed: string,
-  leadsTo: (place: Omit<Flow, 'target'>) => ReadonlySet<string> | undefined,
+  leadsTo: (frontend: Omit<Flow, 'target'>) => ReadonlySet<string> | undefined,
 ): readonly Flow[] {
   return printed.split('\n').flatMap((line) => {
     const [protocol = '', address = '', port = '', ...answering] = line.trim().split(' ');

@@ -52,8 +52,8 @@ export function createCsiNode({
       if (drivers.length === 0) return [];
       const metadata = { name: nodeName, annotations: { [MADE_BY_NODE]: 'true' } };
       const object = { metadata, spec: { drivers: [...drivers] } };
-      const moment = { nowMs: clock.wallMs(), uid: randomUuid(random) };
-      const prepared = prepareCreate('CSINode', object, moment);
+      const stamp = { nowMs: clock.wallMs(), uid: randomUuid(random) };
+      const prepared = prepareCreate('CSINode', object, stamp);
       if (!prepared.ok) throw new SkeinError('invalid', prepared.message);
       return [{ type: 'create', kind: 'CSINode', object: prepared.object }];
     }
@@ -102,11 +102,11 @@ function withLabels(
   { name, topology }: DriverOnNode,
 ): Result<readonly ObjectWrite[]> {
   const labels = node.metadata?.labels ?? {};
-  const wrong = Object.entries(topology).find(
+  const conflict = Object.entries(topology).find(
     ([key, value]) => labels[key] !== undefined && labels[key] !== value,
   );
-  if (wrong !== undefined) {
-    const [key, value] = wrong;
+  if (conflict !== undefined) {
+    const [key, value] = conflict;
     const message = `driver ${name} reports ${key}=${value} for this node, but the node's label is ${labels[key]}: change one of them`;
     return failed(new SkeinError('invalid', message));
   }

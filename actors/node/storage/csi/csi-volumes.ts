@@ -33,7 +33,7 @@ export interface CsiVolumesOptions {
   /** The tokens that the driver wants for the pod, as JSON by audience. */
   readonly tokensFor: (
     pod: Stored<'Pod'>,
-    wishes: readonly { readonly audience: string; readonly expirationSeconds?: number }[],
+    requests: readonly { readonly audience: string; readonly expirationSeconds?: number }[],
   ) => Promise<Result<string>>;
 }
 
@@ -61,12 +61,12 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     const found = view.get('VolumeAttachment', '', attachmentName(volume, nodeName));
     const isEnding = found?.metadata?.deletionTimestamp !== undefined;
     if (found?.status?.attached === true && !isEnding) return ok(found);
-    const trouble = found?.status?.attachError?.message;
+    const attachError = found?.status?.attachError?.message;
     const name = `volume "${volume.metadata?.name}"`;
     const waits =
-      trouble === undefined
+      attachError === undefined
         ? `${name} is not attached to node ${nodeName} yet: waiting for the attacher of ${volume.spec?.csi?.driver}`
-        : `${name} cannot be attached to node ${nodeName}: ${trouble}`;
+        : `${name} cannot be attached to node ${nodeName}: ${attachError}`;
     return refuse('not-found', heldElsewhere(view, volume, nodeName) ?? waits);
   };
 
@@ -115,17 +115,17 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     const { spec } = view.get('CSIDriver', '', asked.source.csi?.driver ?? '') ?? {};
     const info = spec?.podInfoOnMount === true ? podInfo(asked) : {};
     const volumeContext = { ...context, ...info };
-    const wishes = spec?.tokenRequests ?? [];
-    if (wishes.length === 0) return ok({ volumeContext, secrets: secrets.value });
-    const tokens = await options.tokensFor(asked.pod, wishes);
+    const requests = spec?.tokenRequests ?? [];
+    if (requests.length === 0) return ok({ volumeContext, secrets: secrets.value });
+    const tokens = await options.tokensFor(asked.pod, requests);
     if (!tokens.ok) return tokens;
-    const told = { 'csi.storage.k8s.io/serviceAccount.tokens': tokens.value };
+    const tokenContext = { 'csi.storage.k8s.io/serviceAccount.tokens': tokens.value };
     const { serviceAccountTokenInSecrets: isSecret } = spec as {
       readonly serviceAccountTokenInSecrets?: boolean;
     };
     return isSecret === true
-      ? ok({ volumeContext, secrets: { ...secrets.value, ...told } })
-      : ok({ volumeContext: { ...volumeContext, ...told }, secrets: secrets.value });
+      ? ok({ volumeContext, secrets: { ...secrets.value, ...tokenContext } })
+      : ok({ volumeContext: { ...volumeContext, ...tokenContext }, secrets: secrets.value });
   };
 
   const publish = async (
@@ -182,17 +182,17 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
       });
     },
     bring: async (volume, asked) => {
-      const place = { path: '', isOwned: false };
-      if (volume.details['mode'] === 'inline') return ok(place);
+      const location = { path: '', isOwned: false };
+      if (volume.details['mode'] === 'inline') return ok(location);
       const driver = driverOf(volume);
       if (!driver.ok) return driver;
       if (volume.details['isHeld'] === 'true') {
         const taken = await holding.take(volume.details['volume'] ?? '');
         if (!taken.ok) return taken;
       }
-      if (!driver.value.can.has('STAGE_UNSTAGE_VOLUME')) return ok(place);
+      if (!driver.value.can.has('STAGE_UNSTAGE_VOLUME')) return ok(location);
       const staged = await stage(volume, asked, driver.value);
-      return staged.ok ? ok(place) : staged;
+      return staged.ok ? ok(location) : staged;
     },
     takeAway: async (volume) => {
       const { mode, handle, isHeld, volume: name = '' } = volume.details;

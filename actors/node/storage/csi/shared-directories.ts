@@ -17,11 +17,12 @@ const REGISTRY = 'plugins_registry';
 /** `registry` is the registration directory. Pods that run as processes reach their volumes through its siblings. */
 export function openSharedDirectories(registry: string): DriverDirectories {
   const root = dirname(registry);
-  const places = DRIVER_DIRECTORIES.map((place) => join(root, place));
+  const directories = DRIVER_DIRECTORIES.map((directory) => join(root, directory));
   // A running driver has these mounted. If one were recreated, the driver would still see the old one.
-  const isKept = (path: string): boolean =>
-    places.some((place) => `${place}/`.startsWith(`${path}/`));
-  if (basename(registry) === REGISTRY) for (const path of [registry, ...places]) makeEarly(path);
+  const isRetained = (path: string): boolean =>
+    directories.some((directory) => `${directory}/`.startsWith(`${path}/`));
+  if (basename(registry) === REGISTRY)
+    for (const path of [registry, ...directories]) makeEarly(path);
   return {
     root,
     make: async (path) => {
@@ -35,7 +36,11 @@ export function openSharedDirectories(registry: string): DriverDirectories {
     remove: async (path) => {
       try {
         await removeOne(path);
-        for (let at = dirname(path); at.startsWith(`${root}/`) && !isKept(at); at = dirname(at)) {
+        for (
+          let at = dirname(path);
+          at.startsWith(`${root}/`) && !isRetained(at);
+          at = dirname(at)
+        ) {
           await rmdir(at);
         }
         return ok(undefined);

@@ -25,8 +25,8 @@ export function parseDevices(text: string): ReadonlyMap<number, Device> {
   const devices = new Map<number, Device>();
   for (const line of text.split('\n')) {
     const [, number, connection, own, otherRole, disk, otherDisk, flag] = LINE.exec(line) ?? [];
-    const said = { connection, role: own, otherRole, disk, otherDisk, isFrozen: flag === 's' };
-    const device = schema.safeParse(said).data;
+    const parsed = { connection, role: own, otherRole, disk, otherDisk, isFrozen: flag === 's' };
+    const device = schema.safeParse(parsed).data;
     if (device !== undefined) devices.set(Number(number), device);
   }
   return devices;

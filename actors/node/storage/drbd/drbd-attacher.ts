@@ -9,7 +9,7 @@ import type { DesiredAttachment } from './replica-state.ts';
 
 /** `ask` resolves once the request is fulfilled. */
 export const createDrbdAttacher = (
-  ask: (volume: string, wish: DesiredAttachment) => Promise<Result<void>>,
+  ask: (volume: string, desired: DesiredAttachment) => Promise<Result<void>>,
 ): VolumeAttacher => ({
   name: 'replicated',
   volumeFor: ({ volume }) =>

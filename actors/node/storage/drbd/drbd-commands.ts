@@ -49,14 +49,16 @@ exit 0
 /** DRBD stores its metadata at the end of the file: a bitmap with one bit per 4 KiB, and an activity log. */
 export function fileBytes(sizeBytes: number): number {
   const mebibyte = 2 ** 20;
-  const notes = Math.ceil(sizeBytes / 32_768) + mebibyte;
-  return Math.ceil((sizeBytes + notes) / mebibyte) * mebibyte;
+  const metadataBytes = Math.ceil(sizeBytes / 32_768) + mebibyte;
+  return Math.ceil((sizeBytes + metadataBytes) / mebibyte) * mebibyte;
 }
 
 export const portOf = ({ number }: Numbered): number => FIRST_PORT + number;
 
-export const endpoint = (address: string, place: Numbered): string =>
-  address.includes(':') ? `ipv6:[${address}]:${portOf(place)}` : `ipv4:${address}:${portOf(place)}`;
+export const endpoint = (address: string, replica: Numbered): string =>
+  address.includes(':')
+    ? `ipv6:[${address}]:${portOf(replica)}`
+    : `ipv4:${address}:${portOf(replica)}`;
 
 /** The address of the other machine in what `drbdsetup show` prints. */
 export const otherAddressIn = (shown: string): string | undefined =>

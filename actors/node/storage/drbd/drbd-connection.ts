@@ -51,11 +51,11 @@ function socketAddress(text: string, port: number): Buffer {
 
 /** The payload of the message, after the netlink header that names the family. */
 export function connectMessage(
-  place: LocalReplica,
+  replica: LocalReplica,
   address: string,
   { to, isBehind }: Pick<Extract<ReplicaStep, { type: 'connect' }>, 'to' | 'isBehind'>,
 ): Buffer {
-  const port = portOf(place);
+  const port = portOf(replica);
   return Buffer.concat([
     // Command and version, then the minor number, which a connection does not have.
     Buffer.from([CONNECT, 1, 0, 0]),
@@ -64,7 +64,7 @@ export function connectMessage(
     field(
       CONTEXT,
       Buffer.concat([
-        setting(2, resourceOf(place)),
+        setting(2, resourceOf(replica)),
         field(3 | MANDATORY, socketAddress(address, port)),
         field(4 | MANDATORY, socketAddress(to, port)),
       ]),
@@ -72,7 +72,7 @@ export function connectMessage(
     field(
       SETTINGS,
       Buffer.concat([
-        setting(1, place.secret),
+        setting(1, replica.secret),
         setting(2, 'sha256'),
         // Protocol C: a write completes when both replicas have it.
         setting(6, 3),

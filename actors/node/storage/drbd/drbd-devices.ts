@@ -72,36 +72,38 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   const connections = new Map<number, string>();
   let isClaimed = false;
 
-  const setup = (...words: readonly string[]): Promise<Result<string>> =>
-    run(DRBDSETUP_PATHS.find(existsSync) ?? DRBDSETUP_PATHS[0]!, ...words);
+  const setup = (...args: readonly string[]): Promise<Result<string>> =>
+    run(DRBDSETUP_PATHS.find(existsSync) ?? DRBDSETUP_PATHS[0]!, ...args);
   const fileOf = ({ number, volume }: LocalReplica, id: string): string =>
     join(directory, `${number}.${id}.${volume}`);
   /** The file that records a replica's size before it began to grow. */
-  const growing = (place: LocalReplica): string =>
-    join(directory, `${resourceOf(place)}${GROWING}`);
+  const growing = (replica: LocalReplica): string =>
+    join(directory, `${resourceOf(replica)}${GROWING}`);
   const filesOf = ({ volume }: LocalReplica): readonly string[] =>
     listReplicaFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
 
-  const down = async (place: LocalReplica): Promise<Result<unknown>> => {
-    connections.delete(place.number);
-    const done = await setup('down', resourceOf(place));
+  const down = async (replica: LocalReplica): Promise<Result<unknown>> => {
+    connections.delete(replica.number);
+    const done = await setup('down', resourceOf(replica));
     const isGone = done.ok || done.error.message.includes(UNKNOWN_RESOURCE);
     return isGone ? ok(undefined) : done;
   };
-  const disconnect = async (place: LocalReplica): Promise<Result<unknown>> => {
-    const to = connections.get(place.number) ?? (await connectionOf(place));
-    connections.delete(place.number);
+  const disconnect = async (replica: LocalReplica): Promise<Result<unknown>> => {
+    const to = connections.get(replica.number) ?? (await connectionOf(replica));
+    connections.delete(replica.number);
     if (to === undefined) return ok(undefined);
     // Without `--force`, the remaining replica agrees to become Outdated, and could never take over.
-    return setup('disconnect', endpoint(address, place), endpoint(to, place), '--force');
+    return setup('disconnect', endpoint(address, replica), endpoint(to, replica), '--force');
   };
-  const connectionOf = async (place: Pick<LocalReplica, 'number'>): Promise<string | undefined> => {
-    const shown = await setup('show', resourceOf(place));
+  const connectionOf = async (
+    replica: Pick<LocalReplica, 'number'>,
+  ): Promise<string | undefined> => {
+    const shown = await setup('show', resourceOf(replica));
     return shown.ok ? otherAddressIn(shown.value) : undefined;
   };
   /** The kernel asks the fence handler whether this replica may continue alone, which the Raft log has allowed. */
-  const aloneAllowed = async (place: LocalReplica, act: () => Promise<Result<unknown>>) => {
-    const allowed = join(directory, `${resourceOf(place)}${ALLOWED}`);
+  const aloneAllowed = async (replica: LocalReplica, act: () => Promise<Result<unknown>>) => {
+    const allowed = join(directory, `${resourceOf(replica)}${ALLOWED}`);
     await writeFile(allowed, '');
     try {
       return await act();
@@ -121,82 +123,86 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
    * DRBD stores its metadata at the end of the file, and moves it when the device grows. If the machine lost power just
    * before the move, the metadata is still at the old end.
    */
-  const findNotes = async (place: LocalReplica, file: string): Promise<Result<unknown>> => {
-    const before = growing(place);
+  const findMetadata = async (replica: LocalReplica, file: string): Promise<Result<unknown>> => {
+    const before = growing(replica);
     const loop = await loopOf(file);
     if (!loop.ok) return loop;
-    const look = () =>
-      run('drbdmeta', String(minorOf(place)), 'v08', loop.value, 'internal', 'apply-al');
-    if (!existsSync(before)) return look();
-    const found = await inOrder(() => resizeFile(file, statSync(file).size), look);
+    const inspect = () =>
+      run('drbdmeta', String(minorOf(replica)), 'v08', loop.value, 'internal', 'apply-al');
+    if (!existsSync(before)) return inspect();
+    const found = await inOrder(() => resizeFile(file, statSync(file).size), inspect);
     const wasBytes = Number(await readFile(before, 'latin1'));
-    const done = found.ok ? found : await inOrder(() => resizeFile(file, wasBytes), look);
+    const done = found.ok ? found : await inOrder(() => resizeFile(file, wasBytes), inspect);
     if (done.ok) await rm(before);
     return done;
   };
 
-  const attach = async (place: LocalReplica, id: string): Promise<Result<unknown>> => {
+  const attach = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
     await writeFile(helper, FENCE_PROGRAM, { mode: 0o755 });
     await writeFile(HELPER_PARAMETER, helper);
-    const [minor, resource] = [String(minorOf(place)), resourceOf(place)];
-    const loop = await loopOf(fileOf(place, id));
+    const [minor, resource] = [String(minorOf(replica)), resourceOf(replica)];
+    const loop = await loopOf(fileOf(replica, id));
     if (!loop.ok) return loop;
     const disk = loop.value;
     return inOrder(
-      () => down(place),
-      () => findNotes(place, fileOf(place, id)),
+      () => down(replica),
+      () => findMetadata(replica, fileOf(replica, id)),
       () => setup('new-resource', resource),
       () => setup('new-minor', resource, minor, '0'),
       () => setup('attach', minor, disk, disk, 'internal', ...DISK_OPTIONS),
     );
   };
 
-  const remove = (place: LocalReplica): Promise<Result<unknown>> => {
-    const files = listReplicaFiles(directory).filter(({ number }) => number === place.number);
+  const remove = (replica: LocalReplica): Promise<Result<unknown>> => {
+    const files = listReplicaFiles(directory).filter(({ number }) => number === replica.number);
     // If this machine was down for long, the device number may now belong to a newer volume.
-    const isOurs = files.every(({ volume }) => volume === place.volume);
+    const isOurs = files.every(({ volume }) => volume === replica.volume);
     return inOrder(
-      () => unmount(place),
-      () => (isOurs ? down(place) : NOTHING),
-      ...filesOf(place).map((file) => () => removeFile(file)),
-      async () => ok(await rm(growing(place), { force: true })),
+      () => unmount(replica),
+      () => (isOurs ? down(replica) : NOTHING),
+      ...filesOf(replica).map((file) => () => removeFile(file)),
+      async () => ok(await rm(growing(replica), { force: true })),
     );
   };
 
-  const make = async (place: LocalReplica, id: string): Promise<Result<unknown>> => {
+  const make = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
     // If this is interrupted, the next reconcile finds an unwanted replica.
-    const begun = fileOf(place, 'begun');
+    const begun = fileOf(replica, 'begun');
     const made = await inOrder(
-      () => remove(place),
-      () => preallocate(begun, fileBytes(place.sizeBytes)),
+      () => remove(replica),
+      () => preallocate(begun, fileBytes(replica.sizeBytes)),
       async () => {
         const loop = await loopOf(begun);
         if (!loop.ok) return loop;
-        const words = [String(minorOf(place)), 'v08', loop.value, 'internal', 'create-md'];
-        const written = await run('drbdmeta', '--force', ...words);
+        const args = [String(minorOf(replica)), 'v08', loop.value, 'internal', 'create-md'];
+        const written = await run('drbdmeta', '--force', ...args);
         const freed = await freeLoops(begun);
         return written.ok ? freed : written;
       },
-      () => run('mv', begun, fileOf(place, id)),
+      () => run('mv', begun, fileOf(replica, id)),
     );
     if (!made.ok) await removeFile(begun);
     return made;
   };
 
   /** Makes a point-in-time reflink copy of another volume's local file. The two files share unchanged blocks. */
-  const clone = async (place: LocalReplica, id: string, from: string): Promise<Result<unknown>> => {
+  const clone = async (
+    replica: LocalReplica,
+    id: string,
+    from: string,
+  ): Promise<Result<unknown>> => {
     const [source] = listReplicaFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
       return failed(new SkeinError('not-found', `this machine has no replica of volume ${from}`));
     }
-    const begun = fileOf(place, 'begun');
+    const begun = fileOf(replica, 'begun');
     const done = await inOrder(
-      () => remove(place),
+      () => remove(replica),
       // The clone must include writes that are still in the page cache.
       async () =>
         (await isMounted(from)) ? run('sync', '-f', mountOf(from)) : run('sync', source.path),
       () => run('cp', '--reflink=always', source.path, begun),
-      () => run('mv', begun, fileOf(place, id)),
+      () => run('mv', begun, fileOf(replica, id)),
     );
     if (!done.ok) await removeFile(begun);
     return done;
@@ -204,18 +210,18 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
 
   /** Both machines do this, and the device is as large as the smaller replica. */
   const enlarge = async (
-    place: LocalReplica,
+    replica: LocalReplica,
     id: string,
     sizeBytes: number,
   ): Promise<Result<unknown>> => {
-    const file = fileOf(place, id);
-    const before = growing(place);
+    const file = fileOf(replica, id);
+    const before = growing(replica);
     // If an earlier attempt recorded a size, keep that one.
     if (!existsSync(before)) await writeFile(before, String(statSync(file).size), { flush: true });
     const done = await inOrder(
       () => resizeFile(file, Math.max(fileBytes(sizeBytes), statSync(file).size)),
       // The new area has not been written yet, so it needs no resync.
-      () => setup('resize', String(minorOf(place)), '--assume-clean'),
+      () => setup('resize', String(minorOf(replica)), '--assume-clean'),
     );
     if (done.ok) await rm(before);
     return done;
@@ -231,62 +237,62 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   };
 
   const connect = async (
-    place: LocalReplica,
+    replica: LocalReplica,
     step: Extract<DeviceStep, { type: 'connect' }>,
   ): Promise<Result<unknown>> => {
-    const minor = String(minorOf(place));
-    const device = parseDevices(await readFile(STATE, 'latin1')).get(minorOf(place));
+    const minor = String(minorOf(replica));
+    const device = parseDevices(await readFile(STATE, 'latin1')).get(minorOf(replica));
     const marked = await inOrder(
-      () => disconnect(place),
+      () => disconnect(replica),
       // Each promotion without the other replica marks this replica's data as the newer.
-      () => (step.isOnly ? aloneAllowed(place, () => setup('primary', minor)) : NOTHING),
+      () => (step.isOnly ? aloneAllowed(replica, () => setup('primary', minor)) : NOTHING),
       () => (step.isOnly && device?.role !== 'Primary' ? setup('secondary', minor) : NOTHING),
     );
     if (!marked.ok) return marked;
-    const message = connectMessage(place, address, step);
+    const message = connectMessage(replica, address, step);
     const connected = await runLimited('perl', ['-e', SEND_PROGRAM], CONNECT_TIMEOUT_MS, message);
-    if (connected.ok) connections.set(place.number, step.to);
+    if (connected.ok) connections.set(replica.number, step.to);
     return connected;
   };
 
-  const act = async (place: LocalReplica, step: DeviceStep): Promise<Result<unknown>> => {
-    const minor = String(minorOf(place));
+  const act = async (replica: LocalReplica, step: DeviceStep): Promise<Result<unknown>> => {
+    const minor = String(minorOf(replica));
     const device = `/dev/drbd${minor}`;
-    const mount = mountOf(place.volume);
+    const mount = mountOf(replica.volume);
     switch (step.type) {
       case 'remove':
-        return remove(place);
+        return remove(replica);
       case 'make':
-        return make(place, step.id);
+        return make(replica, step.id);
       case 'attach':
-        return attach(place, step.id);
+        return attach(replica, step.id);
       case 'clone':
-        return clone(place, step.id, step.from);
+        return clone(replica, step.id, step.from);
       case 'enlarge':
-        return enlarge(place, step.id, step.sizeBytes);
+        return enlarge(replica, step.id, step.sizeBytes);
       case 'extend':
         return extend(device, step.sizeBytes);
       case 'connect':
-        return connect(place, step);
+        return connect(replica, step);
       case 'break-off':
-        return disconnect(place);
+        return disconnect(replica);
       case 'begin':
         return setup('new-current-uuid', minor, '--clear-bitmap');
       case 'promote':
         return step.isAlone
-          ? aloneAllowed(place, () => setup('primary', minor))
+          ? aloneAllowed(replica, () => setup('primary', minor))
           : setup('primary', minor);
       case 'resume':
         return setup('resume-io', minor);
       case 'cut-off':
-        await disconnect(place);
+        await disconnect(replica);
         await setup('detach', minor, '--force');
         // Suspended writes fail now, so that the processes blocked on them can exit.
         await setup('resume-io', minor);
         return inOrder(
-          () => unmount(place),
+          () => unmount(replica),
           () => setup('secondary', minor),
-          () => down(place),
+          () => down(replica),
         );
       case 'format':
         return runLimited(
@@ -298,16 +304,16 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
         return inOrder(
           () => run('mkdir', '-p', mount),
           async () => {
-            const words = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
-            const done = await runLimited('mount', words, FORMAT_TIMEOUT_MS);
+            const args = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
+            const done = await runLimited('mount', args, FORMAT_TIMEOUT_MS);
             // The command may have timed out before the kernel finished.
-            return (await isMounted(place.volume)) ? ok(undefined) : done;
+            return (await isMounted(replica.volume)) ? ok(undefined) : done;
           },
           // A subdirectory, because databases dislike `lost+found` in their data directory.
-          () => run('mkdir', '-p', '-m', '777', replicatedPath(place.volume)),
+          () => run('mkdir', '-p', '-m', '777', replicatedPath(replica.volume)),
         );
       case 'unmount':
-        return unmount(place);
+        return unmount(replica);
       default:
         return setup('secondary', minor);
     }
@@ -331,7 +337,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
       const why = loaded.ok ? '' : ` (${loaded.error.message})`;
       return `its kernel lacks the module drbd${why}: use a kernel that has it, such as Debian's linux-image-amd64`;
     }
-    if (!version.startsWith('8.4.')) return `its kernel has DRBD ${version}, and volume replicas need 8.4`;
+    if (!version.startsWith('8.4.'))
+      return `its kernel has DRBD ${version}, and volume replicas need 8.4`;
     isClaimed ||= await claimMachine();
     if (!isClaimed) return 'another peer on the same machine manages its volume replicas';
     await mkdir(directory, { recursive: true, mode: 0o700 });
@@ -375,9 +382,9 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
         return failed(asSkeinError(error));
       }
     },
-    act: async (place, step) => {
+    act: async (replica, step) => {
       try {
-        const done = await act(place, step);
+        const done = await act(replica, step);
         return done.ok ? ok(undefined) : done;
       } catch (error) {
         return failed(asSkeinError(error));

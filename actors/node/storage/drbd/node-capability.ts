@@ -26,14 +26,14 @@ export async function publishCapability(
     return failed(new SkeinError('not-found', `the zone has no Node ${node} yet`));
   }
   const {
-    [REPLICAS_ADDRESS_KEY]: toldAddress,
-    [REPLICAS_MISSING_KEY]: toldMissing,
-    [REPLICAS_CLONE_KEY]: toldClone,
+    [REPLICAS_ADDRESS_KEY]: oldAddress,
+    [REPLICAS_MISSING_KEY]: oldMissing,
+    [REPLICAS_CLONE_KEY]: oldClone,
     ...others
   } = object.metadata?.annotations ?? {};
-  const told = missing === undefined ? address : undefined;
+  const newAddress = missing === undefined ? address : undefined;
   const clone = canClone ? 'true' : undefined;
-  if (toldAddress === told && toldMissing === missing && toldClone === clone) {
+  if (oldAddress === newAddress && oldMissing === missing && oldClone === clone) {
     return { ok: true, value: undefined };
   }
   const annotations = {

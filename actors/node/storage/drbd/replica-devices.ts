@@ -41,5 +41,5 @@ export interface ReplicaDevices {
   /** Never waits for a device. */
   readonly look: () => Promise<Result<MachineReplicas>>;
   /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
-  readonly act: (place: LocalReplica, step: DeviceStep) => Promise<Result<void>>;
+  readonly act: (replica: LocalReplica, step: DeviceStep) => Promise<Result<void>>;
 }

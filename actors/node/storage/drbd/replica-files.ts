@@ -12,8 +12,8 @@ import { runLimited } from './limited-program.ts';
 /** The timeout for one command. A step runs a few of them. */
 const COMMAND_TIMEOUT_MS = 12_000;
 
-export const run = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
-  runLimited(program, words, COMMAND_TIMEOUT_MS);
+export const run = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
+  runLimited(program, args, COMMAND_TIMEOUT_MS);
 
 /** Stops at the first that fails. */
 export async function inOrder(
@@ -44,8 +44,8 @@ export const listReplicaFiles = (directory: string): readonly ReplicaFile[] =>
   });
 
 async function loopsOf(file: string): Promise<Result<readonly string[]>> {
-  const said = await run('losetup', '--noheadings', '--output', 'NAME', '--associated', file);
-  return said.ok ? ok(said.value.split(/\s+/).filter((name) => name !== '')) : said;
+  const output = await run('losetup', '--noheadings', '--output', 'NAME', '--associated', file);
+  return output.ok ? ok(output.value.split(/\s+/).filter((name) => name !== '')) : output;
 }
 
 /** The loop device of a file, which is made if there is none. */

@@ -115,7 +115,7 @@ export function needsOf(
   const isTogether = device !== undefined && device.otherRole !== 'Unknown';
   work.lonelySinceMs = isTogether ? undefined : (work.lonelySinceMs ?? nowMs);
   if (isTogether) [work.refusals, work.aloneAt] = [0, undefined];
-  const other = read?.copies.copies.find((copy) => copy.node !== node)?.node ?? '';
+  const other = read?.copies.copies.find((replica) => replica.node !== node)?.node ?? '';
   const machine = view.get('Node', '', other);
   const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_TIMEOUT_MS;
   return {

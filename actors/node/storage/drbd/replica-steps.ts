@@ -100,18 +100,18 @@ export function nextStep(
 ): ReplicaStep {
   const { device, isMounted } = seen;
   if (device?.role === 'Primary' && copies?.writer !== node) return { type: 'cut-off' };
-  const own = copies?.copies.find((copy) => copy.node === node);
+  const own = copies?.copies.find((replica) => replica.node === node);
   if (copies === undefined || own === undefined) {
     if (seen.made.length > 0 || device !== undefined) return { type: 'remove' };
     return needs.wish === 'here' ? wait('this machine has no replica of the volume') : REST;
   }
-  const place = { copies, node, id: own.id, isOwnCurrent: copies.current.includes(node) };
-  if (needs.isLeaving && needs.wish !== 'here') return leaveZoneStep(place, seen);
-  if (copies.source !== undefined && place.isOwnCurrent) {
+  const context = { copies, node, id: own.id, isOwnCurrent: copies.current.includes(node) };
+  if (needs.isLeaving && needs.wish !== 'here') return leaveZoneStep(context, seen);
+  if (copies.source !== undefined && context.isOwnCurrent) {
     const isFilled = seen.made.includes(own.id);
     return isFilled ? decide('filled') : { type: 'clone', id: own.id, from: copies.source };
   }
-  const repair = repairStep(place, seen, needs);
+  const repair = repairStep(context, seen, needs);
   if (repair !== undefined) return repair;
   if (device === undefined || (GONE.has(device.disk) && device.role === 'Secondary')) {
     return { type: 'attach', id: own.id };
@@ -119,18 +119,18 @@ export function nextStep(
   const isWanted =
     needs.wish === 'here' || (needs.wish === undefined && (isMounted || device.role === 'Primary'));
   const isTakingOver =
-    isWanted && device.role === 'Secondary' && continuesAlone(place, device, needs);
+    isWanted && device.role === 'Secondary' && continuesAlone(context, device, needs);
   const upkeep = isTakingOver
     ? undefined
-    : (linkStep(place, device, seen, needs) ?? recordStep(place, device, needs));
+    : (linkStep(context, device, seen, needs) ?? recordStep(context, device, needs));
   if (upkeep !== undefined) return upkeep;
   // The surviving replica counts as newer only once it has become Primary on its own. Until then the two must not
   // connect.
   if (isTakingOver && device.connection !== 'StandAlone') return { type: 'break-off' };
   // Growth must not block attaching and detaching, since the disk may never have enough space.
-  const growth = needs.isAwaited ? undefined : growthStep(place, seen, device);
+  const growth = needs.isAwaited ? undefined : growthStep(context, seen, device);
   if (growth !== undefined) return growth;
-  return isWanted ? useStep(place, seen, device, needs) : leaveStep(place, seen, device);
+  return isWanted ? useStep(context, seen, device, needs) : leaveStep(context, seen, device);
 }
 
 interface ReplicaContext {
@@ -154,16 +154,18 @@ function continuesAlone(
 }
 
 const otherOf = ({ copies, node }: ReplicaContext): string =>
-  copies.copies.find((copy) => copy.node !== node)!.node;
+  copies.copies.find((replica) => replica.node !== node)!.node;
 
-const isOtherCurrent = (place: ReplicaContext): boolean =>
-  place.copies.current.includes(otherOf(place));
+const isOtherCurrent = (context: ReplicaContext): boolean =>
+  context.copies.current.includes(otherOf(context));
 
 /** Cleans up when this machine leaves the zone, since nothing would manage its replicas afterwards. */
-function leaveZoneStep(place: ReplicaContext, { made, device }: ObservedReplica): ReplicaStep {
+function leaveZoneStep(context: ReplicaContext, { made, device }: ObservedReplica): ReplicaStep {
   if (device?.role === 'Primary') return wait('a pod is still using the volume');
-  if (place.isOwnCurrent && place.copies.isFormatted) {
-    return isOtherCurrent(place) ? decide('behind') : wait('this machine has the only current replica');
+  if (context.isOwnCurrent && context.copies.isFormatted) {
+    return isOtherCurrent(context)
+      ? decide('behind')
+      : wait('this machine has the only current replica');
   }
   return made.length > 0 || device !== undefined ? { type: 'remove' } : REST;
 }
@@ -184,11 +186,11 @@ function growthStep(
 
 /** A missing or broken replica is recreated, but only while it is not in use. */
 function repairStep(
-  place: ReplicaContext,
+  context: ReplicaContext,
   { made, device }: ObservedReplica,
   { isUnreadable }: ReplicaNeeds,
 ): ReplicaStep | undefined {
-  const { copies, id, isOwnCurrent } = place;
+  const { copies, id, isOwnCurrent } = context;
   const hasData = isOwnCurrent && copies.isFormatted;
   const isPrimary = device?.role === 'Primary';
   const isWhole = made.length === 1 && made[0] === id && !isUnreadable;
@@ -196,7 +198,7 @@ function repairStep(
   const isMixed = hasData && device !== undefined && MIXED.has(device.disk);
   if (isWhole && !isGone && !isMixed) return undefined;
   if (hasData) {
-    return isOtherCurrent(place)
+    return isOtherCurrent(context)
       ? decide('behind')
       : wait('the only current replica cannot be read on this machine: check its disk');
   }
@@ -205,7 +207,7 @@ function repairStep(
 }
 
 function linkStep(
-  place: ReplicaContext,
+  context: ReplicaContext,
   device: Device,
   { connectsTo }: ObservedReplica,
   { otherAddress: to, isRefused }: ReplicaNeeds,
@@ -213,41 +215,41 @@ function linkStep(
   if (to === undefined || (device.connection !== 'StandAlone' && connectsTo === to)) {
     return undefined;
   }
-  const { copies, id, isOwnCurrent } = place;
+  const { copies, id, isOwnCurrent } = context;
   if (isRefused && !isOwnCurrent && device.role === 'Secondary') return { type: 'make', id };
   // The next connection may be a long time away. If the volume has no data yet, this replica could be the current one
   // by then.
   const isBehind = !isOwnCurrent && copies.isFormatted;
-  const isOnly = isOwnCurrent && !isOtherCurrent(place) && copies.isFormatted;
+  const isOnly = isOwnCurrent && !isOtherCurrent(context) && copies.isFormatted;
   return { type: 'connect', to, isBehind, isOnly };
 }
 
 /** Keeps the record in the Raft log accurate, and asks the log whether writes may continue. */
 function recordStep(
-  place: ReplicaContext,
+  context: ReplicaContext,
   device: Device,
   needs: ReplicaNeeds,
 ): ReplicaStep | undefined {
-  const { copies, node, isOwnCurrent } = place;
+  const { copies, node, isOwnCurrent } = context;
   if (!isOwnCurrent || device.disk !== 'UpToDate') return undefined;
   if (device.role === 'Primary' && device.isFrozen && device.otherRole === 'Unknown') {
     // An earlier proposal may still be in flight, and would count the other replica as current.
     return needs.isAloneSure ? { type: 'resume' } : decide('alone');
   }
   const isSame = device.connection === 'Connected' && device.otherDisk === 'UpToDate';
-  if (!isOtherCurrent(place)) return isSame ? decide('complete') : undefined;
+  if (!isOtherCurrent(context)) return isSame ? decide('complete') : undefined;
   const isOurs = copies.writer === undefined || copies.writer === node;
   const isLeftBehind = MIXED.has(device.otherDisk) || GONE.has(device.otherDisk);
   return isOurs && copies.isFormatted && isLeftBehind ? decide('alone') : undefined;
 }
 
 function useStep(
-  place: ReplicaContext,
+  context: ReplicaContext,
   seen: ObservedReplica,
   device: Device,
   needs: ReplicaNeeds,
 ): ReplicaStep {
-  const { copies, node } = place;
+  const { copies, node } = context;
   if (copies.writer !== node || (device.role === 'Secondary' && !needs.isTaken)) {
     return decide('take');
   }
@@ -256,18 +258,18 @@ function useStep(
     if (device.disk === 'Inconsistent') {
       return isTogether && device.otherDisk === 'Inconsistent'
         ? { type: 'begin' }
-        : wait(`the second replica on ${otherOf(place)} is not ready yet`);
+        : wait(`the second replica on ${otherOf(context)} is not ready yet`);
     }
     if (isTogether) return { type: 'promote', isAlone: false };
-    return goAlone(place, needs) ?? { type: 'promote', isAlone: true };
+    return goAlone(context, needs) ?? { type: 'promote', isAlone: true };
   }
   if (!copies.isFormatted) return { type: 'format' };
   return seen.isMounted ? REST : { type: 'mount' };
 }
 
-function goAlone(place: ReplicaContext, needs: ReplicaNeeds): ReplicaStep | undefined {
-  if (isOtherCurrent(place) && needs.isOtherExpected) {
-    return wait(`waiting for the replica on ${otherOf(place)} to connect`);
+function goAlone(context: ReplicaContext, needs: ReplicaNeeds): ReplicaStep | undefined {
+  if (isOtherCurrent(context) && needs.isOtherExpected) {
+    return wait(`waiting for the replica on ${otherOf(context)} to connect`);
   }
   return needs.isAloneSure ? undefined : decide('alone');
 }

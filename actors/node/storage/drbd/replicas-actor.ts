@@ -160,8 +160,11 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
             const missing = await devices.missing();
             const canClone = missing === undefined && (await devices.canClone());
             const { address } = devices;
-            const told = await publishCapability({ ...state.args, address }, { missing, canClone });
-            return told.ok ? ok(missing) : told;
+            const published = await publishCapability(
+              { ...state.args, address },
+              { missing, canClone },
+            );
+            return published.ok ? ok(missing) : published;
           },
           (missing) => ({ type: 'able', missing }),
         );
@@ -196,7 +199,10 @@ function workOn({ works }: State, volume: string): ReplicaWork {
 }
 
 function refuseAll({ works, missing }: State): void {
-  const why = new SkeinError('unavailable', `this machine cannot store volume replicas: ${missing}`);
+  const why = new SkeinError(
+    'unavailable',
+    `this machine cannot store volume replicas: ${missing}`,
+  );
   for (const work of works.values()) {
     for (const { settle } of work.waiting) settle(failed(why));
     work.waiting = [];
@@ -221,14 +227,16 @@ function observe(state: State, ctx: Doing): void {
 
 function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
   if (!seen.ok) {
-    ctx.log.warn('failed to read the state of the local volume replicas', { why: seen.error.message });
+    ctx.log.warn('failed to read the state of the local volume replicas', {
+      why: seen.error.message,
+    });
     ctx.after('look', IDLE_POLL_INTERVAL_MS, { type: 'look' });
     return;
   }
   const { records, machine } = seen.value;
   const { node } = state.args;
   const own = [...records].flatMap(([volume, { copies }]) =>
-    copies.copies.some((copy) => copy.node === node) ? [volume] : [],
+    copies.copies.some((replica) => replica.node === node) ? [volume] : [],
   );
   const volumes = new Set([
     ...own,
@@ -291,7 +299,11 @@ function done(
   if (!outcome.ok) {
     // The next reconcile is soon enough for a retry.
     work.why = outcome.error.message;
-    ctx.log.debug('a step for a volume replica failed; retrying', { volume, step: what, why: work.why });
+    ctx.log.debug('a step for a volume replica failed; retrying', {
+      volume,
+      step: what,
+      why: work.why,
+    });
     return;
   }
   if (LOGGED_STEPS.has(what))

@@ -13,8 +13,8 @@ const DATABASES = ['/etc/iscsi/nodes', '/var/lib/iscsi/nodes'];
 /** The exit code of iscsiadm if there is no such record or session. */
 const NOTHING_FOUND = 21;
 
-const iscsiadm = (...words: readonly string[]): Promise<Result<string>> =>
-  runWithin(RECORD_TIMEOUT_MS, 'iscsiadm', words);
+const iscsiadm = (...args: readonly string[]): Promise<Result<string>> =>
+  runWithin(RECORD_TIMEOUT_MS, 'iscsiadm', args);
 
 export const doneIfGone = (done: Result<unknown>): Result<unknown> =>
   !done.ok && done.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : done;
@@ -63,8 +63,8 @@ export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
       }),
     ],
   ];
-  for (const words of commands) {
-    const done = await iscsiadm(...words);
+  for (const args of commands) {
+    const done = await iscsiadm(...args);
     if (!done.ok) return done;
   }
   return disk.own === undefined ? ok(undefined) : writePasswords(disk);
@@ -96,10 +96,10 @@ async function writePasswords(disk: IscsiDisk): Promise<Result<void>> {
 async function recordFiles(disk: IscsiDisk): Promise<readonly string[]> {
   const files: string[] = [];
   for (const database of DATABASES) {
-    const place = join(database, disk.target);
-    const names = await readdir(place, { recursive: true }).catch(() => []);
+    const directory = join(database, disk.target);
+    const names = await readdir(directory, { recursive: true }).catch(() => []);
     const own = names.filter((name) => name.endsWith(`/${interfaceOf(disk)}`));
-    files.push(...own.map((name) => join(place, name)));
+    files.push(...own.map((name) => join(directory, name)));
   }
   return files;
 }

@@ -31,14 +31,16 @@ export function diskOf(asked: RequestedVolume, source: Source): Result<IscsiDisk
   const { iqn, lun, initiatorName, iscsiInterface = 'default', fsType } = source;
   for (const [field, value] of Object.entries({ iqn, initiatorName, iscsiInterface, fsType })) {
     if (value === undefined || value === '' || NAME.test(value)) continue;
-    return refuse(`iscsi.${field} ${JSON.stringify(value)} may contain only letters, digits and .:@+=-_`);
+    return refuse(
+      `iscsi.${field} ${JSON.stringify(value)} may contain only letters, digits and .:@+=-_`,
+    );
   }
   const portals = new Set<string>();
-  for (const said of [source.targetPortal, ...(source.portals ?? [])]) {
+  for (const portalText of [source.targetPortal, ...(source.portals ?? [])]) {
     const [, host, port = `:${DEFAULT_PORT}`] =
-      PORTAL.exec(BARE_IPV6.test(said) ? `[${said}]` : said) ?? [];
+      PORTAL.exec(BARE_IPV6.test(portalText) ? `[${portalText}]` : portalText) ?? [];
     if (host === undefined) {
-      return refuse(`the portal ${JSON.stringify(said)} must be HOST or HOST:PORT`);
+      return refuse(`the portal ${JSON.stringify(portalText)} must be HOST or HOST:PORT`);
     }
     portals.add(`${host}${port}`);
   }
@@ -90,11 +92,13 @@ export function chapOf(
   const keysOf = (end: string): readonly string[] =>
     ['username', 'password'].map((key) => `node.session.auth.${key}${end}`);
   const pair = (end: string): Result<Chap> => {
-    const wrong = keysOf(end).find((key) => !CHAP_WORD.test(texts.value[key] ?? ''));
+    const invalidKey = keysOf(end).find((key) => !CHAP_WORD.test(texts.value[key] ?? ''));
     const [user = '', password = ''] = keysOf(end).map((key) => texts.value[key]);
-    return wrong === undefined
+    return invalidKey === undefined
       ? ok({ user, password })
-      : refuse(`secret "${secret.name}" needs the key ${wrong}, without spaces or line breaks`);
+      : refuse(
+          `secret "${secret.name}" needs the key ${invalidKey}, without spaces or line breaks`,
+        );
   };
   const own = pair('');
   if (!own.ok) return own;

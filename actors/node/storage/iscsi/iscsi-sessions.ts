@@ -16,9 +16,9 @@ export interface Session {
 }
 
 /** Sessions and devices can disappear at any moment. */
-function unlessGone<T>(look: () => T): T | undefined {
+function unlessGone<T>(read: () => T): T | undefined {
   try {
-    return look();
+    return read();
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (['ENOENT', 'ENODEV', 'ENOTDIR'].includes(code)) return undefined;

@@ -40,8 +40,8 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
       const why = `the disk holds ${type}, but fsType is ${wanted}: correct fsType, or empty the disk`;
       return failed(new SkeinError('invalid', why));
     }
-    const said = [...(volume?.spec?.mountOptions ?? []), ...(isReadOnly ? ['ro'] : [])];
-    return mounts.mount({ id, type, source: device, options: said });
+    const mountOptions = [...(volume?.spec?.mountOptions ?? []), ...(isReadOnly ? ['ro'] : [])];
+    return mounts.mount({ id, type, source: device, options: mountOptions });
   };
 
   return {

@@ -22,8 +22,8 @@ import { refusalOf } from '../../containers/volumes/disk/volume-programs.ts';
 const LOGIN_TIMEOUT_MS = 25_000;
 const DEVICE_TIMEOUT_MS = 15_000;
 
-const within = (program: string, ...words: readonly string[]): Promise<Result<string>> =>
-  runWithin(DEVICE_TIMEOUT_MS, program, words);
+const within = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
+  runWithin(DEVICE_TIMEOUT_MS, program, args);
 
 const devicesOf = (sessions: readonly Session[]): readonly string[] =>
   sessions.flatMap(({ devices }) => devices);
@@ -52,8 +52,8 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
       .filter(({ devices }) => devices.length === 0)
       .map(({ scan }) => within('sh', '-c', 'echo "0 0 $1" > "$2"', 'sh', String(disk.lun), scan)),
   );
-  const ways = await untilFound(sessions);
-  const [first] = ways;
+  const paths = await untilFound(sessions);
+  const [first] = paths;
   if (first === undefined) {
     const unasked = scans.find((scan) => !scan.ok);
     if (unasked !== undefined) return unasked;
@@ -61,10 +61,10 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
     return failed(new SkeinError('not-found', why));
   }
   // multipathd would act too late: a device that is already mounted is not added to a multipath device.
-  if (ways.length > 1 && multipathOf(ways) === undefined) {
-    for (const way of ways) await within('multipath', `/dev/${way}`);
+  if (paths.length > 1 && multipathOf(paths) === undefined) {
+    for (const pathDevice of paths) await within('multipath', `/dev/${pathDevice}`);
   }
-  const device = `/dev/${multipathOf(ways)?.device ?? first}`;
+  const device = `/dev/${multipathOf(paths)?.device ?? first}`;
   // Even a read-only mount may write to the device.
   const guarded = disk.isReadOnly ? await within('blockdev', '--setro', device) : ok('');
   return guarded.ok ? ok(device) : guarded;
@@ -73,26 +73,30 @@ async function connect(disk: IscsiDisk, log: Logger): Promise<Result<string>> {
 async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
   const written = await writeRecords(disk);
   if (!written.ok) return written;
-  const troubles = await Promise.all(
+  const errors = await Promise.all(
     disk.portals.map(async (portal) => {
-      const words = [...recordArguments(disk), `--portal=${portal}`, '--login'];
-      const done = await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', words);
+      const args = [...recordArguments(disk), `--portal=${portal}`, '--login'];
+      const done = await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', args);
       return done.ok ? [] : [`${portal}: ${reasonIn(done.error.message)}`];
     }),
   );
-  const why = troubles.flat().join('; ');
-  if (troubles.every(({ length }) => length > 0)) {
+  const why = errors.flat().join('; ');
+  if (errors.every(({ length }) => length > 0)) {
     return failed(new SkeinError('unavailable', `cannot log in to ${disk.target} at ${why}`));
   }
   if (why !== '')
-    log.warn('an iSCSI disk is reachable through only some of its portals', { target: disk.target, why });
+    log.warn('an iSCSI disk is reachable through only some of its portals', {
+      target: disk.target,
+      why,
+    });
   return ok(undefined);
 }
 
 /** Extracts the reason from the verbose output of iscsiadm. */
-function reasonIn(said: string): string {
-  if (/iscsid|iSCSI daemon/.test(said)) return 'iscsid is not running: systemctl enable --now iscsid';
-  return /reported error \(\d+ - ([^)]+)\)/.exec(said)?.[1] ?? said;
+function reasonIn(output: string): string {
+  if (/iscsid|iSCSI daemon/.test(output))
+    return 'iscsid is not running: systemctl enable --now iscsid';
+  return /reported error \(\d+ - ([^)]+)\)/.exec(output)?.[1] ?? output;
 }
 
 const POLLS_LIMIT = 50;
@@ -112,22 +116,25 @@ async function disconnect(
   log: Logger,
 ): Promise<Result<void>> {
   const sessions = (): readonly Session[] => sessionsOf(interfaceOf(disk));
-  const ways = devicesOf(sessions());
-  const joined = multipathOf(ways);
-  const device = joined?.device ?? ways[0];
+  const devices = devicesOf(sessions());
+  const joined = multipathOf(devices);
+  const device = joined?.device ?? devices[0];
   if (device !== undefined) {
     const flushed = await within('blockdev', '--flushbufs', `/dev/${device}`);
     // A slow target must get all pending writes. A target that is gone would keep the volume here forever.
     const isSlow = !flushed.ok && flushed.error.code === 'timeout';
     if (isSlow && sessions().some(({ isAlive }) => isAlive)) return flushed;
-    if (!flushed.ok) log.warn('failed to flush an iSCSI disk before logout; its last writes may be lost', { target: disk.target });
+    if (!flushed.ok)
+      log.warn('failed to flush an iSCSI disk before logout; its last writes may be lost', {
+        target: disk.target,
+      });
   }
   // If this fails, the multipath device loses all its paths in the next step.
   if (joined !== undefined) await within('multipath', '-f', joined.name);
   const ended = await Promise.all(
     sessions().map(async ({ number }) => {
-      const words = ['--mode=session', `--sid=${number}`, '--logout'];
-      return doneIfGone(await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', words));
+      const args = ['--mode=session', `--sid=${number}`, '--logout'];
+      return doneIfGone(await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', args));
     }),
   );
   if (sessions().length > 0) {

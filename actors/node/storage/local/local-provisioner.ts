@@ -58,16 +58,16 @@ const keyOf = (kind: KindId, namespace = '', name = ''): Key => `${kind}/${names
 export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvisionerArgs> = {
   start: (args, ctx) => {
     const { view } = args.objects;
-    const look = (key: Key): void => ctx.self.tell({ type: 'look', key });
+    const enqueue = (key: Key): void => ctx.self.tell({ type: 'look', key });
     const stopWatching = view.watch(['PersistentVolumeClaim', 'PersistentVolume'], (change) => {
-      for (const key of keysOf(change)) look(key);
+      for (const key of keysOf(change)) enqueue(key);
     });
     for (const kind of ['PersistentVolumeClaim', 'PersistentVolume'] as const) {
       for (const { metadata } of view.list(kind)) {
-        look(keyOf(kind, metadata?.namespace, metadata?.name));
+        enqueue(keyOf(kind, metadata?.namespace, metadata?.name));
       }
     }
-    look(SWEEP);
+    enqueue(SWEEP);
     return { ...args, waiting: new Set(), isBusy: false, stopWatching };
   },
   receive: (state, message, ctx) => {
@@ -80,7 +80,10 @@ export const localProvisioner: Actor<LocalProvisionerMessage, State, LocalProvis
         const { key, outcome } = message;
         state.isBusy = false;
         if (!outcome.ok) {
-          ctx.log.debug('failed to reconcile a local volume; retrying', { key, why: outcome.error.message });
+          ctx.log.debug('failed to reconcile a local volume; retrying', {
+            key,
+            why: outcome.error.message,
+          });
           ctx.after(`look ${key}`, RETRY_MS, { type: 'look', key });
           // The claim may have been deleted or moved to another node while its directory was created.
           ctx.after(`look ${SWEEP}`, RETRY_MS, { type: 'look', key: SWEEP });
@@ -127,12 +130,12 @@ function work(state: State, ctx: Doing): void {
 function taskFor(
   state: State,
   key: Key,
-  moment: Moment,
+  stamp: Moment,
 ): (() => Promise<Result<unknown>>) | undefined {
   if (key === SWEEP) return () => sweep(state);
   const step = stepFor(state, key);
   if (step === undefined) return undefined;
-  return () => (step.type === 'make' ? make(state, step, moment) : remove(state, step, moment));
+  return () => (step.type === 'make' ? make(state, step, stamp) : remove(state, step, stamp));
 }
 
 interface Moment {
@@ -143,15 +146,15 @@ interface Moment {
 async function make(
   { disk, objects, nodeName }: State,
   { claim, name }: Extract<LocalStep, { type: 'make' }>,
-  moment: Moment,
+  stamp: Moment,
 ): Promise<Result<unknown>> {
-  const { nowMs, random } = moment;
+  const { nowMs, random } = stamp;
   const say = (type: 'Normal' | 'Warning', reason: string, message: string) => {
     const regarding = { kind: 'PersistentVolumeClaim', regarding: claim } as const;
-    const said = { type, reason, message, component: COMPONENT, host: nodeName };
+    const fields = { type, reason, message, component: COMPONENT, host: nodeName };
     const event = recordEvent(objects.view, {
       ...regarding,
-      ...said,
+      ...fields,
       nowMs,
       uid: randomUuid(random),
     });

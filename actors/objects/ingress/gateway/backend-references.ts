@@ -21,17 +21,21 @@ export function backendOf(
   if (group !== '' || kind !== 'Service') {
     return { reason: 'InvalidKind', message: `${kind} ${name} is not a Service` };
   }
-  const place = namespace ?? own;
-  if (!mayRefer(view, { kind: from, namespace: own }, { kind, namespace: place, name })) {
-    const message = `no ReferenceGrant in ${place} lets ${from}s of ${own} use Service ${name}`;
+  const targetNamespace = namespace ?? own;
+  if (!mayRefer(view, { kind: from, namespace: own }, { kind, namespace: targetNamespace, name })) {
+    const message = `no ReferenceGrant in ${targetNamespace} lets ${from}s of ${own} use Service ${name}`;
     return { reason: 'RefNotPermitted', message };
   }
-  const service = view.get('Service', place, name);
+  const service = view.get('Service', targetNamespace, name);
   const found = service?.spec?.ports?.find((one) => one.port === port);
   if (found === undefined) {
-    const what = service === undefined ? `Service ${place}/${name}` : `port ${port} of ${name}`;
+    const what =
+      service === undefined ? `Service ${targetNamespace}/${name}` : `port ${port} of ${name}`;
     return { reason: 'BackendNotFound', message: `there is no ${what}` };
   }
   const isHttp2 = found.appProtocol === 'kubernetes.io/h2c';
-  return { backend: { namespace: place, service: name, port: found.port, weight }, isHttp2 };
+  return {
+    backend: { namespace: targetNamespace, service: name, port: found.port, weight },
+    isHttp2,
+  };
 }

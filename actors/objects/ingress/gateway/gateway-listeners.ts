@@ -80,12 +80,12 @@ export function listenersOf(
   return gateway.spec.listeners.map((listener) => {
     const { type = 'tcp' } = PROTOCOLS[listener.protocol] ?? {};
     const port = listenPortOf(service, listener.port);
-    const door = { port: port ?? listener.port, shown: listener.port, type };
-    const judged = evaluateListener(gateway, listener, door, taken, view);
-    if (port !== undefined || judged.refusal !== undefined) return judged;
+    const listenPort = { port: port ?? listener.port, shown: listener.port, type };
+    const evaluated = evaluateListener(gateway, listener, listenPort, taken, view);
+    if (port !== undefined || evaluated.refusal !== undefined) return evaluated;
     // The machines' port of that number belongs to something else.
     const message = `Service ${service?.metadata?.name} does not have port ${listener.port} yet`;
-    return { ...judged, refusal: { reason: 'Pending', message } };
+    return { ...evaluated, refusal: { reason: 'Pending', message } };
   });
 }
 
@@ -125,15 +125,21 @@ export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, Por
 function evaluateListener(
   gateway: Gateway,
   listener: Listener,
-  door: ListenPort,
+  listenPort: ListenPort,
   taken: ReadonlyMap<number, PortOwner>,
   view: View,
 ): EvaluatedListener {
   const { port, protocol, allowedRoutes, tls } = listener;
   const refused = (reason: string, message: string): EvaluatedListener => {
-    return { listener, door, kinds: [], refusal: { reason, message }, certificates: [] };
+    return {
+      listener,
+      door: listenPort,
+      kinds: [],
+      refusal: { reason, message },
+      certificates: [],
+    };
   };
-  if (door.port === SSH_PORT) {
+  if (listenPort.port === SSH_PORT) {
     return refused('PortUnavailable', `port ${port} is reserved for SSH`);
   }
   const served = PROTOCOLS[protocol]?.kinds;
@@ -149,16 +155,19 @@ function evaluateListener(
   const kinds = served.filter((known) =>
     asked.some(({ group = GATEWAY_GROUP, kind }) => group === GATEWAY_GROUP && kind === known),
   );
-  const certificates = isOpened ? certificatesOf(gateway, listener, door, view) : [];
-  const wrong = certificates.find((one): one is ConditionReason => 'reason' in one);
+  const certificates = isOpened ? certificatesOf(gateway, listener, listenPort, view) : [];
+  const invalid = certificates.find((one): one is ConditionReason => 'reason' in one);
   const unresolved =
     kinds.length < asked.length
-      ? { reason: 'InvalidRouteKinds', message: `the listener supports only ${served.join('s and ')}s` }
-      : wrong;
-  const conflict = conflictOf(gateway, listener, door, taken);
+      ? {
+          reason: 'InvalidRouteKinds',
+          message: `the listener supports only ${served.join('s and ')}s`,
+        }
+      : invalid;
+  const conflict = conflictOf(gateway, listener, listenPort, taken);
   return {
     listener,
-    door,
+    door: listenPort,
     kinds,
     certificates: certificates.filter((one): one is Certificate => 'pem' in one),
     ...(conflict !== undefined && { conflict }),

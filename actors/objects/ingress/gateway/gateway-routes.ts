@@ -72,12 +72,12 @@ export function readGateways(view: View, claims: Claims, node?: string): ReadGat
   const routes = sortByAge(all, ({ route }) => route).map(({ kind, route }): ReadRoute => {
     const { namespace = '', name = '' } = route.metadata ?? {};
     const attachments = (): readonly RouteAttachment[] => attach(route, kind, gateways, view);
-    let places = 0;
+    let hostCount = 0;
     for (const { gateway, listener, hosts } of attachments()) {
       gateway.attachedRoutes.set(listener, (gateway.attachedRoutes.get(listener) ?? 0) + 1);
-      places += hosts.length;
+      hostCount += hosts.length;
     }
-    const entries = 2 * places + ruleEntries(route, kind, places, view);
+    const entries = 2 * hostCount + ruleEntries(route, kind, hostCount, view);
     return { owner: { kind, namespace, name }, entries, kind, route, attachments };
   });
   return { gateways, routes };

@@ -66,18 +66,18 @@ export function claimGatewayHosts(
     }
   }
   const placed = routes.map((route) => {
-    const places = route
+    const hostPorts = route
       .attachments()
       .filter(({ gateway, listener }) => accepted.has(gateway) && isOpen(listener))
       .flatMap((one) =>
-        hostPortsOf(one).map((place) => ({
-          ...place,
+        hostPortsOf(one).map((hostPort) => ({
+          ...hostPort,
           gateway: one.gateway,
           listener: one.listener,
         })),
       );
-    for (const place of places) owners.claim(place.gateway.owner.namespace, place);
-    return { ...route, places };
+    for (const hostPort of hostPorts) owners.claim(hostPort.gateway.owner.namespace, hostPort);
+    return { ...route, places: hostPorts };
   });
   return { gateways, routes: placed };
 }
@@ -99,18 +99,20 @@ export function gatewayTable(
   // The owner of a host lends it to a listener by attaching a route for it.
   const routed = new Set(
     placed.flatMap(({ places }) =>
-      places.map(({ gateway, ...place }) => `${ownerKey(gateway.owner)} ${hostPortKey(place)}`),
+      places.map(
+        ({ gateway, ...hostPort }) => `${ownerKey(gateway.owner)} ${hostPortKey(hostPort)}`,
+      ),
     ),
   );
   const live = claimed.gateways.flatMap((gateway) =>
     gateway.listeners.flatMap((listener) => {
-      const [{ owner }, place] = [gateway, listenerHostPort(listener)];
-      certificateClaim(claims, owner, place);
+      const [{ owner }, hostPort] = [gateway, listenerHostPort(listener)];
+      certificateClaim(claims, owner, hostPort);
       if (!isLive({ gateway, listener })) return [];
-      const own = { ...place, host: deepWildcard(place.host) };
+      const own = { ...hostPort, host: deepWildcard(hostPort.host) };
       const refusal = routed.has(`${ownerKey(owner)} ${hostPortKey(own)}`)
         ? undefined
-        : owners.refuseGateway(owner.namespace, owner.namespace, place);
+        : owners.refuseGateway(owner.namespace, owner.namespace, hostPort);
       if (refusal !== undefined) problems.push({ owner, ...refusal });
       return { gateway, listener, own, hasHost: refusal === undefined };
     }),
@@ -120,11 +122,11 @@ export function gatewayTable(
   for (const { kind, route, places } of placed) {
     if (isStream(kind) || places.length === 0) continue;
     const rules = readRules(route, kind, view);
-    for (const place of places) {
-      const { port, host, gateway } = place;
+    for (const hostPort of places) {
+      const { port, host, gateway } = hostPort;
       for (const rule of rules) {
         const one = { ...rule, port, host, gatewayNamespace: gateway.owner.namespace };
-        if (isLive(place)) routes.push(one);
+        if (isLive(hostPort)) routes.push(one);
         else pathClaim(claims, one);
       }
     }
@@ -146,14 +148,18 @@ function allowedHostPorts(
   problems: RouteProblem[],
 ): readonly RouteHostPort[] {
   const refusals = new Map<ReadGateway, HostRefusal>();
-  const allowed = places.filter((place) => {
-    const refusal = owners.refuseGateway(place.gateway.owner.namespace, owner.namespace, place);
-    if (refusal !== undefined) refusals.set(place.gateway, refusal);
+  const allowed = places.filter((hostPort) => {
+    const refusal = owners.refuseGateway(
+      hostPort.gateway.owner.namespace,
+      owner.namespace,
+      hostPort,
+    );
+    if (refusal !== undefined) refusals.set(hostPort.gateway, refusal);
     return refusal === undefined;
   });
   for (const [gateway, refusal] of refusals) {
     const parent = `${gateway.owner.namespace}/${gateway.owner.name}`;
-    const isPartial = allowed.some((place) => place.gateway === gateway);
+    const isPartial = allowed.some((hostPort) => hostPort.gateway === gateway);
     problems.push({ owner, ...refusal, parent, isPartial });
   }
   return allowed;
@@ -169,23 +175,23 @@ function streamsOf(
 ): readonly StreamRoute[] {
   const firsts = new Map<string, { route: ReadRoute; place: RouteHostPort; ticket: number }>();
   for (const route of routes) {
-    for (const place of route.places) {
-      const key = hostPortKey(place);
+    for (const hostPort of route.places) {
+      const key = hostPortKey(hostPort);
       const ticket = claims
         .declare(route.owner.namespace, `${ownerKey(route.owner)} ${key}`)
         .take();
       const isFirst = ticket < (firsts.get(key)?.ticket ?? Infinity);
-      if (isFirst && isLive(place)) firsts.set(key, { route, place, ticket });
+      if (isFirst && isLive(hostPort)) firsts.set(key, { route, place: hostPort, ticket });
     }
   }
-  return [...firsts.values()].flatMap(({ route: { owner, kind, route }, place }) => {
+  return [...firsts.values()].flatMap(({ route: { owner, kind, route }, place: hostPort }) => {
     if (!isStream(kind)) return [];
     const backends = (route.spec.rules ?? [])
       .flatMap(({ backendRefs = [] }) => backendRefs)
       .map((ref) => backendOf(ref, kind, owner.namespace, view))
       .flatMap((found) => ('backend' in found ? [found.backend] : []));
-    const isPassed = place.listener.listener.tls?.mode === 'Passthrough';
+    const isPassed = hostPort.listener.listener.tls?.mode === 'Passthrough';
     const type = kind === 'TCPRoute' ? 'plain' : isPassed ? 'passed' : 'opened';
-    return { owner, port: place.port, host: place.host, type, backends };
+    return { owner, port: hostPort.port, host: hostPort.host, type, backends };
   });
 }

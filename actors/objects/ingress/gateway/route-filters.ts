@@ -14,9 +14,9 @@ export function filterSettings(
   filters: readonly RouteFilter[],
   path: PathMatch,
 ): { readonly settings: RouteSettings; readonly problem?: ConditionReason } {
-  const stray = filters.find(({ type }) => !(type in HEADERS) && !(type in OTHERS));
-  if (stray !== undefined) {
-    const message = `the filter ${stray.type} is not supported`;
+  const unsupported = filters.find(({ type }) => !(type in HEADERS) && !(type in OTHERS));
+  if (unsupported !== undefined) {
+    const message = `the filter ${unsupported.type} is not supported`;
     return { settings: {}, problem: { reason: 'UnsupportedValue', message } };
   }
   const all = filters.map((filter): RouteSettings => {

@@ -63,17 +63,17 @@ export function readRules(
 export function ruleEntries(
   { metadata, spec }: GatewayRoute,
   kind: RouteKind,
-  places: number,
+  hostCount: number,
   view: Pick<ObjectView, 'get' | 'list'>,
 ): number {
   let entries = 0;
-  for (const rule of places === 0 ? [] : (spec.rules ?? [])) {
+  for (const rule of hostCount === 0 ? [] : (spec.rules ?? [])) {
     const { matches = [{}], filters = [] } = rule;
     const groups = groupsOf(rule, kind, metadata?.namespace ?? '', view);
     const text = groups.reduce((sum, group) => sum + textEntries([filters, group]), 0);
     for (const match of matches) {
       const each = 1 + conditionsOf(match).length + textEntries(match);
-      entries += groups.length * (places * each + SECTION_ENTRIES) + text;
+      entries += groups.length * (hostCount * each + SECTION_ENTRIES) + text;
     }
   }
   return entries;

@@ -9,7 +9,10 @@ export interface CertificateValidity {
 }
 
 /** `server` is `HOST:PORT`. The validity period is undefined for an expired certificate. */
-export type CertificateObserver = (server: string, life: CertificateValidity | undefined) => void;
+export type CertificateObserver = (
+  server: string,
+  validity: CertificateValidity | undefined,
+) => void;
 
 /** The server of a URL as `HOST:PORT`. */
 export const serverAt = ({ hostname, port }: URL): string => `${hostname}:${port || 443}`;
@@ -28,7 +31,8 @@ export function watchCertificate(
   });
   connection.once('secureConnect', () => {
     const { valid_from: from, valid_to: until } = connection.getPeerCertificate();
-    const life = { fromMs: Date.parse(from), untilMs: Date.parse(until) };
-    if (Number.isFinite(life.fromMs) && Number.isFinite(life.untilMs)) saw(server, life);
+    const validity = { fromMs: Date.parse(from), untilMs: Date.parse(until) };
+    if (Number.isFinite(validity.fromMs) && Number.isFinite(validity.untilMs))
+      saw(server, validity);
   });
 }

@@ -26,11 +26,11 @@ export const discoveryPath = ({ spec }: Readonly<APIService>): string => {
 export function tlsOfServer(
   view: Pick<ObjectView, 'get'>,
   { spec }: Readonly<APIService>,
-  place: ServicePortRef,
+  target: ServicePortRef,
 ): ServiceTls {
   const { caBundle = '', insecureSkipTLSVerify = false } = spec ?? {};
   return {
-    servername: serviceHost(place),
+    servername: serviceHost(target),
     ...(caBundle === '' ? {} : { ca: Buffer.from(caBundle, 'base64').toString() }),
     rejectUnauthorized: !insecureSkipTLSVerify,
     ...frontProxyClient(view),

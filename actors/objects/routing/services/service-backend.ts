@@ -70,9 +70,9 @@ export function backendsOf(
 /** Chooses a ready backend at random. */
 export function chooseBackend(
   view: Pick<ObjectView, 'get' | 'listSelected'>,
-  place: ServicePortRef,
+  target: ServicePortRef,
   random: Random,
 ): Backend | BackendProblem {
-  const found = backendsOf(view, place);
+  const found = backendsOf(view, target);
   return 'reason' in found ? found : found[random.integer(found.length)]!;
 }

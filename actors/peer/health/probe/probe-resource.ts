@@ -26,8 +26,8 @@ export interface ProbeResourceParts {
   readonly clock: Clock;
 }
 
-export function probes(parts: ProbeResourceParts): ExtraResource {
-  const { mesh, objects, work, clock } = parts;
+export function probes(deps: ProbeResourceParts): ExtraResource {
+  const { mesh, objects, work, clock } = deps;
   /** A node that cannot be probed fails only if the request names it. */
   const probe = async (member: Member, isNamed: boolean): Promise<ProbeResult> => {
     const { name: node = '', version = 'an older version', isWitness } = member.facts;
@@ -43,7 +43,7 @@ export function probes(parts: ProbeResourceParts): ExtraResource {
       return notProbed(isNamed ? 'failed' : 'skipped', why);
     }
     if (member.status !== 'alive') return notProbed('failed', `its peer is ${member.status}`);
-    return withResponse(parts, member.peer, 'run', (result) =>
+    return withResponse(deps, member.peer, 'run', (result) =>
       result.ok ? { ...result.value, node } : notProbed('failed', result.error.message),
     );
   };

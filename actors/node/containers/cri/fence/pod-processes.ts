@@ -7,9 +7,9 @@ const KILL_ROUNDS = 50;
 
 /** Returns whether there was any such process. */
 export function killContained(ids: readonly string[]): boolean {
-  for (let look = 0; look < KILL_ROUNDS; look++) {
+  for (let round = 0; round < KILL_ROUNDS; round++) {
     const left = containedProcesses(ids);
-    if (left.length === 0) return look > 0;
+    if (left.length === 0) return round > 0;
     for (const pid of left) kill(pid, 'SIGKILL');
   }
   return true;

@@ -34,8 +34,10 @@ export const openPluginDirectory = (directory: string, clock: Clock, log: Logger
 const DRIVER = '/k8s.io.kubelet.pkg.apis.dra.v1.DRAPlugin';
 
 function pluginAt(socket: PluginSocket): DevicePlugin {
-  const silent = ({ name }: NamedClaim): Result<never> =>
-    failed(new SkeinError('unavailable', `the driver returned no result for resourceclaim "${name}"`));
+  const noResult = ({ name }: NamedClaim): Result<never> =>
+    failed(
+      new SkeinError('unavailable', `the driver returned no result for resourceclaim "${name}"`),
+    );
   const refused = (error: string): Result<never> => failed(new SkeinError('unavailable', error));
   const requestFor = ({ namespace, name, uid }: NamedClaim) => ({
     claims: [{ namespace, name, uid }],
@@ -45,7 +47,7 @@ function pluginAt(socket: PluginSocket): DevicePlugin {
       const done = await socket.call(`${DRIVER}/NodePrepareResources`, requestFor(claim));
       if (!done.ok) return done;
       const outcome = done.value.claims[claim.uid];
-      if (outcome === undefined) return silent(claim);
+      if (outcome === undefined) return noResult(claim);
       if (outcome.error !== '') return refused(outcome.error);
       return ok(
         outcome.devices.map(({ requestNames, cdiDeviceIds }): PreparedDevice => ({
@@ -58,7 +60,7 @@ function pluginAt(socket: PluginSocket): DevicePlugin {
       const done = await socket.call(`${DRIVER}/NodeUnprepareResources`, requestFor(claim));
       if (!done.ok) return done;
       const outcome = done.value.claims[claim.uid];
-      if (outcome === undefined) return silent(claim);
+      if (outcome === undefined) return noResult(claim);
       return outcome.error === '' ? ok(undefined) : refused(outcome.error);
     },
   };

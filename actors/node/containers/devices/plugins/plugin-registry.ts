@@ -73,11 +73,11 @@ export function openPluginRegistry<P>(
       log.info(`a driver for ${kind.what} was registered`, { driver: found.value.driver });
     }
   };
-  const tell = async (): Promise<void> => {
+  const notify = async (): Promise<void> => {
     const names = [...known.values()].flatMap(({ registered }) => registered?.driver ?? []).sort();
     if (!isClosed) await kind.present?.(names);
   };
-  const look = async (): Promise<void> => {
+  const scan = async (): Promise<void> => {
     const sockets = await socketsIn(directory);
     for (const [name, { socket }] of known) if (sockets.get(name) !== socket) forget(name);
     const fresh = [...sockets].filter(([name]) => !known.has(name));
@@ -85,11 +85,11 @@ export function openPluginRegistry<P>(
       const met = Promise.all(fresh.map(([name, socket]) => meet(name, socket)));
       await Promise.race([met, wait(clock, REGISTRATION_TIMEOUT_MS)]);
     }
-    await tell();
+    await notify();
   };
   let timer: Timer | undefined;
   const again = (): void => {
-    void look().finally(() => {
+    void scan().finally(() => {
       if (!isClosed) timer = clock.setTimer(POLL_INTERVAL_MS, again);
     });
   };
@@ -122,38 +122,38 @@ async function register<P>(
   path: string,
   kind: PluginKind<P>,
 ): Promise<Result<{ readonly driver: string; readonly plugin: P } | undefined>> {
-  const door = openPluginSocket(path);
-  const tell = (error: string) =>
-    door.call('/pluginregistration.Registration/NotifyRegistrationStatus', {
+  const client = openPluginSocket(path);
+  const notify = (error: string) =>
+    client.call('/pluginregistration.Registration/NotifyRegistrationStatus', {
       pluginRegistered: error === '',
       error,
     });
   try {
-    const info = await door.call('/pluginregistration.Registration/GetInfo', {});
+    const info = await client.call('/pluginregistration.Registration/GetInfo', {});
     if (!info.ok) return info;
     if (info.value.type !== kind.type) return ok(undefined);
     const { name, endpoint } = info.value;
     const refusal = faultOf(info.value) ?? kind.refusalOf(info.value);
     if (refusal !== undefined) {
-      await tell(refusal);
+      await notify(refusal);
       return failed(new SkeinError('unsupported', refusal));
     }
     const plugin = await kind.open(name, endpoint === '' ? path : endpoint);
     if (!plugin.ok) {
-      if (plugin.error.code === 'invalid') await tell(plugin.error.message);
+      if (plugin.error.code === 'invalid') await notify(plugin.error.message);
       return plugin;
     }
-    const heard = await tell('');
-    if (heard.ok) return ok({ driver: name, plugin: plugin.value });
+    const notified = await notify('');
+    if (notified.ok) return ok({ driver: name, plugin: plugin.value });
     kind.close(plugin.value);
-    return heard;
+    return notified;
   } finally {
-    door.close();
+    client.close();
   }
 }
 
 function faultOf({ name, endpoint }: PluginInfo): string | undefined {
   if (name === '') return 'the driver reported no name';
-  const isWrong = endpoint !== '' && !isAbsolute(endpoint);
-  return isWrong ? `the endpoint ${endpoint} is not an absolute path` : undefined;
+  const isInvalid = endpoint !== '' && !isAbsolute(endpoint);
+  return isInvalid ? `the endpoint ${endpoint} is not an absolute path` : undefined;
 }

@@ -29,29 +29,36 @@ export async function fileSystemOn(
   device: string,
   forEmpty: string | undefined,
 ): Promise<Result<string>> {
-  for (const look of [signatureOf, signatureAtStart]) {
-    const found = await look(device);
+  for (const probe of [signatureOf, signatureAtStart]) {
+    const found = await probe(device);
     if (!found.ok) return found;
     if (found.value !== undefined) return ok(found.value);
   }
-  if (forEmpty === undefined) return refuse('the disk is empty and read-only, so it has no file system to mount');
-  const words = FORMAT_ARGUMENTS.get(forEmpty);
-  if (words === undefined) {
+  if (forEmpty === undefined)
+    return refuse('the disk is empty and read-only, so it has no file system to mount');
+  const args = FORMAT_ARGUMENTS.get(forEmpty);
+  if (args === undefined) {
     const known = [...FORMAT_ARGUMENTS.keys()].join(', ');
     return refuse(
       `the disk is empty and cannot be formatted as fsType ${forEmpty}: use one of ${known}`,
     );
   }
-  const made = await runWithin(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...words, device]);
+  const made = await runWithin(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...args, device]);
   return made.ok ? ok(forEmpty) : made;
 }
 
 /** Undefined if blkid finds nothing. Any other signature than a file system, such as a partition table, is an error. */
 async function signatureOf(path: string): Promise<Result<string | undefined>> {
-  const said = await runWithin(PROBE_TIMEOUT_MS, 'blkid', ['--probe', '--output', 'export', path]);
-  if (!said.ok) return said.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : said;
+  const output = await runWithin(PROBE_TIMEOUT_MS, 'blkid', [
+    '--probe',
+    '--output',
+    'export',
+    path,
+  ]);
+  if (!output.ok)
+    return output.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : output;
   const field = (name: string): string | undefined =>
-    new RegExp(`^${name}=(.*)$`, 'm').exec(said.value)?.[1];
+    new RegExp(`^${name}=(.*)$`, 'm').exec(output.value)?.[1];
   if (field('USAGE') === 'filesystem') return ok(field('TYPE'));
   const what = field('TYPE') ?? 'partitions';
   return refuse(`the disk holds ${what} and no file system: empty it, or use volumeMode Block`);
@@ -62,8 +69,8 @@ async function signatureAtStart(device: string): Promise<Result<string | undefin
   const directory = await mkdtemp(join(tmpdir(), 'skein-disk-'));
   try {
     const start = join(directory, 'start');
-    const words = [`if=${device}`, `of=${start}`, 'bs=1M', 'count=4', 'status=none'];
-    const read = await runWithin(PROBE_TIMEOUT_MS, 'dd', words);
+    const args = [`if=${device}`, `of=${start}`, 'bs=1M', 'count=4', 'status=none'];
+    const read = await runWithin(PROBE_TIMEOUT_MS, 'dd', args);
     return read.ok ? await signatureOf(start) : read;
   } finally {
     await rm(directory, { recursive: true, force: true });

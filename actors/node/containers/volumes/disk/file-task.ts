@@ -32,13 +32,13 @@ export type FileTask =
 /** Throws errors of the disk. `tell` is called for each file that is done, because there may be very many. */
 export async function doFileTask(
   task: FileTask,
-  tell: () => void = () => undefined,
+  onProgress: () => void = () => undefined,
 ): Promise<string> {
   switch (task.type) {
     case 'sub-path':
       return prepareSubPath(task);
     case 'claim':
-      await giveClaim(task, tell);
+      await giveClaim(task, onProgress);
       return '';
     default:
       await checkHostPath(task.path, task.wanted);
@@ -48,13 +48,13 @@ export async function doFileTask(
 
 async function giveClaim(
   { path, depth, group, user }: Extract<FileTask, { type: 'claim' }>,
-  tell: () => void,
+  onProgress: () => void,
 ): Promise<void> {
   if ((await stat(path).catch(() => undefined)) === undefined) {
     throw new SkeinError('not-found', `path "${path}" does not exist on this node`);
   }
-  if (group !== undefined) await giveToGroup(path, group, depth, tell);
-  if (user !== undefined) await giveToUser(path, user, tell);
+  if (group !== undefined) await giveToGroup(path, group, depth, onProgress);
+  if (user !== undefined) await giveToUser(path, user, onProgress);
 }
 
 async function checkHostPath(path: string, type: HostPathType): Promise<void> {

@@ -24,7 +24,7 @@ export type FileWorker = (task: FileTask) => Promise<string>;
 /** `home` is where this peer has its own files. If that disk hangs, nothing here helps. */
 export function createFileWorker(
   home: string,
-  patienceMs: number,
+  timeoutMs: number,
   run: typeof runWithin = runWithin,
 ): FileWorker {
   /** How many abandoned helper processes are still blocked at each mount; some cannot be killed while they wait. */
@@ -41,8 +41,8 @@ export function createFileWorker(
     // Another process would only block as well.
     if (left.has(mount)) throw timeoutError(mount);
     let [hasEnded, isLeft] = [false, false];
-    const words = [packageProgram(PROGRAM), JSON.stringify(task)];
-    const done = await run(patienceMs, process.execPath, words, () => {
+    const args = [packageProgram(PROGRAM), JSON.stringify(task)];
+    const done = await run(timeoutMs, process.execPath, args, () => {
       hasEnded = true;
       if (isLeft) count(mount, -1);
     });

@@ -63,9 +63,12 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       await chmod(memory, TRAVERSE_MODE);
       return true;
     } catch (error) {
-      log.warn("cannot mount a tmpfs; pods' secrets are stored on disk, readable only by their users", {
-        why: String(error),
-      });
+      log.warn(
+        "cannot mount a tmpfs; pods' secrets are stored on disk, readable only by their users",
+        {
+          why: String(error),
+        },
+      );
       return false;
     }
   };
@@ -79,27 +82,31 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
   };
 
   return {
-    makeEmpty: (place, plan) =>
+    makeEmpty: (location, plan) =>
       attempt(async () => {
-        const path = join(await podIn(pods, place.podUid), place.volume);
+        const path = join(await podIn(pods, location.podUid), location.volume);
         // It is in memory already, or the pod has mounted something there, whose server may not answer.
         if ((await mountsBelow(path)).includes(path)) return path;
         const isNew = (await mkdir(path, { recursive: true })) !== undefined;
         const isMounted = plan.isMemory && mayMount() && (await mountEmpty(path, plan, log));
         if (!isNew && !isMounted) return path;
-        const { uid, gid } = await ownerOf(place);
+        const { uid, gid } = await ownerOf(location);
         if (uid !== -1 || gid !== -1) await chown(path, uid, gid);
-        await chmod(path, place.group === undefined ? 0o777 : 0o2777);
+        await chmod(path, location.group === undefined ? 0o777 : 0o2777);
         return path;
       }),
-    writeFiles: (place, files, isSecret) =>
+    writeFiles: (location, files, isSecret) =>
       attempt(async () => {
-        await podIn(pods, place.podUid);
+        await podIn(pods, location.podUid);
         const inMemory = isSecret && (await (memoryReady ??= openMemory()));
-        const path = join(await podIn(isSecret ? memory : pods, place.podUid), place.volume);
+        const path = join(await podIn(isSecret ? memory : pods, location.podUid), location.volume);
         await mkdir(path, { recursive: true, mode: 0o755 });
         const isExposed = isSecret && !inMemory;
-        await writeTogether(path, files.map(withMode(place, isExposed)), await ownerOf(place));
+        await writeTogether(
+          path,
+          files.map(withMode(location, isExposed)),
+          await ownerOf(location),
+        );
         return path;
       }),
     checkHostPath: (path, wanted) =>
@@ -215,7 +222,10 @@ async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<b
     await mountMemory(path, plan.sizeLimitBytes);
     return true;
   } catch (error) {
-    log.warn('cannot mount a tmpfs; a memory-backed volume is stored on disk', { path, why: String(error) });
+    log.warn('cannot mount a tmpfs; a memory-backed volume is stored on disk', {
+      path,
+      why: String(error),
+    });
     return false;
   }
 }

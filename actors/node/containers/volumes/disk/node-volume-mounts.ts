@@ -16,33 +16,40 @@ const MOUNT_TIMEOUT_MS = 45_000;
 const UNMOUNT_TIMEOUT_MS = 20_000;
 
 export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMounts => {
-  const places = join(directory, 'mounts');
+  const mountsPath = join(directory, 'mounts');
   return {
     mount: async ({ id, type, source, options }) => {
       const refused = refusalOf(type);
       if (refused !== undefined) return failed(new SkeinError('unsupported', refused));
-      const path = join(places, id);
+      const path = join(mountsPath, id);
       try {
         if ((await mountsBelow(path)).includes(path)) return ok(path);
-        await makeTraversableDirectory(directory, places, path);
+        await makeTraversableDirectory(directory, mountsPath, path);
       } catch (error) {
         return failed(asSkeinError(error));
       }
-      const said = options.filter((option) => option !== '').join();
+      const optionList = options.filter((option) => option !== '').join();
       // Anyone who may create pods chooses the source, and must not be able to inject options of mount(8).
-      const words = ['-t', type, ...(said === '' ? [] : ['-o', said]), '--', source, path];
-      const mounted = await runWithin(MOUNT_TIMEOUT_MS, 'mount', words);
+      const args = [
+        '-t',
+        type,
+        ...(optionList === '' ? [] : ['-o', optionList]),
+        '--',
+        source,
+        path,
+      ];
+      const mounted = await runWithin(MOUNT_TIMEOUT_MS, 'mount', args);
       return mounted.ok ? ok(path) : mounted;
     },
     unmount: async (id) => {
-      const path = join(places, id);
+      const path = join(mountsPath, id);
       try {
         for (const target of await mountsBelow(path)) {
           const done = await unmount(target, log);
           if (!done.ok) return done;
         }
         await rmdir(path);
-        await rmdir(places).catch(() => undefined);
+        await rmdir(mountsPath).catch(() => undefined);
         return ok(undefined);
       } catch (error) {
         const isGone = (error as NodeJS.ErrnoException).code === 'ENOENT';

@@ -21,7 +21,7 @@ export async function giveToGroup(
   path: string,
   gid: number,
   depth: Depth,
-  tell: () => void,
+  onProgress: () => void,
 ): Promise<void> {
   const root = await lstat(path);
   if (depth === 'if-root-differs' && root.gid === gid && (root.mode & SETGID) !== 0) return;
@@ -30,7 +30,7 @@ export async function giveToGroup(
     if (found.isSymbolicLink()) return;
     const entering = found.isDirectory() ? GROUP_ENTERS | SETGID : 0;
     await chmod(at, (found.mode & 0o7777) | GROUP_WRITES | entering);
-    tell();
+    onProgress();
   });
 }
 
@@ -38,12 +38,12 @@ export async function giveToGroup(
 export async function giveToUser(
   path: string,
   { uid, gid }: PodUser,
-  tell: () => void,
+  onProgress: () => void,
 ): Promise<void> {
   if ((await lstat(path)).uid === uid) return;
   await each(path, 'all', async (at) => {
     await lchown(at, uid, gid);
-    tell();
+    onProgress();
   });
 }
 

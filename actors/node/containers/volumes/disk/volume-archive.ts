@@ -19,20 +19,20 @@ const CHANGED = 1;
 const CHANGES = /: (file (changed|removed|shrank) |socket ignored)/i;
 
 /** A last line without a line feed was truncated here. */
-const reportsChanges = (complaint: string): boolean =>
-  complaint
-    .slice(0, complaint.lastIndexOf('\n'))
+const reportsChanges = (errorText: string): boolean =>
+  errorText
+    .slice(0, errorText.lastIndexOf('\n'))
     .split('\n')
     .every((line) => CHANGES.test(line));
 
-const startTar = (words: readonly string[]) => {
+const startTar = (args: readonly string[]) => {
   const env = { ...process.env, LC_ALL: 'C' };
   const child = spawnUnprotected(() =>
-    spawn('tar', words, { detached: true, stdio: ['pipe', 'pipe', 'pipe'], env }),
+    spawn('tar', args, { detached: true, stdio: ['pipe', 'pipe', 'pipe'], env }),
   );
-  let complaint = '';
+  let errorText = '';
   child.stderr.on('data', (chunk: Buffer) => {
-    complaint = (complaint + chunk.toString()).slice(0, STDERR_LIMIT);
+    errorText = (errorText + chunk.toString()).slice(0, STDERR_LIMIT);
   });
   // It may end before it has read all. Its exit says why.
   child.stdin.on('error', () => undefined);
@@ -41,8 +41,8 @@ const startTar = (words: readonly string[]) => {
       resolve(failed(new SkeinError('unavailable', `this machine cannot run tar: ${message}`))),
     );
     child.once('close', (code) => {
-      const why = complaint.trim().split('\n').at(-1) ?? '';
-      const isDone = code === 0 || (code === CHANGED && reportsChanges(complaint));
+      const why = errorText.trim().split('\n').at(-1) ?? '';
+      const isDone = code === 0 || (code === CHANGED && reportsChanges(errorText));
       if (isDone) return resolve(ok(undefined));
       resolve(failed(new SkeinError('unavailable', `tar exited with ${code}: ${why}`)));
     });

@@ -19,20 +19,20 @@ const SETTLED_MS = 2_000;
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
 
 export function createDiskOwnLogs(directory: string): OwnLogs {
-  const places = archivePaths(directory);
+  const paths = archivePaths(directory);
   /** Caches the last file looked up, since it is read in several parts. */
   let sought: OwnFile | undefined;
 
-  const archived = (place: string, name: string): OwnFile | undefined => {
+  const archived = (parent: string, name: string): OwnFile | undefined => {
     const found = readSegmentName(name);
     if (found === undefined || isOfEvents(found.podUid)) return undefined;
     const { log, number, podUid, endedMs } = found;
-    return { log, number, podUid, endedMs, bytes: undefined, path: join(place, name) };
+    return { log, number, podUid, endedMs, bytes: undefined, path: join(parent, name) };
   };
   const allArchived = async (): Promise<readonly OwnFile[]> => {
     const found = await Promise.all(
-      [places.inbox, places.packed].map(async (place) =>
-        (await readdir(place)).flatMap((name) => archived(place, name) ?? []),
+      [paths.inbox, paths.packed].map(async (parent) =>
+        (await readdir(parent)).flatMap((name) => archived(parent, name) ?? []),
       ),
     );
     return found.flat();
@@ -56,7 +56,7 @@ export function createDiskOwnLogs(directory: string): OwnLogs {
     },
     // This is also called for files that leave the inbox.
     arrived: (name) =>
-      statSync(join(places.inbox, name), { throwIfNoEntry: false }) && archived(places.inbox, name),
+      statSync(join(paths.inbox, name), { throwIfNoEntry: false }) && archived(paths.inbox, name),
     read: async (file, offset, mostBytes) => {
       if (file.bytes !== undefined) return readGrowing(file, offset, mostBytes);
       const name = fileName(file);
@@ -67,7 +67,7 @@ export function createDiskOwnLogs(directory: string): OwnLogs {
       sought = (await allArchived()).find((one) => fileName(one) === name);
       return sought && readAt(sought, offset, mostBytes);
     },
-    podOf: (uid) => readPodRecord(places, uid),
+    podOf: (uid) => readPodRecord(paths, uid),
     zip: zipBatch,
   };
 }

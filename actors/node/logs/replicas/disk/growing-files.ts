@@ -34,14 +34,14 @@ export interface GrowingFiles {
 }
 
 export async function openGrowingFiles(
-  places: LogReplicaPaths,
+  paths: LogReplicaPaths,
   arrived: () => void,
 ): Promise<GrowingFiles> {
   const tails = new Map<string, Tail>();
 
   const complete = async (file: NumberedFile, tail: Tail, endedMs: number): Promise<void> => {
     const name = arrivedName(file, Math.max(endedMs, tail.afterMs + 1));
-    await rename(join(places.growing, growingName(file, tail)), join(places.inbox, name));
+    await rename(join(paths.growing, growingName(file, tail)), join(paths.inbox, name));
     arrived();
   };
   const append = async (
@@ -50,7 +50,7 @@ export async function openGrowingFiles(
     bytes: Uint8Array,
     atMs: number,
   ): Promise<Tail> => {
-    const path = join(places.growing, growingName(file, tail));
+    const path = join(paths.growing, growingName(file, tail));
     const size = (await stat(path).catch(() => undefined))?.size ?? 0;
     // The files of a machine that sent nothing for a long time may have been deleted.
     if (size !== tail.bytes) throw new SkeinError('corrupt', `${fileName(file)} has changed`);
@@ -61,10 +61,10 @@ export async function openGrowingFiles(
   };
 
   const found = await Promise.all(
-    (await readdir(places.growing)).flatMap((name) => {
+    (await readdir(paths.growing)).flatMap((name) => {
       const named = readGrowingName(name);
       if (named === undefined) return [];
-      return stat(join(places.growing, name)).then(({ size: bytes }) => ({ ...named, bytes }));
+      return stat(join(paths.growing, name)).then(({ size: bytes }) => ({ ...named, bytes }));
     }),
   );
   for (const file of found.toSorted((a, b) => a.begin - b.begin)) {

@@ -107,10 +107,12 @@ export function claimsOnLocalDisks(
   mounts: string,
   claims: readonly UsedClaim[],
 ): readonly UsedClaim[] {
-  const places = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
+  const mountPoints = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
   return claims.flatMap((claim) => {
     const { path } = claim;
-    const above = places.filter((one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/');
+    const above = mountPoints.filter(
+      (one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/',
+    );
     const nearest = above.reduce((a, b) => (b.path.length >= a.path.length ? b : a), above[0]!);
     const isNear = nearest !== undefined && !NETWORK_FILE_SYSTEMS.test(nearest.type);
     return isNear ? [{ ...claim, path: nearest.path }] : [];
@@ -119,7 +121,7 @@ export function claimsOnLocalDisks(
 
 export interface ClaimSpace extends UsedClaim, Omit<DiskSpace, keyof MountedDisk> {}
 
-const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (room: ClaimSpace) => number])[] = [
+const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (space: ClaimSpace) => number])[] = [
   ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
   ['available_bytes', 'Free bytes.', ({ availableBytes }) => availableBytes],
   ['used_bytes', 'Used bytes.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
@@ -133,9 +135,9 @@ export const claimSeries = (rooms: readonly ClaimSpace[]): readonly MetricFamily
     name: `kubelet_volume_stats_${name}`,
     help,
     type: 'gauge',
-    samples: rooms.map((room) => ({
-      labels: { namespace: room.namespace, persistentvolumeclaim: room.claim },
-      value: valueOf(room),
+    samples: rooms.map((space) => ({
+      labels: { namespace: space.namespace, persistentvolumeclaim: space.claim },
+      value: valueOf(space),
     })),
   }));
 
@@ -174,7 +176,7 @@ const single = (value: number | undefined, times = 1): readonly Sample[] =>
 export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
   const cpus = wordsOf(texts.stat).filter(([name]) => /^cpu\d+$/.test(name!));
   const disks = wordsOf(texts.diskstats)
-    .filter((words) => DISK.test(words[2] ?? ''))
+    .filter((fields) => DISK.test(fields[2] ?? ''))
     .slice(0, DEVICES_LIMIT);
   const interfaces = texts.netDev
     .split('\n')
@@ -213,9 +215,9 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
         'counter',
         `disk_${name}`,
         help,
-        disks.map((words) => ({
-          labels: { device: words[2]! },
-          value: Number(words[column]) * unit,
+        disks.map((fields) => ({
+          labels: { device: fields[2]! },
+          value: Number(fields[column]) * unit,
         })),
       ),
     ),

@@ -34,13 +34,13 @@ async function spaceAt(path: string): Promise<Space | undefined> {
 }
 
 async function withSpace<T>(
-  places: readonly T[],
-  pathOf: (place: T) => string,
+  items: readonly T[],
+  pathOf: (item: T) => string,
 ): Promise<readonly (T & Space)[]> {
-  const rooms = await Promise.all(places.map((place) => spaceAt(pathOf(place))));
-  return places.flatMap((place, at) => {
-    const room = rooms[at];
-    return room === undefined ? [] : [{ ...place, ...room }];
+  const rooms = await Promise.all(items.map((item) => spaceAt(pathOf(item))));
+  return items.flatMap((item, at) => {
+    const space = rooms[at];
+    return space === undefined ? [] : [{ ...item, ...space }];
   });
 }
 

@@ -38,7 +38,11 @@ export function nodeSeries({ metadata, spec, status }: Stored<'Node'>): readonly
         })),
       ),
     ),
-    gauge('status_capacity', 'Resource capacity of the node.', amountsAsSamples(status?.capacity, labels)),
+    gauge(
+      'status_capacity',
+      'Resource capacity of the node.',
+      amountsAsSamples(status?.capacity, labels),
+    ),
     gauge(
       'status_allocatable',
       'Resources of the node that pods can request.',

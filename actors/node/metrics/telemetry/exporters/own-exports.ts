@@ -41,9 +41,9 @@ interface OwnExport {
 }
 
 export function createOwnExports(
-  parts: OwnExportsDependencies,
+  deps: OwnExportsDependencies,
 ): () => Promise<readonly OwnExport[]> {
-  const { node, view, clock } = parts;
+  const { node, view, clock } = deps;
   const exported = (job: string, text: string, path = '/metrics'): OwnExport => ({
     key: `${job}${path}`,
     labels: labelsOf([
@@ -63,13 +63,13 @@ export function createOwnExports(
     printMetrics(families.map((family) => ({ ...family, samples: family.samples.map(withUid) })));
   return async () => {
     const [machine, containers, machineFamilies, claims] = await Promise.all([
-      parts.readMachine(),
-      parts.readContainers(),
-      parts.measureMachine(),
-      parts.measureClaims(parts.claimsInUse()),
+      deps.readMachine(),
+      deps.readContainers(),
+      deps.measureMachine(),
+      deps.measureClaims(deps.claimsInUse()),
     ]);
     const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
-    parts.tellUsage({
+    deps.tellUsage({
       atMs: clock.monotonicMs(),
       machine: { cpuMs: machine.cpuMs, memoryBytes },
       containers,
@@ -79,10 +79,10 @@ export function createOwnExports(
     const states = [
       ...podSeries(pods),
       ...(known === undefined ? [] : nodeSeries(known)),
-      ...(parts.tellsZone() ? zoneSeries(view) : []),
+      ...(deps.tellsZone() ? zoneSeries(view) : []),
     ];
     return [
-      exported('apiserver', parts.printPeer()),
+      exported('apiserver', deps.printPeer()),
       exported('node-exporter', printMetrics(machineFamilies)),
       exported('kube-state-metrics', printed(states)),
       exported('kubelet', printed(claims)),

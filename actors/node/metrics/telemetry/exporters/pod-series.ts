@@ -120,8 +120,8 @@ const withStatus =
   ({ labels, status }: ExportedContainer): readonly Sample[] =>
     status === undefined ? [] : samples(labels, status);
 
-const reason = (labels: Labels, word: string | undefined): readonly Sample[] =>
-  word === undefined ? [] : [{ labels: { ...labels, reason: word }, value: 1 }];
+const reason = (labels: Labels, value: string | undefined): readonly Sample[] =>
+  value === undefined ? [] : [{ labels: { ...labels, reason: value }, value: 1 }];
 
 const ofContainers: readonly OfContainer[] = [
   [

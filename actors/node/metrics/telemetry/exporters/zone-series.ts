@@ -35,8 +35,16 @@ const deployments = told('Deployment', 'deployment', [
   ['spec_replicas', 'Desired pods.', ({ spec }) => spec?.replicas],
   ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
   ['status_replicas_available', 'Available pods.', ({ status }) => status?.availableReplicas ?? 0],
-  ['status_replicas_updated', 'Pods with the current template.', ({ status }) => status?.updatedReplicas ?? 0],
-  ['metadata_generation', 'Generation of the desired state.', ({ metadata }) => metadata?.generation],
+  [
+    'status_replicas_updated',
+    'Pods with the current template.',
+    ({ status }) => status?.updatedReplicas ?? 0,
+  ],
+  [
+    'metadata_generation',
+    'Generation of the desired state.',
+    ({ metadata }) => metadata?.generation,
+  ],
   [
     'status_observed_generation',
     'Generation observed by the controller.',
@@ -48,7 +56,11 @@ const statefulSets = told('StatefulSet', 'statefulset', [
   ['replicas', 'Desired pods.', ({ spec }) => spec?.replicas],
   ['status_replicas', 'Pods.', ({ status }) => status?.replicas ?? 0],
   ['status_replicas_ready', 'Pods that are ready.', ({ status }) => status?.readyReplicas ?? 0],
-  ['status_replicas_updated', 'Pods with the current template.', ({ status }) => status?.updatedReplicas ?? 0],
+  [
+    'status_replicas_updated',
+    'Pods with the current template.',
+    ({ status }) => status?.updatedReplicas ?? 0,
+  ],
 ]);
 
 const daemonSets = told('DaemonSet', 'daemonset', [
@@ -111,11 +123,11 @@ function seriesOf<K extends KindName>(
     help,
     type: 'gauge',
     samples: objects.flatMap((object): readonly Sample[] => {
-      const said = read(object);
+      const reading = read(object);
       const labels = labelsOf(object);
-      if (said === undefined) return [];
-      if (typeof said === 'number') return [{ labels, value: said }];
-      return said.map((sample) => ({ ...sample, labels: { ...labels, ...sample.labels } }));
+      if (reading === undefined) return [];
+      if (typeof reading === 'number') return [{ labels, value: reading }];
+      return reading.map((sample) => ({ ...sample, labels: { ...labels, ...sample.labels } }));
     }),
   }));
 }

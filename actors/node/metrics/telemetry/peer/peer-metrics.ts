@@ -12,12 +12,12 @@ const PHASES = ['Pending', 'Running', 'Succeeded', 'Failed', 'Unknown'] as const
 /** One sample per value, even with count 0, since a missing series carries no information. */
 function tally(
   label: string,
-  words: readonly string[],
+  labelValues: readonly string[],
   found: readonly string[],
 ): MetricFamily['samples'] {
-  const counts = new Map(words.map((word) => [word, 0]));
-  for (const word of found) counts.set(word, (counts.get(word) ?? 0) + 1);
-  return [...counts].map(([word, value]) => ({ labels: { [label]: word }, value }));
+  const counts = new Map(labelValues.map((labelValue) => [labelValue, 0]));
+  for (const labelValue of found) counts.set(labelValue, (counts.get(labelValue) ?? 0) + 1);
+  return [...counts].map(([labelValue, value]) => ({ labels: { [label]: labelValue }, value }));
 }
 
 const flag = (isSo: boolean): number => (isSo ? 1 : 0);

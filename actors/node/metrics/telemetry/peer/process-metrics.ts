@@ -19,7 +19,11 @@ export function measureProcess(): readonly MetricFamily[] {
       (user + system) / 1e6,
     ),
     gauge('process_resident_memory_bytes', 'Resident memory.', rss),
-    gauge('process_start_time_seconds', 'Start time of the process, since the Unix epoch.', startedSeconds),
+    gauge(
+      'process_start_time_seconds',
+      'Start time of the process, since the Unix epoch.',
+      startedSeconds,
+    ),
     gauge('nodejs_heap_size_used_bytes', 'JavaScript heap in use.', heapUsed),
     gauge('nodejs_heap_size_total_bytes', 'Total JavaScript heap.', heapTotal),
     gauge('nodejs_external_memory_bytes', 'Memory of buffers outside the heap.', external),
