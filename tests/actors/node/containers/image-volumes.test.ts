@@ -87,11 +87,11 @@ describe('who mounts an image', () => {
     ['containerd', 'v2.1.4', 'part', /^peer$/],
     ['containerd', 'v2.2.0', 'part', /^engine$/],
     ['containerd', 'v3.0.0', '', /^engine$/],
-    ['cri-o', '1.30.4', '', /cri-o 1.30.4 cannot mount images: take its release 1.31 or later/],
+    ['cri-o', '1.30.4', '', /cri-o 1.30.4 cannot mount images: use version 1.31 or later/],
     ['cri-o', '1.31.0', '', /^engine$/],
-    ['cri-o', '1.32.2', 'part', /cannot mount a subPath of an image: take its release 1.33/],
+    ['cri-o', '1.32.2', 'part', /cannot mount a subPath of an image: use version 1.33/],
     ['cri-o', '1.33.0', 'part', /^engine$/],
-    ['docker', '27.1.0', '', /cannot mount images: take containerd or CRI-O/],
+    ['docker', '27.1.0', '', /cannot mount images: use containerd or CRI-O/],
   ] as const;
   for (const [runtimeName, runtimeVersion, subPath, expected] of cases) {
     it(`is known for ${runtimeName} ${runtimeVersion}${subPath && ' and a subPath'}`, () => {

@@ -166,7 +166,7 @@ describe('processes of pods', () => {
     const exec = (command: readonly string[], timeoutMs = HANG_MS): Promise<string | undefined> =>
       look({ type: 'exec', containerId: id, command, timeoutMs });
     assert.equal(await exec(['true']), undefined);
-    assert.equal(await exec(['sh', '-c', 'echo oh no; exit 4']), 'command ended with 4: oh no');
+    assert.equal(await exec(['sh', '-c', 'echo oh no; exit 4']), 'command exited with 4: oh no');
     assert.match((await exec(['sleep', '1000'], 50)) ?? '', /no answer within 50 ms/);
 
     const server = createServer((request, response) => {

@@ -41,7 +41,7 @@ describe('volumes of processes', () => {
     for (const paths of [['/data', '/data/logs'], ['/a/../b', '/b'], ['/']]) {
       const refused = mountLinks(paths.map(mount));
       assert.ok(!refused.ok, paths.join());
-      assert.match(refused.error.message, /links their mounts/);
+      assert.match(refused.error.message, /symbolic links for mounts/);
     }
   });
 });

@@ -123,7 +123,7 @@ describe('static pods', () => {
     const file = { name: 'bad.yaml', text: 'kind: Pod\nmetadata: { name: x }\nspec: {}' };
     const read = readStaticPods(file, 'node-a', 0);
     assert.ok(!read.ok);
-    assert.match(read.error.message, /bad\.yaml is no pod that can run here: .*spec\.containers/);
+    assert.match(read.error.message, /bad\.yaml is not a valid static pod: .*spec\.containers/);
   });
 
   it('are read as kubectl reads manifests, in the encoding of their file', () => {

@@ -64,14 +64,14 @@ describe('a diagnosis', () => {
   it('warns when the loss of a zone would not fit elsewhere', () => {
     const losses = [{ zone: 'paris', other: 'aws', missingMillis: 2_500 }];
     deepEqual(sentences(examination([peer('a')], { losses })), [
-      'note: if zone paris is lost, aws has too little room for its copies: 2.5 CPUs are missing -> add machines in aws, or run fewer copies; skein evacuate paris --plan shows which ones',
+      'note: if zone paris is lost, aws lacks the capacity for its replicas: 2.5 CPUs are missing -> add machines in aws, or run fewer replicas; skein evacuate paris --plan shows which ones',
     ]);
   });
 
   it('names receivers that are not told of alerts', () => {
     const unreached = [{ receiver: 'phone', why: 'no answer' }];
     deepEqual(sentences(examination([peer('a')], { unreached })), [
-      'fault: receiver phone was not told of alerts: no answer -> mend that, and try it: skein alerts test phone',
+      'fault: failed to send alerts to receiver phone: no answer -> fix the cause, then test it: skein alerts test phone',
     ]);
   });
 
@@ -88,16 +88,19 @@ describe('a diagnosis', () => {
         ({ severity, sentence }) => `${severity}: ${sentence}`,
       );
     const usual = [
-      'fault: name-c is a member that was not met since this peer started',
+      'fault: member name-c has not been seen since this peer started',
       'fault: name-b is alive and has no Node: it gets no pods',
     ];
     const lost = 'fault: the zone has no quorum, and nothing can be changed:';
     deepEqual(found({}), usual);
     const margin =
-      'fault: if one more voter is lost, nothing can be changed any more: 2 of 3 are here';
+      'fault: if one more voter is lost, the zone loses its quorum: 2 of 3 are reachable';
     deepEqual(found({ missingVoters: ['c'] }), [usual[0], margin, usual[1]]);
-    deepEqual(found({ missingVoters: ['b', 'c'] }), [`${lost} 1 of 3 voters are here`, ...usual]);
-    deepEqual(found({ hasLeader: false }), [`${lost} 3 of 3 voters are here`, ...usual]);
+    deepEqual(found({ missingVoters: ['b', 'c'] }), [
+      `${lost} 1 of 3 voters are reachable`,
+      ...usual,
+    ]);
+    deepEqual(found({ hasLeader: false }), [`${lost} 3 of 3 voters are reachable`, ...usual]);
     deepEqual(found({ unseen: [], nodeless: [] }), []);
   });
 
@@ -111,9 +114,9 @@ describe('a diagnosis', () => {
       peer('c', { crooked: link('a', `192.0.2.1:7460: ${DIAL_REASON.noRoute}`) }),
     ]);
     deepEqual(sentences(found), [
-      'fault: name-a and name-c are relayed via name-b, and so slower ' +
+      'fault: name-a and name-c are relayed via name-b, which is slower ' +
         `(name-a to name-c: 192.0.2.3:7460: ${DIAL_REASON.silent}; ` +
-        `name-c to name-a: 192.0.2.1:7460: ${DIAL_REASON.noRoute}) -> let TCP in at 192.0.2.3:7460`,
+        `name-c to name-a: 192.0.2.1:7460: ${DIAL_REASON.noRoute}) -> allow inbound TCP at 192.0.2.3:7460`,
     ]);
     deepEqual(diagnose(found).findings[0]!.peers, ['name-a', 'name-c']);
   });
@@ -258,7 +261,7 @@ describe('the account of a peer', () => {
     const peers = [peer('a', { machine }), peer('b')];
     deepEqual(sentences(examination(peers)), []);
     deepEqual(sentences(examination(peers, { volumeTypes: ['nfs'] })), [
-      'fault: name-a cannot mount volumes of type nfs, which the zone has -> install the package nfs-common (nfs-utils on Fedora and its likes) there',
+      'fault: name-a cannot mount volumes of type nfs, which the zone uses -> install the package nfs-common (nfs-utils on Fedora and similar) there',
     ]);
   });
 
@@ -266,14 +269,14 @@ describe('the account of a peer', () => {
     const lacks = { unmountable: ['iscsi'], withoutModule: ['iscsi', 'nfs'] };
     const peers = [peer('a', { machine: { engines: ['process'], sockets: [], ...lacks } })];
     deepEqual(sentences(examination([...peers, peer('b')], { volumeTypes: ['iscsi'] })), [
-      'fault: name-a cannot mount volumes of type iscsi, which the zone has -> install the package open-iscsi (iscsi-initiator-utils on Fedora and its likes) there, and give it a kernel with the module iscsi_tcp',
+      'fault: name-a cannot mount volumes of type iscsi, which the zone uses -> install the package open-iscsi (iscsi-initiator-utils on Fedora and similar) there, and give it a kernel with the module iscsi_tcp',
     ]);
   });
 
   it('says which machine a volume waits for, and how that ends', () => {
     const heldVolumes = [{ volume: 'data', node: 'n1', hasNode: true }];
     deepEqual(sentences(examination([peer('a')], { heldVolumes })), [
-      'fault: volume data is still mounted on n1, which does not answer: other pods wait for it -> make sure that the machine is off, then kubectl taint nodes n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+      'fault: volume data is still mounted on n1, which is unreachable: other pods wait for it -> make sure that the machine is off, then kubectl taint nodes n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
     ]);
   });
 });

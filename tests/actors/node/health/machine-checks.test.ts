@@ -71,7 +71,7 @@ describe('a diagnosis of machines', () => {
 
   it('says why pods reach no Services', () => {
     deepEqual(findings({ ...good, serviceRange: 'this peer is not root' }), [
-      'fault: pods of p1 reach Services neither by cluster address nor by name: this peer is not root',
+      'fault: pods of p1 cannot reach Services by cluster IP or by name: this peer is not root',
     ]);
     deepEqual(findings({ ...good, podRange: '10.244.3.0/24 (eth1) is a part of 10.244.0.0/16' }), [
       'fault: p1 does not reach all pods of other machines: 10.244.3.0/24 (eth1) is a part of 10.244.0.0/16',
@@ -80,9 +80,9 @@ describe('a diagnosis of machines', () => {
 
   it('names an engine that is silent, and one that nobody uses', () => {
     deepEqual(findings({ ...good, sockets: [{ path: socket, answers: false }] }), [
-      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or ended`,
+      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped`,
     ]);
-    match(findings({ ...good, sockets: [] })[0]!, /^fault: p1 finds no socket/);
+    match(findings({ ...good, sockets: [] })[0]!, /^fault: p1 finds no container engine socket/);
     match(findings({ ...good, engines: ['process'] })[0]!, /^note: p1 runs pods as processes/);
   });
 
@@ -98,10 +98,10 @@ describe('a diagnosis of machines', () => {
     const lone = { ...good, networks, forwards: false, podNetwork: 'this node has no range' };
     deepEqual(findings(lone), [
       'fault: pods of p1 wait for a network: this node has no range',
-      'fault: p1 has no CNI programs: pods get no address',
+      'fault: p1 has no CNI plugins: pods get no address',
     ]);
     deepEqual(findings({ ...good, forwards: false }), [
-      'fault: the kernel of p1 does not forward packets: its pods reach nobody elsewhere',
+      'fault: the kernel of p1 does not forward packets: its pods cannot reach other machines',
     ]);
     deepEqual(findings({ ...lone, engines: ['process'], sockets: [] }), []);
   });
@@ -117,12 +117,12 @@ describe('a diagnosis of machines', () => {
         { ...good, openFiles: { used: 900, most: 1_024 } },
       ].flatMap((machine) => findings(machine)),
       [
-        'fault: p1 has no control groups for memory: limits of pods do not hold there',
+        'fault: p1 has no cgroup controllers for memory: pod limits are not enforced there',
         'note: p1 uses ports 1024 to 65535 for outgoing connections, and 30000 to 32767 are node ports of Services',
-        'note: the disk of p1 needs 40 ms for a small write that lasts',
-        'fault: the disk of p1 needs 400 ms for a small write that lasts',
-        'note: p1 has 100 files and connections open and may have 1024',
-        'fault: p1 has 900 files and connections open and may have 1024',
+        'note: the disk of p1 takes 40 ms to sync a small write',
+        'fault: the disk of p1 takes 400 ms to sync a small write',
+        'note: p1 has 100 open files and connections, and its limit is 1024',
+        'fault: p1 has 900 open files and connections, and its limit is 1024',
       ],
     );
   });
@@ -136,18 +136,18 @@ describe('a diagnosis of machines', () => {
       closedPorts: [7460, 6443],
     };
     deepEqual(findings({ ...good, ...lacking }), [
-      'note: no time service has set the clock of p1',
-      'note: the firewall of p1 refuses by default and names no port 7460 and 6443: others may not reach it',
-      'note: the kernel of p1 has no overlay file system: container engines that are not set up for that start nothing',
+      'note: the clock of p1 is not synchronised by a time service',
+      'note: the firewall of p1 denies by default and has no rule for port 7460 and 6443: the machine may be unreachable',
+      'note: the kernel of p1 has no overlay file system: container engines that rely on it cannot start containers',
       'note: p1 has 256 MiB of memory: the smallest peer limits what the zone can hold',
-      "note: the disk with the data of p1 has 1024 MiB left, and the zone's log may need 2048 MiB",
+      'note: the data disk of p1 has 1024 MiB left, and the Raft log may need 2048 MiB',
     ]);
   });
 
   it('says where lines of logs were lost, and where an archive has no room for a day', () => {
     deepEqual(findings({ ...good, logLosses: { logs: 2, deletedAgeMs: 7_200_000 } }), [
-      'fault: p1 lost lines of 2 logs in the last hour: its disk was full, or more was written than it could pack',
-      'note: p1 had to delete logs that were 2 hours old, to make room',
+      'fault: p1 lost lines of 2 logs in the last hour: its disk was full, or pods wrote faster than it could compress',
+      'note: p1 had to delete logs that were 2 hours old, to free up space',
     ]);
     deepEqual(findings({ ...good, logLosses: { logs: 0, deletedAgeMs: 30 * 86_400_000 } }), []);
   });

@@ -32,7 +32,7 @@ describe('ways between pods', () => {
     assert.equal(both(true).length, 1);
     assert.match(
       both(true).join(),
-      /^note .*let UDP pass on both: ufw allow 7480:7482\/udp, or firewall-cmd/,
+      /^note .*allow UDP on both: ufw allow 7480:7482\/udp, or firewall-cmd/,
     );
     assert.match(both(false).join(), /install wireguard-tools/);
   });

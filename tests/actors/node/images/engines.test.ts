@@ -115,6 +115,6 @@ describe('the images of two machines', function () {
     await registry.kill();
     const { warning, tags } = valueOf(await pull(1, 'open.test/web:1'));
     assert.deepEqual(tags, ['open.test/web:1']);
-    assert.match(warning ?? '', /open\.test does not answer/);
+    assert.match(warning ?? '', /open\.test is unreachable/);
   });
 });

@@ -70,7 +70,7 @@ describe('a registry', () => {
     const challenge = { 'www-authenticate': `Bearer realm="http://${tokens}/token"` };
     const registry = await serve((_request, response) => response.writeHead(401, challenge).end());
     const resolved = await registries.resolve(placeOf(registry), '1');
-    assert.match(resolved.ok ? '' : resolved.error.message, /token response of more than 262144/);
+    assert.match(resolved.ok ? '' : resolved.error.message, /token response exceeds 262144/);
   });
 
   it('that ignores the offset is read from there on', async () => {

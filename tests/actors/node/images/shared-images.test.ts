@@ -129,7 +129,7 @@ describe('who gets an image of other peers', () => {
     const known = { digest: DIGEST, openTo: ['uid/7'] };
     const world = worldOf({ registry: away, known });
     const given = await world.images.pull(IMAGE, SECRET);
-    assert.match(given.ok ? (given.value.warning ?? '') : '', /may be old/);
+    assert.match(given.ok ? (given.value.warning ?? '') : '', /may be outdated/);
     for (const shown of [undefined, { ...SECRET, source: 'uid/8' }, { ...SECRET, source: 'x/7' }]) {
       assert.ok(!(await world.images.pull(IMAGE, shown)).ok);
     }

@@ -67,7 +67,7 @@ describe('a turn of collecting', () => {
     assert.deepEqual(await newest('up'), { web: 1, db: 0 });
     assert.deepEqual(collector.troubles(), [], 'it may only be starting');
     await turn();
-    assert.deepEqual(collector.troubles(), ['pod shop/db:80 gives no metrics: connection refused']);
+    assert.deepEqual(collector.troubles(), ['failed to scrape pod shop/db:80: connection refused']);
     isUp = true;
     await turn();
     assert.deepEqual(collector.troubles(), []);
@@ -116,7 +116,7 @@ describe('a turn of collecting', () => {
     assert.equal(Object.keys(await newest('up')).length, 7);
     assert.deepEqual(collector.troubles(), [
       'pods use 50000 of 50000 series, most in the namespaces big (49997), shop (3)',
-      'namespace big has used its share of the 50000 series, counting those that ended recently: 4015 series are not kept',
+      'namespace big has used its share of the 50000 series, counting those that ended recently: 4015 series are dropped',
     ]);
   });
 

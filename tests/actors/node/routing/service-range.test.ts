@@ -77,7 +77,9 @@ describe('the sockets of a Service', () => {
       fronts,
     });
     await simulation.run({ until: () => attempts === 4, limitMs: 60_000 });
-    const told = log.lines().filter(({ message }) => message.includes('cannot be opened'));
+    const told = log
+      .lines()
+      .filter(({ message }) => message.includes('failed to open a proxy listener'));
     assert.equal(told.length, 1);
     isTaken = false;
     await simulation.run({ until: () => fronts.fronts.length === 2, limitMs: 60_000 });

@@ -192,9 +192,9 @@ describe('the routes of Ingresses', () => {
       routes.problems.map(({ message }) => message),
       [
         'there is no Service nobody',
-        'Service outside is a name outside the cluster: it needs pods',
+        'Service outside is of type ExternalName: a backend needs pods',
         'Service a has no port 81',
-        'a backend of kind Bucket is not served: name a Service',
+        'a backend of kind Bucket is not supported: name a Service',
       ],
     );
   });

@@ -32,17 +32,17 @@ describe('a change of the networks', () => {
   });
 
   const refused: readonly (readonly [Partial<ZoneNetwork>, RegExp])[] = [
-    [{ services: ['10.112.0.0/12'] }, /10\.96\.0\.0\/12 for good, because/],
+    [{ services: ['10.112.0.0/12'] }, /10\.96\.0\.0\/12 cannot be changed, because/],
     [{ pods: ['10.245.0.0/16'] }, /10\.244\.3\.0\/24 belongs to peer-3/],
-    [{ pods: ['10.244.0.0/16', '10.96.0.0/16'] }, /in common/],
-    [{ pods: ['10.244.0.0/16', '172.16.0.0/16'] }, /172\.16\.0\.9 in it, the address of peer-4/],
-    [{ pods: ['10.244.0.0/16', '10.112.7.0/24'] }, /10\.112\.0\.0\/16, by a ServiceCIDR/],
-    [{ pool: ['192.0.2.0/24'] }, /192\.0\.2\.7 in it, the address of peer-3/],
-    [{ podPort: 7_458 }, /7458 to 7460, and peers use 7460 otherwise/],
-    [{ podPort: 7_479 }, /peers use 7479 otherwise/],
+    [{ pods: ['10.244.0.0/16', '10.96.0.0/16'] }, / and .* overlap$/],
+    [{ pods: ['10.244.0.0/16', '172.16.0.0/16'] }, /contains 172\.16\.0\.9, the address of peer-4/],
+    [{ pods: ['10.244.0.0/16', '10.112.7.0/24'] }, /a ServiceCIDR uses 10\.112\.0\.0\/16/],
+    [{ pool: ['192.0.2.0/24'] }, /contains 192\.0\.2\.7, the address of peer-3/],
+    [{ podPort: 7_458 }, /7458 to 7460, but peers already use 7460/],
+    [{ podPort: 7_479 }, /peers already use 7479/],
     [{ pods: [] }, /same families/],
     [{ pool: [] }, /192\.0\.2\.50 belongs to the Service shop\/web/],
-    [{ pool: ['192.0.2.60-192.0.2.50'] }, /is no address, range or FIRST-LAST/],
+    [{ pool: ['192.0.2.60-192.0.2.50'] }, /is not an address, a CIDR range or FIRST-LAST/],
     [{ pool: ['10.0.0.0/8'] }, /more than 65536 addresses/],
     [{ pool: [...POOL, '10.96.3.4'] }, /in 10\.96\.0\.0\/12, a range inside the cluster/],
   ];

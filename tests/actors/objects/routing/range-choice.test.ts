@@ -51,13 +51,13 @@ describe('the ranges of a new zone', () => {
   });
 
   const refused: readonly (readonly [RangeRequest, RegExp])[] = [
-    [{ services: ['10.96.0.0'] }, /10\.96\.0\.0 is no range/],
+    [{ services: ['10.96.0.0'] }, /10\.96\.0\.0 is not a CIDR range/],
     [{ services: ['10.0.0.0/8'] }, /must have a prefix from \/12 to \/24/],
     [{ services: ['10.96.0.1/12'] }, /write 10\.96\.0\.0\/12/],
     [{ services: ['10.96.0.0/16', '10.97.0.0/16'] }, /one range, or one of each family/],
     [{ services: ['10.96.0.0/12'], pods: ['fd00::/48'] }, /same families/],
     [{ services: ['10.96.0.0/12'], families: ['IPv6'] }, /IPv6 was asked for/],
-    [{ services: ['10.96.0.0/12'], pods: ['10.97.0.0/16'] }, /in common/],
+    [{ services: ['10.96.0.0/12'], pods: ['10.97.0.0/16'] }, / and .* overlap/],
     [
       { services: ['10.192.0.0/12'] },
       /--service-range 10\.192\.0\.0\/12 .* from 10\.200\.0\.0\/24 \(eth0\): .* such as 10\.96\.0\.0\/12/,
@@ -91,6 +91,9 @@ describe('a machine that joins', () => {
     const used = ['cni0', 'vethab12', 'skein-pods'].map((at) => ({ network: '10.244.1.0/24', at }));
     assert.equal(podRangeConflict(['10.244.0.0/16'], used), undefined);
     const trouble = podRangeConflict(['10.244.0.0/16'], [...used, ...on('10.244.7.0/24')]);
-    assert.match(trouble ?? '', /^10\.244\.7\.0\/24 \(eth0\) is a part of 10\.244\.0\.0\/16/);
+    assert.match(
+      trouble ?? '',
+      /^10\.244\.7\.0\/24 \(eth0\) overlaps the pod range 10\.244\.0\.0\/16/,
+    );
   });
 });

@@ -121,8 +121,8 @@ describe('headers of SPDY', () => {
 
   const packed = (raw: Buffer): Buffer => deflateSync(raw, { dictionary: SPDY_DICTIONARY });
   const wrong: readonly (readonly [string, Buffer, RegExp])[] = [
-    ['what is not compressed', Buffer.from('hello there'), /not compressed as SPDY\/3 asks/],
-    ['too many names', packed(bytes('0000ffff')), /65535 of them; 64 are allowed/],
+    ['what is not compressed', Buffer.from('hello there'), /not compressed as SPDY\/3 requires/],
+    ['too many names', packed(bytes('0000ffff')), /65535 headers; 64 are allowed/],
     ['text that is not there', packed(bytes('00000001 7fffffff 61')), /2147483647 bytes/],
     ['an end inside a length', packed(bytes('00000001 0000')), /ends inside a length/],
     ['a name without letters', packed(bytes('00000001 00000000 00000000')), /the name ""/],

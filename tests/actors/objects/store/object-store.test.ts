@@ -45,11 +45,7 @@ describe('writing objects', () => {
     const seen = objects.view.get('Pod', 'default', 'a')!;
     const update = { type: 'update', kind: 'Pod', object: seen } as const;
     assert.ok((await objects.write([update])).ok);
-    refused(
-      await objects.write([update]),
-      'conflict',
-      /Pod default\/a .*revision 2, decided from 1/,
-    );
+    refused(await objects.write([update]), 'conflict', /Pod default\/a .*revision 2, expected 1/);
   });
 
   it('refuses to update or delete what is gone', async () => {

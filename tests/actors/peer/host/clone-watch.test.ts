@@ -73,7 +73,7 @@ describe('two machines with one identity', () => {
     const [why] = later.ends;
     match(why!.message, /identity of peer ada, at 127\.0\.0\.1:1 and at 127\.0\.0\.1:\d+/);
     match(why!.message, /remove its data directory \/data/);
-    await rejects(later.watch.settled(), /began later/);
+    await rejects(later.watch.settled(), /started later/);
   });
 
   it('are told apart behind one announced address too, by what both have signed', async () => {
@@ -88,7 +88,10 @@ describe('two machines with one identity', () => {
     }
     const [earlier, later] = lives;
     await eventually(() => later!.ends.length > 0, 'the end of the later one');
-    match(later!.ends[0]!.message, /one of them at 127\.0\.0\.1:1.*this one began later and ends/);
+    match(
+      later!.ends[0]!.message,
+      /one of them at 127\.0\.0\.1:1.*this one started later and exits/,
+    );
     equal(earlier!.ends.length, 0);
   });
 

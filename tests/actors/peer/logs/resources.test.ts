@@ -121,11 +121,14 @@ describe('a search in the logs of all peers', () => {
     const { json } = await world();
     const said = async (query: string): Promise<string> =>
       String((await json('GET', `${PATH}?${query}`))['message']);
-    assert.match(await said('contain=x'), /no parameter "contain": there are namespace, pod/);
-    assert.match(await said('since=yesterday'), /since="yesterday" is neither a time ago such as/);
+    assert.match(
+      await said('contain=x'),
+      /unknown parameter "contain": the parameters are namespace, pod/,
+    );
+    assert.match(await said('since=yesterday'), /since="yesterday" is neither a duration such as/);
     assert.match(await said('limit=20000'), /limit="20000" is not a number up to 10000/);
     assert.match(await said('regexp=('), /regexp="\(": /);
-    assert.match(await said('kind=Deployment'), /kind and name belong together/);
+    assert.match(await said('kind=Deployment'), /kind and name must be given together/);
     assert.match(await said('selector=a=b=c'), /unable to parse requirement/);
     assert.match(await said('node=n9'), /there is no node "n9"/);
   });

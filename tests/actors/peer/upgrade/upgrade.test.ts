@@ -61,11 +61,11 @@ describe('the end of an upgrade', () => {
     };
     const finish = asked('create', 'upgrades');
     assert.equal(refuse(finish, '2'), undefined);
-    assert.match(refuse(finish, '1', '2')!, /never falls/);
-    assert.match(refuse(finish, undefined, '2')!, /never falls/);
-    assert.match(refuse(finish, String(NEWEST_LEVEL + 1))!, /does not speak/);
-    assert.match(refuse(asked('create', 'leaves'), '2')!, /only the end of an upgrade/);
-    assert.match(refuse(undefined, '2')!, /only the end of an upgrade/);
+    assert.match(refuse(finish, '1', '2')!, /can only increase/);
+    assert.match(refuse(finish, undefined, '2')!, /can only increase/);
+    assert.match(refuse(finish, String(NEWEST_LEVEL + 1))!, /does not support/);
+    assert.match(refuse(asked('create', 'leaves'), '2')!, /only by finishing an upgrade/);
+    assert.match(refuse(undefined, '2')!, /only by finishing an upgrade/);
   });
 });
 

@@ -137,7 +137,7 @@ describe('the devices of a node', () => {
     await create(claimOf('two', 'gpu-0', 'uid-q'));
     await prepared(podOf('p', 'one'));
     const early = await devices.prepare(podOf('q', 'two'));
-    assert.match(early.ok ? '' : early.error.message, /taken back from resourceclaim "one"/);
+    assert.match(early.ok ? '' : early.error.message, /released from resourceclaim "one"/);
     await devices.release('uid-p');
     await prepared(podOf('q', 'two'));
     assert.deepEqual(driver?.calls, ['prepare one', 'unprepare one', 'prepare two']);
@@ -147,6 +147,6 @@ describe('the devices of a node', () => {
     const pod = podOf('p', 'one');
     const labelled = { ...pod, metadata: { ...pod.metadata, labels: { runs: 'as-process' } } };
     const refused = await devices.prepare(labelled);
-    assert.match(refused.ok ? '' : refused.error.message, /run as processes get no devices/);
+    assert.match(refused.ok ? '' : refused.error.message, /run as processes cannot use devices/);
   });
 });

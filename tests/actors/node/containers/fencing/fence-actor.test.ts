@@ -223,7 +223,7 @@ describe('the lease of single writers', () => {
     valueOf(await engine.runPod(config));
     const id = valueOf(await engine.createContainer(containerConfig(config, ['simulate'])));
     const refused = await driver.startContainer(id);
-    assert.ok(!refused.ok && /make it again/.test(refused.error.message));
+    assert.ok(!refused.ok && /must be created again/.test(refused.error.message));
     assert.equal(running(), 0);
     const started = start(writer);
     await zone.until('it starts', () => started.answer()?.ok === true);

@@ -118,7 +118,7 @@ describe('containers/volumes/brought-volumes', () => {
     const volumes = start();
     valueOf(await open(volumes, ask('old', 'v')));
     const early = await open(volumes, ask('new', 'v', 'second'));
-    assert.match(early.ok ? '' : early.error.message, /still being taken away/);
+    assert.match(early.ok ? '' : early.error.message, /still being detached/);
     valueOf(await volumes.release('old'));
     valueOf(await open(volumes, ask('new', 'v', 'second')));
     calls = [];

@@ -111,7 +111,7 @@ describe('containers/volumes/volume-mounts', () => {
         disk.checkHostPath(inner, 'DirectoryOrCreate'),
         disk.checkHostPath(join(directory, 'link'), 'Directory'),
       ]);
-      const why = `the disk or server behind ${path} does not answer`;
+      const why = `timed out waiting for the disk or server behind ${path}`;
       assert.deepEqual(
         tried.map((one) => (one.ok ? 'done' : one.error.message)),
         tried.map(() => why),
@@ -157,11 +157,11 @@ describe('containers/volumes/volume-mounts', () => {
       return Promise.resolve(failed(new SkeinError('timeout', 'nothing came')));
     });
     const look = () => workIn({ type: 'host-path', path, wanted: 'Directory' });
-    await assert.rejects(look, /behind .*a does not answer/);
-    await assert.rejects(look, /behind .*a does not answer/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 1);
     ends[0]!();
-    await assert.rejects(look, /behind .*a does not answer/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 2);
     valueOf(await mounts.unmount('a'));
   });
@@ -181,7 +181,7 @@ describe('containers/volumes/volume-mounts', () => {
     valueOf(await disk.openClaim('pod-1', claim, access));
     assert.equal(statSync(join(path, 'file')).gid, 4_242);
     const outside = await disk.subPath(root, '../a', mount);
-    assert.match(outside.ok ? '' : outside.error.message, /^subPath .* leads out of its volume/);
+    assert.match(outside.ok ? '' : outside.error.message, /^subPath .* points outside its volume/);
     const gone = await disk.openClaim('pod-1', { ...claim, path: join(root, 'gone') }, access);
     assert.equal(gone.ok ? '' : gone.error.code, 'not-found');
     valueOf(await disk.remove('pod-1'));

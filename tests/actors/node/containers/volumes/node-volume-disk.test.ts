@@ -207,15 +207,15 @@ describe('containers/volumes/disk', () => {
     ] as const) {
       it(`refuses ${name}`, async () => {
         symlinkSync(target, join(root, 'out'));
-        await assert.rejects(open('out'), /leads out of its volume/);
+        await assert.rejects(open('out'), /points outside its volume/);
         if (name !== 'a link to a file outside') {
-          await assert.rejects(open('out/x/y'), /leads out of its volume/);
+          await assert.rejects(open('out/x/y'), /points outside its volume/);
         }
       });
     }
     for (const subPath of ['..', 'a/../../secret', '/etc', '../volume-2']) {
       it(`refuses ${subPath}`, async () => {
-        await assert.rejects(open(subPath), /leads out of its volume/);
+        await assert.rejects(open(subPath), /points outside its volume/);
       });
     }
 

@@ -229,8 +229,8 @@ describe('containers/volumes/node-volumes', () => {
     writeFileSync(join(data!.hostPath, 'x'), '');
     assert.ok(existsSync(join(harness.directory, 'pods/uid-web/data/logs/web/x')));
     for (const [expression, why] of [
-      ['$(NOBODY)', /uses \$\(NOBODY\), which is no variable/],
-      ['../$(POD)', /leads out of its volume/],
+      ['$(NOBODY)', /uses \$\(NOBODY\), which is not a variable/],
+      ['../$(POD)', /points outside its volume/],
     ] as const) {
       const container = { name: 'main', ...mount(expression) };
       const refused = await volumes.mountsOf(pod, container, sandbox);

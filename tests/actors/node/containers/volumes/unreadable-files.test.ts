@@ -30,6 +30,6 @@ describe('the files of a volume', () => {
   });
 
   it('are no backup if one cannot be read', async () => {
-    await assert.rejects(packed('Input/output error'), /tar ended with 1: .* Input\/output error/);
+    await assert.rejects(packed('Input/output error'), /tar exited with 1: .* Input\/output error/);
   });
 });

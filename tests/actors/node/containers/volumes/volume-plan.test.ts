@@ -93,7 +93,10 @@ describe('containers/volumes/volume-plan', () => {
   for (const path of ['../x', 'a/../../x', '/etc/passwd', '..data', '', '..']) {
     it(`lets no file lie at ${JSON.stringify(path)}`, () => {
       const items = [{ key: 'one', path }];
-      assert.match(refusalOf({ configMap: { name: 'settings', items } }), /no path for a file/);
+      assert.match(
+        refusalOf({ configMap: { name: 'settings', items } }),
+        /not a valid path for a file/,
+      );
     });
   }
 
@@ -156,7 +159,7 @@ describe('containers/volumes/volume-plan', () => {
     const claimRef = { namespace: 'default', name: 'data', uid: 'another' };
     const spec = { local: { path: '/srv/disk' }, claimRef };
     await objects.put('PersistentVolume', { metadata: { name: 'disk' }, spec });
-    assert.match(refusalOf(source), /"disk" is not there for claim "data"/);
+    assert.match(refusalOf(source), /"disk" does not exist or is not bound to claim "data"/);
     await objects.put('PersistentVolume', {
       metadata: { name: 'disk' },
       spec: { ...spec, claimRef: { ...claimRef, uid: 'uid-data' } },

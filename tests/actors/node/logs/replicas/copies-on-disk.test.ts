@@ -255,9 +255,9 @@ describe('copies of logs at another peer', () => {
 
   it('refuse what is no batch, or names files elsewhere', async () => {
     await held.begin(SOURCE, 'one', undefined);
-    await assert.rejects(held.take(SOURCE, Buffer.from('nonsense')), /no batch of logs/);
+    await assert.rejects(held.take(SOURCE, Buffer.from('nonsense')), /invalid log batch/);
     const part = { log: '../../x_main_0', number: 1, offset: 0, bytes: Buffer.from('x') };
     const batch = await own().zip({ parts: [part], pods: [], atMs: 1, isAll: true });
-    await assert.rejects(held.take(SOURCE, batch), /no batch of logs/);
+    await assert.rejects(held.take(SOURCE, batch), /invalid log batch/);
   });
 });

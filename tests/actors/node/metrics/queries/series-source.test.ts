@@ -104,7 +104,7 @@ describe('a question about series', () => {
       assert.deepEqual([...series[0]![0]!.values], [1, NaN, 3]);
       assert.deepEqual(missing, [
         'gone did not answer: it is dead',
-        'old did not answer: it keeps no metrics',
+        'old did not answer: it stores no metrics',
       ]);
     }
     const { series: known } = await sources.get('a')!.find([[]], 0, 1);

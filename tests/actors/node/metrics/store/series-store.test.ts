@@ -156,7 +156,7 @@ describe('the store of series', () => {
       await run(add(store, START_MS + row * PERIOD_MS, { text: `row ${row}` }));
     }
     assert.match(store.trouble() ?? '', /no room/);
-    const lost = log.lines().find(({ message }) => message.startsWith('metrics are lost'));
+    const lost = log.lines().find(({ message }) => message.startsWith('dropping metrics'));
     assert.equal(lost?.fields['from'], new Date(START_MS).toISOString());
   });
 

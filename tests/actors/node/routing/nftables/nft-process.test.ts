@@ -49,7 +49,7 @@ describe('the program for packet rules', function () {
     assert.equal(await refused('add table ip a; add set ip a s { type inet_service; }'), '');
     const ports = Array.from({ length: 5_000 }, (_, index) => index + 1).join(', ');
     assert.equal(await refused(`add element ip a s { ${ports} }`), '');
-    assert.match(await refused('quit'), /has ended/);
+    assert.match(await refused('quit'), /has exited/);
     assert.equal(await refused('add table ip a'), '');
   });
 
@@ -68,7 +68,7 @@ describe('the program for packet rules', function () {
       assert.equal(await refused(long), '');
       for (const name of readdirSync(own)) rmSync(join(own, name), { recursive: true });
       assert.equal(await refused(long), '');
-      assert.match(await refused('quit'), /has ended/);
+      assert.match(await refused('quit'), /has exited/);
       assert.deepEqual(readdirSync(own), []);
     } finally {
       for (const [name, value] of Object.entries({ TMPDIR, HOME })) {

@@ -86,7 +86,7 @@ describe('the writer of packet rules', () => {
     second.writer.change('ip', [chain('a')]);
     await second.pass(20_000);
     assert.match(second.written[1]!, /^add table ip skein/);
-    assert.match(JSON.stringify(second.log.lines()), /before all is known.*heard of pods/);
+    assert.match(JSON.stringify(second.log.lines()), /before routing has synced.*ms for pods/);
   });
 
   it('writes everything anew when a change fails or the table is gone, and says so', async () => {

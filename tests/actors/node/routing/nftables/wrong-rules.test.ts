@@ -49,7 +49,7 @@ describe('a rule that the kernel refuses', function () {
   const told = (): readonly string[] =>
     log
       .lines()
-      .filter(({ message }) => message.startsWith('the kernel refuses'))
+      .filter(({ message }) => message.startsWith('the kernel rejects'))
       .map((line) => String(line.fields['of']));
 
   it('is left out with all of its owner, told once, and tried again when it changes', async () => {

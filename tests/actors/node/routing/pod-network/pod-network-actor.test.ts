@@ -82,9 +82,9 @@ describe('pods on a machine', () => {
   });
 
   it('wait while there is none, and say why', async () => {
-    assert.match((await trouble({ rules: undefined })) ?? '', /takes no packet rules/);
+    assert.match((await trouble({ rules: undefined })) ?? '', /nftables rules cannot be written/);
     assert.equal(await trouble({}), 'no such link');
-    assert.match((await trouble({ view: viewOf([]) })) ?? '', /no range for its pods yet/);
+    assert.match((await trouble({ view: viewOf([]) })) ?? '', /no pod CIDR yet/);
   });
 
   /** The pod network actor of machine `a`, which knows `b`. */

@@ -261,7 +261,7 @@ describe('volumes of storage drivers', () => {
     await create('Node', { metadata: { name: 'n2' }, status: lost });
     assert.match(
       await refusal(claiming('a')),
-      /still mounted on node n2, which does not answer.*kubectl taint nodes n2 node.kubernetes.io\/out-of-service/,
+      /still mounted on node n2, which is unreachable.*kubectl taint nodes n2 node.kubernetes.io\/out-of-service/,
     );
     assert.deepEqual(
       driver.calls.filter((call) => call.startsWith('Node')),
@@ -319,7 +319,7 @@ describe('volumes of storage drivers', () => {
 
   it('come and go with a single pod, and their driver learns whose they are', async () => {
     const source = { csi: { driver: DRIVER, volumeAttributes: { size: 's' } } };
-    assert.match(await refusal(podOf('a', source)), /makes no volumes for single pods/);
+    assert.match(await refusal(podOf('a', source)), /does not support ephemeral inline volumes/);
     await describeDriver({
       podInfoOnMount: true,
       volumeLifecycleModes: ['Ephemeral'],

@@ -14,7 +14,7 @@ describe('copies/copy-files', () => {
       writeFileSync(file, 'data');
       const { blocks, bsize } = statfsSync(directory);
       const grown = await resizeFile(file, 2 * blocks * bsize);
-      assert.match(grown.ok ? '' : grown.error.message, /lacks \d+ MiB for this copy/);
+      assert.match(grown.ok ? '' : grown.error.message, /lacks \d+ MiB for this replica/);
       assert.equal(statSync(file).size, 4);
     } finally {
       rmSync(directory, { recursive: true });

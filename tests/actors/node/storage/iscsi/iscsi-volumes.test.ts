@@ -106,7 +106,7 @@ describe('containers/volumes/iscsi-volumes', () => {
   it('that pods name themselves are on one machine, unless all only read', async () => {
     await inline('ada', { readOnly: true });
     const bob = machine('bob', 'ext4');
-    assert.match(whyNot(await bob.bring(await inline('bob'))), /a pod on node ada names the same/);
+    assert.match(whyNot(await bob.bring(await inline('bob'))), /a pod on node ada uses the same/);
     assert.deepEqual(bob.state.calls, []);
     valueOf(await bob.bring(await inline('bob', { lun: 2 })));
     valueOf(await bob.bring(await inline('bob', { readOnly: true })));
@@ -115,7 +115,7 @@ describe('containers/volumes/iscsi-volumes', () => {
   it('for several machines are only read, but for devices', async () => {
     const ada = machine('ada', 'xfs');
     const shared = await claimed({}, { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'] });
-    assert.match(whyNot(await ada.bring(shared)), /writing would destroy.*ReadWriteOnce alone/);
+    assert.match(whyNot(await ada.bring(shared)), /writing would corrupt.*only ReadWriteOnce/);
     const place = valueOf(await ada.bring({ ...shared, isReadOnly: true }));
     assert.deepEqual(ada.state.calls, ['connect', 'if empty undefined', 'mount xfs,ro']);
     assert.deepEqual([place.isOwned, ada.state.disk?.isReadOnly, holders()], [false, true, []]);
@@ -129,7 +129,7 @@ describe('containers/volumes/iscsi-volumes', () => {
 
   it('keep a file system of another type than they should have', async () => {
     const refused = await machine('ada', 'ext4').bring(await claimed({ fsType: 'xfs' }));
-    assert.match(whyNot(refused), /holds ext4, and fsType says xfs/);
+    assert.match(whyNot(refused), /holds ext4, but fsType is xfs/);
   });
 
   it('are reached at each portal once', async () => {
@@ -149,7 +149,10 @@ describe('containers/volumes/iscsi-volumes', () => {
       { iscsiInterface: '/etc/shadow' },
       { fsType: '../sh' },
     ]) {
-      assert.match(whyNot(await ada.bring(await claimed(wrong))), /may have letters|must be HOST/);
+      assert.match(
+        whyNot(await ada.bring(await claimed(wrong))),
+        /may contain only letters|must be HOST/,
+      );
     }
     assert.deepEqual(ada.state.calls, []);
   });
