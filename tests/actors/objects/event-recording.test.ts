@@ -37,7 +37,7 @@ function zone() {
 }
 
 describe('recording an event', () => {
-  it('makes an event that validation takes, about the object', async () => {
+  it('creates a valid Event about the object', async () => {
     const { record, events } = zone();
     await record(crash(0));
     const [event] = events();
@@ -55,7 +55,7 @@ describe('recording an event', () => {
     assert.ok(prepared.ok, prepared.ok ? '' : prepared.message);
   });
 
-  it('counts up what happens again', async () => {
+  it('counts repetitions', async () => {
     const { record, events } = zone();
     for (const seconds of [0, 10, 20]) await record(crash(seconds * 1_000));
     assert.equal(events().length, 1);
@@ -64,7 +64,7 @@ describe('recording an event', () => {
     assert.equal(events()[0]?.lastTimestamp, '1970-01-01T00:00:20Z');
   });
 
-  it('writes what repeats without end ever more rarely', async () => {
+  it('writes an endlessly repeating event ever more rarely', async () => {
     const { record, store } = zone();
     let written = 0;
     for (let second = 0; second < 3_600; second++) {
@@ -113,7 +113,7 @@ describe('recording an event', () => {
     assert.equal(isEventExpired(events()[0]!, 5_001 + EVENT_RETENTION_MS), true);
   });
 
-  it('is kept for an hour however old the news is, and for another when somebody writes it again', () => {
+  it('is kept for an hour however old its timestamp is, and for another when it is written again', () => {
     const at = Date.parse('2026-11-22T12:00:00Z');
     const time = new Date(at).toISOString();
     const old = '2017-09-19T13:49:16.000000Z';

@@ -13,7 +13,7 @@ const put = (key: string, value: string, lease = 0): Operation => ({
 });
 const does = (...success: readonly Operation[]) => ({ compare: [], success });
 
-describe('the store in memory', () => {
+describe('the in-memory store', () => {
   it('counts revisions and versions as etcd does', () => {
     const store = createMemoryStore();
     store.apply(does(put('a', '1')));
@@ -41,7 +41,7 @@ describe('the store in memory', () => {
     ]);
   });
 
-  it('does the failure part when a comparison does not hold', async () => {
+  it('runs the failure operations when a comparison does not hold', async () => {
     const store = createMemoryStore();
     const result = await store.transact({
       compare: [{ target: 'value', key: 'a', is: '!=', to: 'x' }],

@@ -62,7 +62,7 @@ describe('pods that write to a volume', () => {
     assert.deepEqual(marks, ['true', undefined]);
   });
 
-  it('are judged by the volumes that their claim may get', () => {
+  it('are classified by the volumes that their claim may get', () => {
     const open = { volumeName: '' };
     assert.equal(markOf({ local: { path: '/data' } }, open), undefined);
     assert.equal(markOf({ csi }, open), 'true');

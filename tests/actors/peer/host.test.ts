@@ -151,12 +151,12 @@ describe('a peer on this machine', () => {
     assert.ok(!kept.includes('founding'), 'the authority is in the log only, sealed');
   });
 
-  it('asks who one is: without a certificate only its health and version are told', async () => {
+  it('requires authentication: without a certificate it serves only its health and version', async () => {
     assert.equal((await call(founder, 'GET', '/api/v1/pods', undefined, true)).status, 401);
     assert.equal((await call(founder, 'GET', '/version', undefined, true)).status, 200);
   });
 
-  it('knows the owner of a bearer token, at any peer', async () => {
+  it('authenticates a bearer token, at any peer', async () => {
     const created = await call(founder, 'POST', '/apis/skein.dev/v1/bearertokens', {
       kind: 'BearerToken',
       apiVersion: 'skein.dev/v1',
@@ -168,7 +168,7 @@ describe('a peer on this machine', () => {
     assert.equal((await withToken(`${token}x`)).status, 401);
   });
 
-  it('signs what somebody approved, and knows who comes with it', async () => {
+  it('signs an approved certificate request, and authenticates its holder', async () => {
     const { request: asked, key } = await createRequest('grace');
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
     const created = await call(founder, 'POST', path, {
@@ -196,7 +196,7 @@ describe('a peer on this machine', () => {
     assert.equal(status.userInfo.username, 'grace');
   });
 
-  it('runs a pod, and says what it uses', async () => {
+  it('runs a pod, and reports its usage', async () => {
     const pods = '/api/v1/namespaces/default/pods';
     const container = { name: 'main', image: 'none', command: ['sh', '-c', 'exec sleep 1000'] };
     await call(founder, 'POST', pods, {
@@ -219,7 +219,7 @@ describe('a peer on this machine', () => {
     while ((await call(founder, 'GET', `${pods}/sleeper`)).status !== 404);
   });
 
-  it('lets a peer in by a token, also through a peer that does not hold the authority', async () => {
+  it('admits a peer by a token, also through a peer that does not hold the signing keys', async () => {
     const bob = await start('bob', {
       join: { address: founder.meshAddress, token: await newToken(founder, { admin: true }) },
     });
@@ -269,7 +269,7 @@ describe('a peer on this machine', () => {
     assert.equal((await look()).status, 401);
   });
 
-  it('refuses a token that is used up, a name that is taken and an address where nobody is', async () => {
+  it('refuses a token that is used up, a name that is taken and an address where no peer listens', async () => {
     const once = await newToken(founder, { uses: 1 });
     const address = founder.meshAddress;
     const taken = await refused({ name: 'ada', join: { address, token: once } });

@@ -6,7 +6,7 @@ import type { Store } from '../../../consensus/index.ts';
 import { createSimulation, failed, ok, SkeinError } from '../../../runtime/index.ts';
 
 describe('a peer that leaves', () => {
-  it('asks a pod again to end when the first time went unheard', async () => {
+  it('evicts a pod again when the first attempt was lost', async () => {
     const simulation = createSimulation(1);
     const { clock } = simulation.peer('a');
     let pods = [{ metadata: { namespace: 'default', name: 'p', uid: 'u' } }];
@@ -65,10 +65,10 @@ describe('a peer that leaves', () => {
     assert.match(witnessed.error.message, /witnesses, which run no pods: join another peer first/);
     const bereft = await leave(['w', 'b'], ['w']);
     assert.ok(!bereft.ok && bereft.error.code === 'unavailable');
-    assert.match(bereft.error.message, /of peer-b: bring one back/);
+    assert.match(bereft.error.message, /\(peer-b\): bring one back/);
   });
 
-  it('is written down as gone in the end, whatever happens to the first try', async () => {
+  it('is eventually recorded as gone, whatever happens to the first attempt', async () => {
     const simulation = createSimulation(1);
     const { clock } = simulation.peer('a');
     const key = peerKey('b');

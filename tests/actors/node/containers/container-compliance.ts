@@ -56,7 +56,7 @@ export function describeContainers(
       return said.trim();
     };
 
-    it('sees what is mounted, and changes it only where it may', async () => {
+    it('sees its mounts, and can write only to the writable ones', async () => {
       const directory = mkdtempSync(join(harness.directory, 'volume-'));
       for (const part of ['given', 'kept']) mkdirSync(join(directory, part));
       writeFileSync(join(directory, 'given/file'), 'from outside');
@@ -72,7 +72,7 @@ export function describeContainers(
       assert.deepEqual(readdirSync(join(directory, 'given')), ['file']);
     });
 
-    it('runs as whom it is told, with the rights that are left to it', async () => {
+    it('runs as the configured user, with the configured privileges', async () => {
       const id = await start({
         security: {
           user: 1234,
@@ -90,7 +90,7 @@ export function describeContainers(
       assert.equal(await say(id, 'touch /tmp/new || echo refused'), 'refused');
     });
 
-    it('is held to its limits, and says so when it was killed for memory', async () => {
+    it('is held to its limits, and reports OOMKilled', async () => {
       const pod = podConfig();
       const greedy = await start(
         {
@@ -114,7 +114,7 @@ export function describeContainers(
       assert.match(await say(slow, `cat ${files} 2>/dev/null; true`), /^70000( 100000)?$/);
     });
 
-    it('shares with its pod what the pod is told to share', async () => {
+    it('shares the configured namespaces with its pod', async () => {
       const pod = podConfig({
         hostname: 'together',
         namespaces: { network: 'pod', processes: 'pod', ipc: 'pod' },
@@ -128,7 +128,7 @@ export function describeContainers(
       assert.equal(await say(other, 'cat /etc/resolv.conf'), resolver);
     });
 
-    it('lies in the control group of its pod, which has its weight and goes with the pod', async () => {
+    it('is in the cgroup of its pod, which has its CPU weight and is removed with the pod', async () => {
       const pod = podConfig();
       const cgroupParent = `/skein-test/pod${pod.uid}`;
       const id = await start({}, { ...pod, cgroupParent, cpuShares: 2_048 });
@@ -145,7 +145,7 @@ export function describeContainers(
       assert.deepEqual(groups.filter(existsSync), []);
     });
 
-    it('is reached at its own loopback too', async () => {
+    it('is reachable on its own loopback too', async () => {
       const pod = podConfig();
       await start({ command: ['httpd', '-f', '-p', '127.0.0.1:8080', '-h', '/www/1'] }, pod);
       const said = async (): Promise<string> => {
@@ -156,7 +156,7 @@ export function describeContainers(
       await harness.until(async () => (await said()).endsWith('\r\n\r\n1\n'));
     });
 
-    it('is reached at the port of the machine that its pod asked for', async () => {
+    it('is reachable at its host port', async () => {
       const [hostPort] = (await somePorts(1)) as [number];
       const port = { protocol: 'TCP', containerPort: 8080, hostPort, hostIP: '' } as const;
       await start(
@@ -170,7 +170,7 @@ export function describeContainers(
       await harness.until(async () => (await said()) === '1\n');
     });
 
-    it('has a log that is begun anew when it grows, with no line lost', async () => {
+    it('has its log rotated when it grows, with no line lost', async () => {
       const script = 'i=0; while [ $i -lt 300 ]; do i=$((i+1)); echo line $i; sleep 0.005; done';
       const id = await start({ command: ['sh', '-c', script] });
       const status = async () => valueOf(await driver.containers()).find((one) => one.id === id)!;

@@ -43,7 +43,7 @@ describe('containers/container-environment', () => {
     return refused.error.message;
   };
 
-  it('says where the API is to whoever has a token for it', () => {
+  it('gives the API address to pods that have a token for it', () => {
     const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
     const told = environmentOf({ volumeMounts: [{ name: 'token', mountPath }] });
     assert.equal(told['KUBERNETES_SERVICE_HOST'], '192.0.2.7');
@@ -67,7 +67,7 @@ describe('containers/container-environment', () => {
     assert.equal(environment['a=b'], undefined);
   });
 
-  it('waits for what is missing with Kubernetes’ sentences, unless it is optional', () => {
+  it('reports missing sources with Kubernetes’ messages, unless they are optional', () => {
     const key = (name: string, optional: boolean) => ({
       env: [{ name: 'X', valueFrom: { configMapKeyRef: { name, key: 'none', optional } } }],
     });
@@ -86,7 +86,7 @@ describe('containers/container-environment', () => {
     assert.equal(environmentOf(optional)['X'], undefined);
   });
 
-  it('tells requests and limits in units of their divisor, and of the node where there is no limit', async () => {
+  it('exposes requests and limits in units of their divisor, and the node’s where there is no limit', async () => {
     await objects.put('Node', {
       metadata: { name: 'node-a' },
       status: { allocatable: { cpu: '3500m', memory: '8Gi' } },
@@ -106,7 +106,7 @@ describe('containers/container-environment', () => {
     assert.equal(told('requests.memory', '1Mi'), '100');
   });
 
-  it('tells where the Services of the namespace are, unless the pod wants no links', async () => {
+  it('sets variables for the Services of the namespace, unless service links are disabled', async () => {
     const ports = [
       { name: 'http', port: 80 },
       { port: 53, protocol: 'UDP' },

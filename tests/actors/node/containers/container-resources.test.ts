@@ -34,7 +34,7 @@ const asking = (
 });
 
 describe('resources of a container', () => {
-  it('gives one that asks for nothing the least shares and the highest score', () => {
+  it('gives a container without requests the lowest CPU shares and the highest OOM score', () => {
     const container = asking('main');
     assert.deepEqual(resourcesOf(podWith([container]), container, node), {
       cpuShares: 2,
@@ -57,7 +57,7 @@ describe('resources of a container', () => {
     });
   });
 
-  it('lets a limit stand for a request that is missing, and holds the kernel to its least quota', () => {
+  it('uses the limit for a missing request, and respects the minimum CFS quota', () => {
     const container = asking('main', undefined, { cpu: '5m' });
     const { cpuShares, cpuQuotaUs } = resourcesOf(podWith([container]), container, node);
     assert.deepEqual([cpuShares, cpuQuotaUs], [5, 1_000]);
@@ -71,7 +71,7 @@ describe('resources of a container', () => {
     assert.deepEqual(['1Mi', '8Gi', '16Gi', '64Gi'].map(scoreOf), [999, 500, 3, 3]);
   });
 
-  it('spares Guaranteed and node-critical pods', () => {
+  it('protects Guaranteed and node-critical pods from the OOM killer', () => {
     const amounts = { cpu: '1', memory: '1Gi' };
     const guaranteed = asking('main', amounts, amounts);
     assert.equal(resourcesOf(podWith([guaranteed]), guaranteed, node).oomScoreAdjust, -997);
@@ -86,7 +86,7 @@ describe('resources of a container', () => {
     assert.equal(resourcesOf(pod, sidecar, node).oomScoreAdjust, 750);
   });
 
-  it('binds a container without limits by those of its pod', () => {
+  it('applies the limits of the pod to a container that has none', () => {
     const container = asking('main');
     const resources = { limits: { memory: '1Gi', cpu: '1' } };
     const pod = podWith([container], { resources } as Partial<PodSpec>);
@@ -95,8 +95,8 @@ describe('resources of a container', () => {
   });
 });
 
-describe('control group of a pod', () => {
-  it('lies beside those of other pods, and weighs what its containers ask for', () => {
+describe('cgroup of a pod', () => {
+  it('is a sibling of those of other pods, weighted by the requests of its containers', () => {
     const core = asking('a', { cpu: '1' });
     const half = asking('b', { cpu: '500m' });
     assert.equal(cgroupParentOf(podWith([core])), '/skein/podu1');
@@ -104,7 +104,7 @@ describe('control group of a pod', () => {
     assert.equal(podSharesOf(podWith([asking('a')])), 2);
   });
 
-  it('is a slice where systemd makes the groups', () => {
+  it('is a slice with the systemd cgroup driver', () => {
     assert.equal(systemdSliceOf('/skein/pod1-2/a'), 'skein-pod1_2-a.slice');
     assert.equal(systemdPathOf('/skein/pod1-2'), '/skein.slice/skein-pod1_2.slice');
   });

@@ -36,7 +36,7 @@ function refused(...given: Parameters<typeof secured>): string {
 }
 
 describe('security of a container', () => {
-  it('leaves to the engine what nobody asked for', () => {
+  it('leaves unset fields to the engine', () => {
     assert.deepEqual(allowed({}, {}, {}), {
       supplementalGroups: [],
       isPrivileged: false,
@@ -47,7 +47,7 @@ describe('security of a container', () => {
     });
   });
 
-  it("puts the container's word over the pod's, field by field", () => {
+  it("prefers the container's securityContext to the pod's, field by field", () => {
     const whole: PodSecurityContext = {
       runAsUser: 1000,
       runAsGroup: 2000,
@@ -83,7 +83,7 @@ describe('security of a container', () => {
     assert.equal(allowed(group, {}).user, undefined);
   });
 
-  it('refuses root, known or possible, to what must not be root', () => {
+  it('enforces runAsNonRoot against users that are or may be root', () => {
     const strict: PodSecurityContext = { runAsNonRoot: true };
     const where = '(pod: "shop/web", container: main)';
     assert.equal(

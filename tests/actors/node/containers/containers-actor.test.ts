@@ -90,7 +90,7 @@ describe('the containers actor', () => {
     );
   });
 
-  it('restarts a container that keeps ending at once, then after 10, 20, 40 s, and says CrashLoopBackOff', async () => {
+  it('restarts a crashing container at once, then after 10, 20, 40 s, and reports CrashLoopBackOff', async () => {
     world.boot();
     await world.bind('crashing', { command: ['simulate', 'exit=1', 'after=100'] });
     const waits: number[] = [];
@@ -129,7 +129,7 @@ describe('the containers actor', () => {
     assert.equal(container?.state?.terminated?.exitCode, 3);
   });
 
-  it('fails a pod whose port of the node another has, until that is gone', async () => {
+  it('fails a pod whose host port is in use, until the other pod is gone', async () => {
     world.boot();
     const at = (hostIP: string) => ({
       containers: [
@@ -153,7 +153,7 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => names.every((name) => isRunning(world.pod(name)))));
   });
 
-  it('gives the room of a pod back when it is over, and when it is deleted', async () => {
+  it('releases the allocation of a pod when it terminates, and when it is deleted', async () => {
     world.boot();
     const job = await world.bind('job', {
       command: ['simulate', 'exit=0', 'after=100'],
@@ -184,7 +184,7 @@ describe('the containers actor', () => {
     assert.deepEqual(world.host.running(), []);
   });
 
-  it('gives back the room of pods that were deleted while it was away', async () => {
+  it('releases the allocation of pods that were deleted while the peer was down', async () => {
     const web = await world.bind('web', {});
     const key = allocationKey('node-a');
     const held = { cpuMillis: 1, memoryBytes: 1, hostPorts: [] };
@@ -195,7 +195,7 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => holders() === web));
   });
 
-  it('ends a deleted pod within its grace, then lets go of it in the store', async () => {
+  it('stops a deleted pod within its grace period, then removes it from the store', async () => {
     world.boot();
     await world.bind('stubborn', { command: ['simulate', 'stubborn'] });
     await world.until(() => isRunning(world.pod('stubborn')));
@@ -208,7 +208,7 @@ describe('the containers actor', () => {
     assert.equal(world.host.heldAddresses(), 0);
   });
 
-  it('ends a deleted pod that somebody keeps, gives its room back, and does not run it again', async () => {
+  it('stops a deleted pod that a finalizer retains, releases its allocation, and does not run it again', async () => {
     const keeper = 'example.com/backup';
     world.boot();
     const uid = await world.bind('kept', { restartPolicy: 'Always' });
@@ -239,7 +239,7 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => world.pod('kept') === undefined));
   });
 
-  it('lets go at once of a pod that was deleted before it started here', async () => {
+  it('removes at once a pod that was deleted before it started here', async () => {
     await world.bind('early', {});
     await world.edit('early', markDeleted);
     world.boot();
@@ -289,7 +289,7 @@ describe('the containers actor', () => {
     assert.equal(container.lastState?.terminated?.reason, 'ContainerStatusUnknown');
   });
 
-  it('ends what the zone deleted while the peer was away, but only once it knows', async () => {
+  it('stops pods that were deleted while the peer was down, but only once it has synced', async () => {
     world.boot();
     await world.bind('lost', {});
     await world.bind('kept', {});
@@ -305,7 +305,7 @@ describe('the containers actor', () => {
     assert.equal(world.host.heldAddresses(), 1);
   });
 
-  it('takes back volumes of pods that the zone has forgotten, even if their driver starts later', async () => {
+  it('detaches volumes of pods that are no longer in the store, even if their driver starts later', async () => {
     const left = new Set(['forgotten']);
     let isDriverThere = false;
     world.volumes = {
@@ -325,7 +325,7 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => left.size === 0));
   });
 
-  it('ends a pod that vanishes from the store, and makes room for its namesake', async () => {
+  it('stops a pod that vanishes from the store, and runs a new pod with the same name', async () => {
     world.boot();
     await world.bind('web', {});
     await world.until(() => isRunning(world.pod('web')));
@@ -353,7 +353,7 @@ describe('the containers actor', () => {
     assert.ok(await world.until(() => restarts() >= 1));
   });
 
-  it('derives the status anew when somebody else wrote the pod first', async () => {
+  it('derives the status again after a write conflict', async () => {
     world.boot();
     await world.bind('web', {});
     await world.bind('other', {});
@@ -369,7 +369,7 @@ describe('the containers actor', () => {
     assert.equal(world.pod('web')?.metadata?.labels?.['count'], '19');
   });
 
-  it('writes nothing while nothing changes, although probes go on', async () => {
+  it('writes nothing while nothing changes, although probes keep running', async () => {
     world.boot();
     const probe = { httpGet: { path: '/ready', port: 80 }, periodSeconds: 1 };
     await world.bind('web', {
@@ -382,7 +382,7 @@ describe('the containers actor', () => {
     assert.equal(world.store.proposed.length, writes);
   });
 
-  it('goes on probing and restarting when the wall clock is set back', async () => {
+  it('keeps probing and restarting when the wall clock is set back', async () => {
     world.boot();
     world.problem = () => 'refused';
     const probe = { httpGet: { path: '/ready', port: 80 }, periodSeconds: 1 };
@@ -504,10 +504,13 @@ describe('the containers actor', () => {
     });
     const waiting = () => world.pod('mounting')?.status?.containerStatuses?.[0]?.state?.waiting;
     assert.ok(await world.until(() => waiting()?.reason === 'CreateContainerError'));
-    assert.match(waiting()?.message ?? '', /^volume "model" is an image, .* containerd or CRI-O$/);
+    assert.match(
+      waiting()?.message ?? '',
+      /^volume "model" is an image volume, .* containerd or CRI-O$/,
+    );
   });
 
-  it('tells what happened in Events that count repetitions', async () => {
+  it('records Events that count repetitions', async () => {
     world.boot();
     await world.bind('crashing', { command: ['simulate', 'exit=1', 'after=100'] });
     await world.pass(60_000);

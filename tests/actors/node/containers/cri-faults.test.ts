@@ -24,7 +24,7 @@ import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 
 const LIMIT_MS = 60_000;
 
-describe('the cri driver with an engine in trouble', function () {
+describe('the cri driver with a failing engine', function () {
   let machine: Machine;
   let harness: CriHarness;
   let driver: ContainerDriver;
@@ -55,7 +55,7 @@ describe('the cri driver with an engine in trouble', function () {
   const refusal = (result: { ok: boolean; error?: { code: string } }): string =>
     result.ok ? 'ok' : result.error!.code;
 
-  it('goes on while the engine is dead, and learns how containers ended meanwhile', async () => {
+  it('keeps working while the engine is dead, and learns how containers exited meanwhile', async () => {
     const lasting = await start(harness.programs.runsUntilStopped);
     const brief = await start(['sh', '-c', 'sleep 1; exit 9']);
     await machine.engine.kill();
@@ -74,7 +74,7 @@ describe('the cri driver with an engine in trouble', function () {
     valueOf(await driver.stopContainer(lasting.id, 5_000));
   });
 
-  it('says that the engine does not answer when it hangs, and makes a pod once when it goes on', async () => {
+  it('reports a timeout while the engine hangs, and creates a pod only once when it resumes', async () => {
     await harness.close();
     // Only here: an engine that works may take longer on a busy machine.
     await begin({ answerLimitMs: 2_000 });
@@ -90,7 +90,7 @@ describe('the cri driver with an engine in trouble', function () {
     assert.equal(valueOf(await driver.pods()).length, 1);
   });
 
-  it('says which image is missing, and which name is none', async () => {
+  it('reports a missing image, and an invalid image name', async () => {
     const images = driver.images!;
     assert.equal(valueOf(await images.find(machine.image('web:1'))), undefined);
     const missing = await images.pull(
@@ -119,7 +119,7 @@ describe('the cri driver with an engine in trouble', function () {
     valueOf(await driver.images!.remove(pulled.id));
   });
 
-  it('goes on with a pull whose connection breaks from where it broke', async () => {
+  it('resumes a pull whose connection breaks', async () => {
     const shaky = await startTearingRegistry(machine.image('web:1'), 1);
     const pulled = valueOf(await driver.images!.pull(shaky.image, undefined));
     assert.match(shaky.ranges.join(), /^bytes=[1-9]\d*-/);
@@ -127,7 +127,7 @@ describe('the cri driver with an engine in trouble', function () {
     shaky.close();
   });
 
-  it('pulls from a registry that asks who it is, with the right name and password only', async () => {
+  it('pulls from a registry that requires authentication, with the right credentials only', async () => {
     const login = { username: 'crane', password: 'left:wing' };
     const locked = await startLockedRegistry(machine.image('web:1'), login);
     const pull = (credentials?: RegistryCredentials) =>
@@ -138,7 +138,7 @@ describe('the cri driver with an engine in trouble', function () {
     locked.close();
   });
 
-  it('makes no pod while the disk is full, harms none that runs, and goes on once there is room', async () => {
+  it('creates no pod while the disk is full, harms no running pod, and recovers once there is space', async () => {
     const neighbour = await start(harness.programs.runsUntilStopped);
     const { blocks, bsize } = statfsSync(machine.directory);
     const resize = (bytes: number): unknown =>
@@ -165,7 +165,7 @@ describe('the cri driver with an engine in trouble', function () {
     valueOf(await driver.runPod(pod));
   });
 
-  it('leaves nothing of a container whose processes went their own ways', async () => {
+  it('leaves nothing of a container whose processes have detached', async () => {
     const { id } = await start([
       'sh',
       '-c',

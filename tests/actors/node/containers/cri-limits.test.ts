@@ -16,7 +16,7 @@ import type { DriverHarness } from './driver-compliance.ts';
 
 const MIB = 1024 ** 2;
 
-describe('the control group of a pod', () => {
+describe('the cgroup of a pod', () => {
   const named = async (
     answers: Readonly<Record<string, unknown>>,
     otherwise: ErrorCode = 'unsupported',
@@ -30,7 +30,7 @@ describe('the control group of a pod', () => {
     return name.ok ? name.value : name.error.code;
   };
 
-  it('is named as the engine makes groups: itself, or through systemd', async () => {
+  it('is named for the cgroup driver of the engine: cgroupfs or systemd', async () => {
     const old = (isSystemd: boolean) => ({
       Status: { info: { config: JSON.stringify({ options: { SystemdCgroup: isSystemd } }) } },
     });
@@ -80,7 +80,7 @@ describe('a container with limits, under containerd', function () {
   const statusOf = async (uid: string): Promise<ContainerStatus> =>
     valueOf(await harness.driver().containers(uid))[0]!;
 
-  it('says OOMKilled when it used more memory than it may', async () => {
+  it('reports OOMKilled when it exceeds its memory limit', async () => {
     const resources = { memoryLimitBytes: 16 * MIB, oomScoreAdjust: 1_000 };
     const uid = await start('sleep 0.1; tail /dev/zero', { resources });
     await harness.until(async () => (await statusOf(uid)).state === 'exited');
@@ -88,7 +88,7 @@ describe('a container with limits, under containerd', function () {
     assert.deepEqual([exit?.exitCode, exit?.reason], [137, 'OOMKilled']);
   });
 
-  it('tells what it uses of memory and disk', async () => {
+  it('reports its memory and disk usage', async () => {
     const uid = await start('head -c 5000000 /dev/zero > /file; sleep 1000', {});
     const usage = async () => (await harness.driver().usage()).find(({ podUid }) => podUid === uid);
     await harness.until(async () => ((await usage())?.diskBytes ?? 0) >= 5_000_000);

@@ -120,7 +120,7 @@ describe('pods on containerd', function () {
     await peer.when(() => peer.find('web') === undefined);
   });
 
-  it('say why they ended: by their message, or by the end of their log', async () => {
+  it('report a termination message, or the end of their log', async () => {
     await create('said', {
       restartPolicy: 'Never',
       containers: [
@@ -146,7 +146,7 @@ describe('pods on containerd', function () {
     await peer.when(() => podStatusText(peer.find('typo')!) === 'Running');
   });
 
-  it('begin anew with a new image, though they may not be restarted', async () => {
+  it('restart with a new image, even if their restart policy forbids restarts', async () => {
     const web = (version: 1 | 2): string => machine.image(`web:${version}`);
     await create('web', { restartPolicy: 'Never', containers: [{ name: 'main', image: web(1) }] });
     await peer.when(() => statusOf('web', 'main')?.state?.running !== undefined);
@@ -186,7 +186,7 @@ describe('pods on containerd', function () {
     ['is removed behind their peer', removeSandbox],
   ] as const;
   for (const [what, lose] of waysToLose) {
-    it(`are set up anew, with another address, when their sandbox ${what}`, async () => {
+    it(`are recreated, with another address, when their sandbox ${what}`, async () => {
       await create('web', {
         terminationGracePeriodSeconds: 1,
         initContainers: [shell('first', 'exit 0')],
@@ -212,7 +212,7 @@ describe('pods on containerd', function () {
     });
   }
 
-  it('that share the network of their machine survive the loss of their sandbox too', async () => {
+  it('with hostNetwork survive the loss of their sandbox too', async () => {
     await create('host', { hostNetwork: true, containers: [shell('main', FOREVER)] });
     await peer.when(() => isReady('host'));
     await harness.loseSandbox(uidOf('host'));
@@ -228,7 +228,7 @@ describe('pods on containerd', function () {
     assert.equal(peer.find('once')?.status?.reason, 'SandboxChanged');
   });
 
-  it('can be looked into by a container that sees the processes of another', async () => {
+  it('can be debugged by an ephemeral container that targets another container', async () => {
     await create('patient', { containers: [shell('main', `: patient; ${FOREVER}`)] });
     await peer.when(() => podStatusText(peer.find('patient')!) === 'Running');
     await peer.change('patient', ({ spec }) => {

@@ -27,7 +27,7 @@ describe('volumes on containerd', function () {
     image: () => machine.image('busybox:1'),
   });
 
-  it('are in memory, bounded, read-only and of a group as the manifest says', async () => {
+  it('are memory-backed, size-limited, read-only and group-owned as the manifest specifies', async () => {
     const script = [
       'df -m /fast | tail -1 | tr -s " " | cut -d " " -f 2',
       'stat -c %g:%a /data; touch /data/mine && stat -c %u:%g /data/mine',
@@ -57,7 +57,7 @@ describe('volumes on containerd', function () {
     await world().remove();
   });
 
-  it('are images, or the parts of them that variables name', async () => {
+  it('can be images, or subPaths of them chosen by variables', async () => {
     const output = await world().outputOf({
       containers: [
         {

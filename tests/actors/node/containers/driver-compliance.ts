@@ -142,7 +142,7 @@ export function describeDriver(
       assert.equal(first.ports[0]!.containerPort, 8080);
     });
 
-    it('answers a pod that runs already with the same sandbox', async () => {
+    it('returns the same sandbox for a pod that is already running', async () => {
       const pod = podConfig();
       const first = valueOf(await harness.settle(driver.runPod(pod)));
       const [again, third] = await harness.settle(
@@ -182,7 +182,7 @@ export function describeDriver(
       assert.deepEqual([second.exitCode, second.reason, second.signal], [3, 'Error', 0]);
     });
 
-    it('says StartError for a program that does not exist', async () => {
+    it('reports StartError for a program that does not exist', async () => {
       const { id } = await start(harness.programs.missing);
       await untilState(id, 'exited');
       const { exit } = await statusOf(id);
@@ -190,7 +190,7 @@ export function describeDriver(
       assert.equal(exit.exitCode, 128);
     });
 
-    it('kills a container that ignores the request to end, after its grace', async () => {
+    it('kills a container that ignores the stop signal, after its grace period', async () => {
       const { id } = await start(harness.programs.ignoresTerm);
       await untilReady(id);
       valueOf(await harness.settle(driver.stopContainer(id, 300)));
@@ -207,7 +207,7 @@ export function describeDriver(
       assert.equal(valueOf(await harness.driver().containers()).length, 1);
     });
 
-    it('takes a container without a command only where images have one', async () => {
+    it('accepts a container without a command only if the driver runs images', async () => {
       const pod = podConfig();
       valueOf(await harness.settle(driver.runPod(pod)));
       const created = await driver.createContainer(configOf(pod, []));
@@ -215,7 +215,7 @@ export function describeDriver(
       assert.equal(created.ok ? 'ok' : created.error.code, expected);
     });
 
-    it('refuses what concerns a pod or container it does not have', async () => {
+    it('rejects calls for unknown pods and containers', async () => {
       const calls = [
         driver.createContainer(containerConfig(podConfig(), ['true'])),
         driver.startContainer('nobody/main_0'),
@@ -233,7 +233,7 @@ export function describeDriver(
       }
     });
 
-    it('tells of starts and exits', async () => {
+    it('reports starts and exits', async () => {
       const seen: string[] = [];
       driver.watch(({ state }) => seen.push(state));
       const { id } = await start(harness.programs.exitsWith(0));
@@ -241,7 +241,7 @@ export function describeDriver(
       assert.deepEqual(seen, ['running', 'exited']);
     });
 
-    it('lets containers live on when its peer dies, and takes them over', async () => {
+    it('keeps containers running when its peer dies, and adopts them', async () => {
       const { id, pod } = await start(harness.programs.runsUntilStopped);
       await untilReady(id);
       const before = valueOf(await driver.pods());
@@ -300,7 +300,7 @@ export function describeDriver(
       );
     });
 
-    it('runs a command in a container and tells its exit code', async () => {
+    it('runs a command in a container and returns its exit code', async () => {
       const { id } = await start(harness.programs.runsUntilStopped);
       const command = harness.programs.execExitsWith(5);
       const options = { container: 'main', command, stdin: false, tty: false };
@@ -310,7 +310,7 @@ export function describeDriver(
       assert.equal(valueOf(await harness.settle(session.exited)), 5);
     });
 
-    it('gives a running container other resources, and lets it run', async () => {
+    it('resizes a running container without restarting it', async () => {
       const { id, pod } = await start(harness.programs.runsUntilStopped);
       valueOf(await driver.resizeContainer(id, { cpuShares: 512 }, 512));
       const [status] = valueOf(await driver.containers(pod.uid));
@@ -393,7 +393,7 @@ export function describeDriver(
 
     if (!losesSandboxes) return;
 
-    it('tells of a sandbox that is lost, and gives the pod another, in which nothing of the old one runs', async () => {
+    it('reports a lost sandbox, and gives the pod a new one in which nothing of the old one runs', async () => {
       const { pod, id } = await start(harness.programs.runsUntilStopped);
       const [before] = valueOf(await driver.pods());
       const lost: PodSandbox[] = [];

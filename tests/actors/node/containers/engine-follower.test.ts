@@ -11,8 +11,8 @@ import { createRingLogger, createSystemClock, ok, SkeinError } from '../../../..
 
 const STOPPED = { containerId: 'c', containerEventType: 'CONTAINER_STOPPED_EVENT' };
 
-describe('an engine that tells of an exit', () => {
-  it('is asked until its status says so too, also while that is still that of before the start', async () => {
+describe('an engine that sends an exit event', () => {
+  it('is polled until its status shows the exit, even if it still shows the state before the start', async () => {
     const states = ['created', 'created', 'running', 'running', 'exited'];
     const shown: string[] = [];
     let follower: ReturnType<typeof followEngine> | undefined;

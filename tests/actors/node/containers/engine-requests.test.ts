@@ -94,7 +94,7 @@ describe('a container engine', () => {
     return { cniconfig: JSON.stringify(places) };
   };
 
-  it('is one although it warns of what its next release drops, and none that cannot have a network', async () => {
+  it('is accepted despite deprecation warnings, and rejected if it cannot have a network', async () => {
     await begin(able);
     assert.equal(valueOf(await findEngine([engine.socket])).name, 'fake 1');
     engine.close();
@@ -107,7 +107,7 @@ describe('a container engine', () => {
     assert.match(found.ok ? '' : found.error.message, why);
   });
 
-  it('takes the network that its peer gives it, and loses that again', async () => {
+  it('uses the network that its peer configures, and loses it again', async () => {
     const file = (): string => join(engine.directory, '05-skein.conflist');
     await begin({
       Status: () => ({
@@ -142,7 +142,7 @@ describe('a container engine', () => {
     );
   });
 
-  it('gets the names of devices, or the container is refused if it would ignore them', async () => {
+  it('gets the CDI names of devices, or the container is refused if it would ignore them', async () => {
     const version = (runtimeName: string, runtimeVersion: string) => ({
       Version: () => ({ runtimeName, runtimeVersion }),
     });
@@ -209,7 +209,7 @@ describe('a container engine', () => {
     assert.equal(create!.config!.stopSignal, 'SIGNAL_SIGRTMINPLUS3');
   });
 
-  it('gives each pod with users of its own other ids of the machine, in its volumes too', async () => {
+  it('gives each pod with a user namespace distinct host ids, in its volumes too', async () => {
     await begin(able);
     const driver = await open();
     const configs = [sandboxOf({ hostUsers: false }), sandboxOf({ hostUsers: false })];
@@ -229,7 +229,7 @@ describe('a container engine', () => {
     assert.deepEqual(asked!.mounts[0]!.uidMappings, ids);
   });
 
-  it('that mounts images by itself is told which, and which part', async () => {
+  it('that supports image volumes gets the image and the subPath', async () => {
     await begin({ Version: () => ({ runtimeName: 'cri-o', runtimeVersion: '1.33.1' }) });
     const driver = await open();
     const pod = valueOf(await driver.runPod(sandboxOf({}))).config;
@@ -243,7 +243,7 @@ describe('a container engine', () => {
     );
   });
 
-  it('that would ignore what the manifest asks for is not asked, and the field is named', async () => {
+  it('that would ignore a field of the manifest is not called, and the error names the field', async () => {
     await begin({
       // One that is older than the field keeps no signal.
       ContainerStatus: ({ containerId }) => ({
@@ -268,7 +268,7 @@ describe('a container engine', () => {
     assert.equal(engine.containers.size, 0);
   });
 
-  it('is asked nothing more for a pod that wants nothing special', async () => {
+  it('gets no feature queries for a pod that needs no optional feature', async () => {
     await begin();
     const driver = await open();
     await runContainer(driver);
@@ -276,7 +276,7 @@ describe('a container engine', () => {
     assert.deepEqual(engine.asked('Status'), [{ verbose: true }]);
   });
 
-  it('hides what Kubernetes hides, and ends all of a container that runs out of memory', () => {
+  it('masks the paths that Kubernetes masks, and kills the whole container on OOM', () => {
     const { hiddenPaths } = readEngineMachine();
     for (const path of ['/proc/interrupts', '/sys/devices/virtual/powercap', '/proc/kcore']) {
       assert.ok(hiddenPaths.includes(path), path);
@@ -291,7 +291,7 @@ describe('a container engine', () => {
     assert.equal(unified(false), undefined);
   });
 
-  it('labels for SELinux what only pods use, and no directory of the machine', () => {
+  it('relabels pod-only volumes for SELinux, and no host directory', () => {
     const pod = podConfig();
     const mounts = [true, false].map((isOwned) => ({
       hostPath: '/x',
@@ -309,7 +309,7 @@ describe('a container engine', () => {
     assert.deepEqual(labelled(false), [false, false]);
   });
 
-  it('tells the addresses of a pod in both families, IPv4 first', async () => {
+  it('reports the addresses of a pod in both families, IPv4 first', async () => {
     let ips = ['fd00::5', '10.1.0.5'];
     await begin({
       PodSandboxStatus: ({ podSandboxId }) => {
@@ -337,7 +337,7 @@ describe('a container engine', () => {
     assert.equal(engine.asked('ExecSync')[0]!.timeout, 2);
   });
 
-  it('may take as long as it needs for an image', async () => {
+  it('has no timeout for an image pull', async () => {
     const deadlines: (Date | number)[] = [];
     const image = { id: 'sha256:1', repoTags: ['big:1'] };
     await begin({
@@ -351,7 +351,7 @@ describe('a container engine', () => {
     assert.deepEqual(deadlines, [Infinity]);
   });
 
-  it('that pins no image keeps the one of its sandboxes all the same', async () => {
+  it('that pins no image still keeps its sandbox image', async () => {
     const images = [{ id: 'sha256:1' }, { id: 'sha256:2' }];
     await begin({
       ListImages: () => ({ images }),
@@ -367,7 +367,7 @@ describe('a container engine', () => {
     );
   });
 
-  it('tells each of its users of an exit, also where others hear its events first', async () => {
+  it('notifies each of its clients of an exit, even if others receive its events first', async () => {
     await begin({
       // Polling alone shows nothing.
       ListContainers: () => ({
@@ -391,7 +391,7 @@ describe('a container engine', () => {
     }
   });
 
-  it('that lost sight of a container is told to end it before anybody hears that it ended', async () => {
+  it('is told to stop a container in an unknown state before its exit is reported', async () => {
     await begin();
     const driver = await open();
     const id = await runContainer(driver);
@@ -408,7 +408,7 @@ describe('a container engine', () => {
     assert.deepEqual(await ended, [1]);
   });
 
-  it('may give its streams over TLS', async () => {
+  it('may serve its streams over TLS', async () => {
     const authority = await createAuthority('CN=engine');
     const { certificate, key } = await authority.issue('CN=engine', 'server');
     const streams = createServer({ cert: certificate, key }, (_request, response) => {

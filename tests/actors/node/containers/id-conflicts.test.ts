@@ -19,7 +19,7 @@ const conflict = (user: Partial<typeof own>, groups: readonly number[] = []): st
   ) ?? 'none';
 
 describe('the ids of a process', () => {
-  it('may be its own, or any that nobody else has', () => {
+  it('may be its own, or any unused ones', () => {
     assert.equal(conflict({}), 'none');
     assert.equal(conflict({ uid: 1_000, gid: 1_000 }, [own.gid, 100, 999]), 'none');
   });

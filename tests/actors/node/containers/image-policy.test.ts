@@ -25,13 +25,13 @@ describe('the name of an image', () => {
     [`example.org/a/b-c_d:v1@${DIGEST}`, `example.org a/b-c_d v1 ${DIGEST}`],
   ];
   for (const [name, parts] of cases) {
-    it(`${name.slice(0, 40)} has its parts`, () => {
+    it(`${name.slice(0, 40)} is parsed into its parts`, () => {
       const { registry, repository, tag, digest } = parseImageReference(name)!;
       assert.equal([registry, repository, tag, digest].filter(Boolean).join(' '), parts);
     });
   }
 
-  it('is none with capitals, spaces, empty parts or half a digest', () => {
+  it('is invalid with capitals, spaces, empty parts or a truncated digest', () => {
     for (const name of ['', 'Busybox', 'a b', 'a//b', 'a:', ':1', 'a@sha256:12', 'a/', '-a']) {
       assert.equal(parseImageReference(name), undefined, name);
     }
@@ -74,7 +74,7 @@ describe('pull secrets', () => {
   const usersFor = (image: string): readonly string[] =>
     pullCredentials(pod, image, objects).map(({ username }) => username);
 
-  it('are shown to their registry only, those for a part of it first', () => {
+  it('are sent only to their registry, the most specific match first', () => {
     assert.deepEqual(usersFor('registry.example/team/app:1'), ['team', 'whole']);
     assert.deepEqual(usersFor('registry.example/teams/app'), ['whole']);
     assert.deepEqual(usersFor('a.example:5000/app'), ['any']);

@@ -81,7 +81,7 @@ describe('the image of a volume', () => {
   });
 });
 
-describe('who mounts an image', () => {
+describe('whether the engine or the peer mounts an image', () => {
   const cases = [
     ['containerd', '1.6.20~ds1', '', /^peer$/],
     ['containerd', 'v2.1.4', 'part', /^peer$/],
@@ -110,7 +110,7 @@ describe('the mount of a snapshot', () => {
     return mountArguments([{ type: 'overlay', source: 'overlay', options }]);
   };
 
-  it('names its layers briefly, and refuses more than the kernel would read', () => {
+  it('uses short layer paths, and refuses more options than the kernel would read', () => {
     assert.deepEqual(overlay(2), {
       words: ['-t', 'overlay', '-o', 'index=off,lowerdir=10000/fs:10001/fs,ro', '--', 'overlay'],
       cwd: SNAPSHOTS,

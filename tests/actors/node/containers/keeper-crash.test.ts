@@ -102,7 +102,7 @@ describe('a keeper that is killed', function () {
     attached.kill();
   });
 
-  it('takes a container with it whose output no other can read, as those of the first release', async () => {
+  it('takes down a container whose output no other keeper can read, as in the first release', async () => {
     await start('exec sleep 1000');
     rmSync(inPod('instances', 'main_0', 'stdout'));
     await end(keeper()!);
@@ -117,7 +117,7 @@ describe('a keeper that is killed', function () {
       await harness.driver().close();
     };
 
-    it('is replaced by its fuse, and the pod goes on', async () => {
+    it('is replaced by its watchdog, and the pod keeps running', async () => {
       await startWriter('exec sleep 1000', NEVER_MS);
       const before = processes();
       // Killing the fuse first does not help, because the keeper starts another.
@@ -132,7 +132,7 @@ describe('a keeper that is killed', function () {
       assert.deepEqual(processes(), before);
     });
 
-    it('lets the pod end at that deadline, with what left its group', async () => {
+    it('has the pod killed at that deadline, including processes that left its group', async () => {
       await startWriter('setsid sleep 1000 & sleep 1000', SOON_MS);
       await end(keeper()!);
       await until(() => processes().length === 0);
@@ -151,7 +151,7 @@ describe('a keeper that is killed', function () {
       assert.notEqual(await reasonOfEnd(), undefined);
     });
 
-    it('together with its fuse, has the pod ended by the next, which does not know the deadline', async () => {
+    it('together with its watchdog, has the pod stopped by the next keeper, which does not know the deadline', async () => {
       await startWriter('exec sleep 1000', NEVER_MS);
       const stopped = keeper()!;
       process.kill(stopped.pid, 'SIGSTOP');

@@ -74,7 +74,7 @@ describe('a keeper', function () {
   });
 
   for (const moment of ['launch', 'start']) {
-    it(`is one, and starts its container once, when its peer dies at the ${moment}`, async () => {
+    it(`is not duplicated, and starts its container once, when its peer dies at the ${moment}`, async () => {
       const { uid } = podConfig();
       const child = peer(uid, 'echo once; sleep 1000', moment);
       await once(child, 'exit');
@@ -94,7 +94,7 @@ describe('a keeper', function () {
     });
   }
 
-  it('is one of however many are started for a pod at the same time', async () => {
+  it('is the only survivor of several that are started for a pod at the same time', async () => {
     const pod = podConfig();
     valueOf(await harness.driver().runPod(pod));
     const path = harness.podPath(pod.uid);
@@ -107,7 +107,7 @@ describe('a keeper', function () {
     assert.equal(readdirSync(path).filter((name) => name.endsWith('.claim')).length, 1);
   });
 
-  it('knows a process from a later one with its pid', async () => {
+  it('distinguishes a process from a later one with the same pid', async () => {
     const pod = podConfig();
     valueOf(await harness.driver().runPod(pod));
     const { living } = findKeeper(harness.podPath(pod.uid));
@@ -116,7 +116,7 @@ describe('a keeper', function () {
     assert.ok(!isAlive({ ...living!, bootId: 'another boot' }));
   });
 
-  it('keeps its directory to its own user, and refuses what is not its protocol', async () => {
+  it('restricts its directory to its own user, and rejects invalid requests', async () => {
     const pod = podConfig();
     valueOf(await harness.driver().runPod(pod));
     const path = harness.podPath(pod.uid);
@@ -129,7 +129,7 @@ describe('a keeper', function () {
     assert.ok(findKeeper(path).living !== undefined);
   });
 
-  it('ends the whole group with its container, and those that left the group too', async () => {
+  it('kills the whole process group with its container, and processes that left the group too', async () => {
     const pod = podConfig();
     const driver = harness.driver();
     valueOf(await driver.runPod(pod));
@@ -143,7 +143,7 @@ describe('a keeper', function () {
     await harness.until(async () => markedProcesses(`${pod.uid}/`).length === 0);
   });
 
-  it('knows its processes also at the moment when they become other programs', async function () {
+  it('recognises its processes even while they exec', async function () {
     needsLinux(this);
     const { uid } = podConfig();
     const script = join(harness.directory, 'again.sh');
@@ -171,7 +171,7 @@ describe('a keeper', function () {
     assert.equal(await logOf(pod.uid), 'by name\n');
   });
 
-  it('shortens a stop that is under way when asked to', async () => {
+  it('shortens the grace period of a stop in progress on request', async () => {
     const pod = podConfig();
     const driver = harness.driver();
     valueOf(await driver.runPod(pod));
@@ -186,7 +186,7 @@ describe('a keeper', function () {
     assert.equal((await statusOf(pod.uid))?.exit?.exitCode, 137);
   });
 
-  it('claims a record for one of several that want it', () => {
+  it('lets only one of several claimants claim a record', () => {
     const path = join(harness.directory, 'claim');
     assert.ok(claimRecord(path, { by: 1 }));
     assert.ok(!claimRecord(path, { by: 2 }));

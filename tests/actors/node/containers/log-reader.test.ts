@@ -52,7 +52,7 @@ describe('a log that is rotated', () => {
 
   // The reader takes some turns of this process for each of its steps: so a rotation falls between any two of them.
   for (const gap of [0, 1, 3, 8]) {
-    it(`is followed with no line lost when its newest file is missing for ${gap} turns`, async () => {
+    it(`is followed with no line lost when its newest file is missing for ${gap} polls`, async () => {
       for (let apart = 0; apart <= 40; apart++) {
         const log = join(mkdtempSync(join(directory, 'apart-')), 'x.log');
         let isEnded = false;
@@ -84,7 +84,7 @@ describe('a log that is rotated', () => {
     assert.deepEqual(await read(path, 0, undefined), []);
   });
 
-  it('gives what was written before it was rotated, and is let go by who leaves at that line', async () => {
+  it('returns lines written before the rotation, and is closed when the reader stops at such a line', async () => {
     appendFileSync(path, 'line 1\n');
     // Asked after the first read of a file.
     const isEnded = (): boolean => {
@@ -121,7 +121,7 @@ describe('a log that is rotated', () => {
     assert.deepEqual(readdirSync(directory).sort(), ['x.log', 'x.log.000010', 'x.log.000011']);
   });
 
-  it('goes on after its next file could not be opened, as on a disk without room', async () => {
+  it('recovers after its next file could not be opened, as on a full disk', async () => {
     const log = openLogFile(path, { logFileBytes: 100, logFiles: 3 });
     log.write('stdout', Buffer.from('one\n'));
     renameSync(path, `${path}.000001`);
@@ -132,7 +132,7 @@ describe('a log that is rotated', () => {
     assert.match(readFileSync(path, 'utf8'), /four\n$/);
   });
 
-  it('gets its new file from an engine that was away, or late, when it was asked', async () => {
+  it('is reopened by an engine that was down or slow at the first request', async () => {
     const limits = { logFileBytes: 5, logFiles: 3 };
     appendFileSync(path, 'line 1\n');
     await rotateLog(path, limits, async () => failed(new SkeinError('unavailable', 'away')));

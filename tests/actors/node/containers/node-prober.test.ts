@@ -24,7 +24,7 @@ const look = (target: ProbeTarget): Promise<ProbeOutcome> =>
   prober.look(target, new AbortController().signal);
 
 describe('probes by http', () => {
-  it('send the headers of the manifest over the usual ones, and take 200 to 299 for a success', async () => {
+  it('send the headers of the manifest in place of the defaults, and treat 200 to 299 as success', async () => {
     const seen: IncomingHttpHeaders[] = [];
     const server = createServer((request, response) => {
       seen.push(request.headers);
@@ -100,7 +100,7 @@ describe('redirects of a probe by http', () => {
   }
   const to = (place: string): string => `/moved?${encodeURIComponent(place)}`;
 
-  it('are followed at the same host, and what is there is judged', async () => {
+  it('are followed on the same host, and the final response decides', async () => {
     const { port, server, seen } = await serve();
     const headers = [['Host', 'shop.example']] as const;
     const target = { type: 'http', isTls: false, host: HOST, port, headers } as const;
@@ -115,7 +115,7 @@ describe('redirects of a probe by http', () => {
     server.close();
   });
 
-  it('to another host, or to none, are a success that people hear of', async () => {
+  it('to another host, or to none, are a success with a warning', async () => {
     const { port, server, seen } = await serve();
     const target = { type: 'http', isTls: false, host: HOST, port, headers: [] } as const;
     const ask = (path: string): Promise<ProbeOutcome> =>
@@ -177,7 +177,7 @@ describe('probes by grpc', () => {
     return typeof outcome === 'object' ? Object.values(outcome).join() : outcome;
   };
 
-  it('succeed only where the server says that it serves', async () => {
+  it('succeed only if the server reports SERVING', async () => {
     const port = await serve('/grpc.health.v1.Health/Check');
     assert.equal(await ask(port, ''), undefined);
     assert.equal(await ask(port, '1'), undefined);
@@ -200,12 +200,12 @@ describe('probes by grpc', () => {
     }
   });
 
-  it('say so where a server does not speak of its health', async () => {
+  it('report a server that does not implement the health protocol', async () => {
     const port = await serve('/other.Service/Check');
     assert.match((await ask(port, '')) ?? '', /does not implement the grpc health protocol/);
   });
 
-  it('fail where nobody listens', async () => {
+  it('fail if nothing listens', async () => {
     const port = await serve('/x.Y/Z');
     server!.forceShutdown();
     assert.match((await ask(port, '')) ?? '', /health rpc failed|no answer/);

@@ -38,7 +38,7 @@ describe('the report of a node', () => {
   const report = (over: Stored<'Node'>, pressures: ReadonlySet<Pressure>, nowMs: number) =>
     reportedNode(over, { pressures, images: undefined }, nowMs);
 
-  it('has a condition and a taint for what is short, and lifts only its own', () => {
+  it('has a condition and a taint for each pressure, and removes only its own taints', () => {
     const pressed = report(node, short, 0);
     const statuses = pressed.status?.conditions?.map(({ type, status }) => `${type}=${status}`);
     assert.deepEqual(statuses, ['MemoryPressure=False', 'DiskPressure=True', 'PIDPressure=False']);
@@ -49,12 +49,12 @@ describe('the report of a node', () => {
     assert.deepEqual(report(pressed, new Set(), 1_000).spec?.taints, [taint]);
   });
 
-  it('stays the same while nothing changes, however late it is', () => {
+  it('stays the same while nothing changes, however much time passes', () => {
     const pressed = report(node, short, 0);
     assert.deepEqual(report(pressed, short, 9_999_999), pressed);
   });
 
-  it('offers pods the extended resources that somebody wrote into its capacity', () => {
+  it('makes extended resources that were added to its capacity allocatable', () => {
     const amounts = (capacity: Record<string, string>, allocatable: Record<string, string>) => ({
       ...node,
       status: { capacity: { cpu: '2', ...capacity }, allocatable: { cpu: '1', ...allocatable } },
@@ -75,7 +75,7 @@ describe('the report of a node', () => {
 });
 
 describe('the status of a node', () => {
-  it('is written when it changes, and again when somebody wrote over it', async () => {
+  it('is written when it changes, and again when it was overwritten', async () => {
     const simulation = createSimulation(1);
     const host = simulation.peer('a');
     const system = createActorSystem({

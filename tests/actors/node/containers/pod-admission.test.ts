@@ -23,7 +23,7 @@ describe('a node', () => {
   const reasonFor = (pod: Pod, others: readonly Pod[], isPromised = false): string | undefined =>
     refusalOf({ pod, others: () => others, node, isPromised })?.reason;
 
-  it('refuses a pod that names it and has no room there', () => {
+  it('rejects a pod that names it in nodeName and does not fit', () => {
     const other = podOf('other', '1500m');
     assert.equal(reasonFor(podOf('a', '500m'), [other]), undefined);
     assert.equal(reasonFor(podOf('a', '501m'), [other]), 'OutOfcpu');
@@ -31,12 +31,12 @@ describe('a node', () => {
     assert.equal(reasonFor(podOf('a', '501m'), [other], true), undefined);
   });
 
-  it('takes back a pod that has started there, although less is allocatable now', () => {
+  it('readmits a pod that has started there, although less is allocatable now', () => {
     const started = { ...podOf('a', '501m'), status: { startTime: '2026-01-01T00:00:00Z' } };
     assert.equal(reasonFor(started, [podOf('other', '1500m')]), undefined);
   });
 
-  it('refuses any pod whose port another has, on that address or on all', () => {
+  it('rejects any pod whose host port is in use, on that address or on all', () => {
     const taken = podOf('other', '0', 8080, '10.0.0.1');
     for (const [hostIP, reason] of [
       ['10.0.0.1', 'NodePorts'],

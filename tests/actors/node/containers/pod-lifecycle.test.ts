@@ -229,7 +229,7 @@ function live(
 
 const LOOKS: readonly ProbeOutcome[] = [undefined, 'm', { warning: 'w' }, { unknown: 'u' }];
 
-describe('the life of a pod', () => {
+describe('the lifecycle of a pod', () => {
   const shapes = fc.record({
     policy: fc.constantFrom('Always', 'OnFailure', 'Never'),
     hasProbes: fc.boolean(),
@@ -258,7 +258,7 @@ describe('the life of a pod', () => {
     );
   });
 
-  it('says Ready only of pods all of whose containers run', () => {
+  it('reports Ready only if all containers are running', () => {
     fc.assert(
       fc.property(shapes, choices, (shape, picked) => {
         const pod = podOf(shape);
@@ -287,7 +287,7 @@ describe('the life of a pod', () => {
     );
   });
 
-  it('ends: asked to, with every request answered, nothing runs and the sandbox is stopped', () => {
+  it('terminates on request: once every call has returned, nothing runs and the sandbox is stopped', () => {
     const pod = podOf({ policy: 'Always', hasProbes: false, hasHooks: false, hasImages: false });
     let life = beginLife(pod, { sandbox, containers: [] }, false, 0);
     life = afterEvent(pod, life, { type: 'end', graceMs: 5 }, 0);

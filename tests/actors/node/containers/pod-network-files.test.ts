@@ -28,14 +28,14 @@ const objects = {
     name === 'sandboxed' ? { handler: 'runsc' } : undefined,
 } as unknown as Pick<ObjectView, 'get'>;
 
-describe('names in a pod', () => {
-  it('have no option that begins another line of resolv.conf', () => {
+describe('DNS and hostname settings of a pod', () => {
+  it('allow no option that injects a line into resolv.conf', () => {
     const options = [{ name: 'ndots', value: '2\nnameserver 192.0.2.1\n' }];
     const config = dnsConfigOf(podOf({ dnsConfig: { options } }), cluster, node.dns);
     assert.deepEqual(config?.options, ['ndots:2 nameserver 192.0.2.1']);
   });
 
-  it('are those of the cluster first, unless it is in the network of its node or asks for others', () => {
+  it('use cluster DNS first, unless the pod has hostNetwork or another dnsPolicy', () => {
     const own = { servers: ['10.96.0.10'], options: ['ndots:5'] };
     const searches = ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'corp'];
     assert.deepEqual(dnsConfigOf(podOf({}), cluster, node.dns), { ...own, searches });
@@ -67,7 +67,7 @@ describe('names in a pod', () => {
     });
   });
 
-  it('are as many as resolvers take', () => {
+  it('are limited to as many entries as resolvers accept', () => {
     const searches = Array.from({ length: 40 }, (_, i) => `${'s'.repeat(70)}${i}`);
     const nameservers = ['1.1.1.1', '2.2.2.2', '3.3.3.3'];
     const config = dnsConfigOf(podOf({ dnsConfig: { nameservers, searches } }), cluster, node.dns);
@@ -85,7 +85,7 @@ describe('names in a pod', () => {
     });
   });
 
-  it('stand in /etc/hosts: its own, and its hostAliases', () => {
+  it('are written to /etc/hosts: its own name, and its hostAliases', () => {
     const hostAliases = [{ ip: '1.02.3.4', hostnames: ['a', 'b'] }];
     const text = hostsFile(
       podOf({ subdomain: 'web', hostAliases }),
@@ -102,7 +102,7 @@ describe('names in a pod', () => {
     assert.equal(ofNode, '127.0.0.1 n\n');
   });
 
-  it('are its host name, in full where it asks for that, and refused when the kernel would not have it', () => {
+  it('set the hostname, as an FQDN on request, and refuse one that the kernel would reject', () => {
     const hostnameOf = (spec: Partial<PodSpec>): string => {
       const config = podConfigOf(podOf(spec), node, objects);
       return config.ok ? config.value.hostname : config.error.message;

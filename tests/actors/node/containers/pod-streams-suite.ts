@@ -212,7 +212,7 @@ export function describePodStreams(
       });
     }
 
-    it('stop following when the reader goes', async () => {
+    it('stop following when the reader disconnects', async () => {
       const target = await start('echo begin; sleep 1000');
       const log = valueOf(await streams.logs(target, { ...logOptions, follow: true }));
       const [chunk] = (await once(log, 'data')) as [Buffer];
@@ -222,7 +222,7 @@ export function describePodStreams(
       await harness.until(async () => meshes.open() === 0);
     });
 
-    it('close the file when the reader goes and leaves lines unread', async () => {
+    it('close the file when the reader disconnects with lines unread', async () => {
       const target = await start('i=0; while [ $i -lt 400 ]; do i=$((i+1)); echo line $i; done');
       await untilExited(target.id);
       const { logPath } = valueOf(await harness.driver().containers(target.uid))[0]!;
@@ -234,7 +234,7 @@ export function describePodStreams(
       }
     });
 
-    it('show the log of the instance before', async () => {
+    it('show the log of the previous instance', async () => {
       const target = await start('echo first');
       await untilExited(target.id);
       const missing = await streams.logs(target, { ...logOptions, previous: true });
@@ -251,7 +251,7 @@ export function describePodStreams(
       assert.equal(await read(target, { previous: true }), 'first\n');
     });
 
-    it('run a command with its input, its outputs apart and its exit code', async () => {
+    it('run a command with stdin, separate stdout and stderr, and its exit code', async () => {
       const target = await start('sleep 1000');
       assert.deepEqual(await run(target, 'echo $WHO; echo oops >&2; exit 3'), {
         code: 3,
@@ -273,7 +273,7 @@ export function describePodStreams(
     });
 
     if (pods === 'processes') {
-      it('let go of a killed command whose output nobody reads', async () => {
+      it('release a killed command whose output is not read', async () => {
         const target = await start('sleep 1000');
         const options = { container: '', command: ['yes'], stdin: false, tty: false };
         const { stdout, kill, exited } = valueOf(await streams.exec(target, options));
@@ -282,7 +282,7 @@ export function describePodStreams(
         assert.equal(valueOf(await exited), 137);
       });
 
-      it('end a command when its asker goes', async () => {
+      it('end a command when its client disconnects', async () => {
         const target = await start('sleep 1000');
         const options = { container: '', command: ['sleep', '1234'], stdin: false, tty: false };
         const session = valueOf(await streams.exec(target, options));
@@ -293,7 +293,7 @@ export function describePodStreams(
       });
     }
 
-    it('say of a command that does not exist that it could not be run', async () => {
+    it('report that a nonexistent command could not be run', async () => {
       const target = await start('sleep 1000');
       const options = { container: '', command: ['no-such-program'], stdin: false, tty: false };
       const session = valueOf(await streams.exec(target, options));
@@ -305,7 +305,7 @@ export function describePodStreams(
       assert.match(exit.error.message, /no-such-program/);
     });
 
-    it('give a terminal the size that is told at once', async function () {
+    it('give a terminal its initial size', async function () {
       needsLinux(this);
       skipBecause(
         this,
@@ -343,7 +343,7 @@ export function describePodStreams(
       });
     };
 
-    it('attach to what runs: its input, its outputs from now on, and its end', async () => {
+    it('attach to a running container: its input, its new output, and its exit', async () => {
       const target = await start('while read line; do echo "got $line"; echo bad >&2; done', {
         stdin: true,
         stdinOnce: true,
@@ -359,7 +359,7 @@ export function describePodStreams(
       assert.match(await read(target, {}), /got one\n[^]*got two\n/);
     });
 
-    it('attach several at once, and keep the input of a container open when one goes', async () => {
+    it('attach several clients at once, and keep stdin open when one disconnects', async () => {
       const target = await start('cat', { stdin: true });
       const [first, second] = [await attach(target), await attach(target)];
       const [a, b] = [shown(first, /hello/), shown(second, /hello/)];
@@ -380,7 +380,7 @@ export function describePodStreams(
       second.kill();
     });
 
-    it('attach with a large input, byte for byte, and drop input that nobody keeps open', async () => {
+    it('attach with a large input, byte for byte, and drop input if stdin is not kept open', async () => {
       const target = await start('cat', { stdin: true, stdinOnce: true });
       const session = await attach(target);
       const output = text(session.stdout);
@@ -415,7 +415,7 @@ export function describePodStreams(
       session.kill();
     });
 
-    it('attach to nothing that does not run', async () => {
+    it('refuse to attach to a container that is not running', async () => {
       const target = await start('true');
       await untilExited(target.id);
       const gone = await streams.attach(target, { container: '', stdin: false });
@@ -423,7 +423,7 @@ export function describePodStreams(
     });
 
     if (pods === 'processes') {
-      it('end a command that reads none of its input when its asker goes', async () => {
+      it('end a command that reads none of its input when its client disconnects', async () => {
         const target = await start('sleep 1000');
         const command = ['sleep', '4321'];
         const options = { container: '', command, stdin: true, tty: false };
@@ -459,7 +459,7 @@ export function describePodStreams(
       assert.equal(await said(8081), 'unavailable');
     });
 
-    it('say clearly what is not there', async () => {
+    it('return clear errors for what does not exist', async () => {
       const target = await start('sleep 1000');
       const codes = await Promise.all(
         [

@@ -70,7 +70,7 @@ describe('a stream that another peer opens', () => {
     for (const one of [server, asker]) one.close();
   });
 
-  it('is read on after an input that ended while the command was behind', async () => {
+  it('is still read after an input that ended while the command lagged behind', async () => {
     const [far, near] = duplexPair();
     // Like the streams of an engine, it stays open after its end.
     const input = new PassThrough({ autoDestroy: false, highWaterMark: 1 });
@@ -91,7 +91,7 @@ describe('a stream that another peer opens', () => {
     await killed;
   });
 
-  it('is judged by the client that it is for, if the other peer tells', async () => {
+  it('is checked against network policies for the original client, if the other peer names it', async () => {
     const { here, there } = pairedMeshes();
     const local = {
       connect: () => Promise.resolve(ok(Readable.from(['hello']).compose(new PassThrough()))),

@@ -19,7 +19,7 @@ const hook = { exec: { command: ['x'] } };
 const ofDriver = (words: readonly string[]): readonly string[] =>
   words.filter((word) => /^(start|stop|run-hook)/.test(word));
 
-describe('the turns of containers', () => {
+describe('the containers of a pod', () => {
   it('start init containers and sidecars one after the other, then the others', () => {
     const spec = {
       initContainers: [named('first'), sidecar('proxy'), named('second')],
@@ -55,7 +55,7 @@ describe('the turns of containers', () => {
     ]);
   });
 
-  it('end a moment later where connections lead to them, within their grace period', () => {
+  it('stop a moment later if traffic is routed to them, within their grace period', () => {
     const pod = scriptedPod({ containers: [named('main')] }, {}, false);
     const before = pod.asked().length;
     pod.tell({ type: 'end', graceMs: 30_000, isServed: true });
@@ -69,7 +69,7 @@ describe('the turns of containers', () => {
     assert.ok(hurried.asked().includes('stop main'));
   });
 
-  it('are asked whether they are ready while their pod ends, and no longer whether they live', () => {
+  it('get readiness probes while their pod terminates, but no liveness probes', () => {
     const probe = { exec: { command: ['x'] }, periodSeconds: 1, failureThreshold: 1 };
     const probes = { readinessProbe: probe, livenessProbe: probe };
     const containers = [named('main', { ...probes, lifecycle: { preStop: hook } })];
@@ -85,7 +85,7 @@ describe('the turns of containers', () => {
     assert.equal(ready(), false);
   });
 
-  it('are ready after a look that only warns, and people hear of it', () => {
+  it('are ready after a probe that only warns, and an Event reports the warning', () => {
     const readinessProbe = { exec: { command: ['x'] }, periodSeconds: 1 };
     const pod = scriptedPod({ containers: [named('main', { readinessProbe })] }, {}, false);
     const look = { type: 'looked', name: 'main', kind: 'readiness', id: 'main-0' } as const;
@@ -94,7 +94,7 @@ describe('the turns of containers', () => {
     assert.ok(pod.news().includes('ProbeWarning: Readiness probe warning: it moved'));
   });
 
-  it('begin anew with a new image, whatever the restart policy says, and none but that one', () => {
+  it('restart when their image changes, whatever the restart policy, and the others do not', () => {
     const spec = {
       restartPolicy: 'Never',
       initContainers: [named('first'), sidecar('proxy')],
@@ -121,7 +121,7 @@ describe('the turns of containers', () => {
     assert.equal(pod.pod().status?.containerStatuses?.[0]?.restartCount, 1);
   });
 
-  it('go on and stay ready when a new image is taken back at once', () => {
+  it('keep running and stay ready when an image change is reverted at once', () => {
     const pod = scriptedPod({ containers: [named('main')] });
     const before = pod.asked().length;
     const setImage = (image: string): void =>
@@ -142,7 +142,7 @@ describe('the turns of containers', () => {
     assert.deepEqual(ofDriver(pod.asked().slice(before)), ['stop main', 'start main']);
   });
 
-  it('end the sidecars of a pod that has done its work, whatever its policy for them', () => {
+  it('stop the sidecars of a completed pod, whatever their restart policy', () => {
     const spec = { restartPolicy: 'Never', initContainers: [sidecar('proxy')] };
     const pod = scriptedPod(spec, {}, false);
     pod.crash('proxy', 0);
@@ -178,7 +178,7 @@ describe('the turns of containers', () => {
     assert.ok(pod.news().includes('FailedPostStartHook: PostStartHook failed: no'));
   });
 
-  it('run what is added to look into the pod, once, and do not wait for it', () => {
+  it('run an ephemeral container once, and do not wait for it', () => {
     const pod = scriptedPod({ restartPolicy: 'Never' }, {}, false);
     pod.change(({ spec }) => {
       spec!.ephemeralContainers = [{ name: 'debugger', image: 'busybox:1' }];
@@ -204,7 +204,7 @@ describe('the turns of containers', () => {
     assert.deepEqual(ofDriver(pod.asked().slice(before)), ['start first', 'start main']);
   });
 
-  it('end in a sandbox that is lost, as at their end, and begin anew in another', () => {
+  it('stop gracefully in a lost sandbox, and restart in a new one', () => {
     const containers = [named('main', { lifecycle: { preStop: hook } })];
     const spec = { initContainers: [named('first'), sidecar('proxy')], containers };
     const pod = scriptedPod(spec, { first: { exit: 0 } }, false);
@@ -229,14 +229,14 @@ describe('the turns of containers', () => {
     assert.deepEqual([status?.restartCount, status?.ready], [1, true]);
   });
 
-  it('run again although they said that all is well when their lost sandbox ended them', () => {
+  it('run again although they exited with 0 when their lost sandbox stopped them', () => {
     const pod = scriptedPod({ restartPolicy: 'OnFailure' }, { main: { stopsWith: 0 } }, false);
     pod.lose();
     assert.equal(pod.asked().at(-1), 'start main');
     assert.equal(pod.pod().status?.phase, 'Running');
   });
 
-  it('that may not run again fail with their sandbox, whatever they said', () => {
+  it('that may not restart fail with their sandbox, whatever their exit code', () => {
     const pod = scriptedPod({ restartPolicy: 'Never' }, { main: { stopsWith: 0 } }, false);
     const before = pod.asked().length;
     pod.lose();
@@ -245,7 +245,7 @@ describe('the turns of containers', () => {
     assert.deepEqual([phase, reason], ['Failed', 'SandboxChanged']);
   });
 
-  it('of a pod that ends get no other sandbox when theirs is lost', () => {
+  it('of a terminating pod get no new sandbox when theirs is lost', () => {
     const containers = [named('main', { lifecycle: { preStop: hook } })];
     const pod = scriptedPod({ containers }, { main: { hangs: 'hook' } }, false);
     pod.tell({ type: 'end', graceMs: 30_000 });
@@ -282,7 +282,7 @@ describe('a pod that an earlier release left in its engine', () => {
     spec: { containers: [container] },
   });
 
-  it('gets another sandbox where it is privileged: in its own none could start', () => {
+  it('gets a new sandbox if it is privileged, since no privileged container could start in the old one', () => {
     const found = { sandbox, containers: [] };
     const sandboxOf = (container: Container): string =>
       beginLife(podOf(container), found, true, 0).sandbox.type;
@@ -308,7 +308,7 @@ describe('a pod that an earlier release left in its engine', () => {
 });
 
 describe('images of containers', () => {
-  it('are pulled where they are missing or always, and the status names them by digest', () => {
+  it('are pulled if missing or if the policy is Always, and the status names them by digest', () => {
     const missing = scriptedPod({});
     assert.ok(missing.asked().includes('pull-image main'));
     assert.deepEqual(missing.news(), [
@@ -328,7 +328,7 @@ describe('images of containers', () => {
     assert.ok(latest.asked().includes('pull-image main'));
   });
 
-  it('that cannot be pulled are asked for after 10 s, then ever later, up to five minutes', () => {
+  it('that cannot be pulled are retried after 10 s, with a back-off of up to five minutes', () => {
     const pod = scriptedPod({}, { main: { unpullable: true } });
     const pulls = (): number => pod.asked().filter((word) => word === 'pull-image main').length;
     const counts = [9_000, 1_001, 19_000, 1_001, 40_000, 80_000, 160_000, 300_000, 300_000].map(
@@ -343,7 +343,7 @@ describe('images of containers', () => {
     assert.ok(pod.news().includes('BackOff: Back-off pulling image "busybox:1"'));
   });
 
-  it('of another name are tried at once', () => {
+  it('are pulled at once when the name changes', () => {
     const pod = scriptedPod({}, { main: { unpullable: true } });
     pod.change(({ spec }) => {
       spec!.containers[0]!.image = 'busybox:2';

@@ -45,7 +45,7 @@ describe('rights of a process', () => {
     assert.match(String(refused({ supplementalGroups: [0] })), /the group 0/);
   });
 
-  it('are told where they are not as asked', () => {
+  it('are reported where they differ from the request', () => {
     const careful: ContainerSecurity = { hasReadOnlyRoot: true, seccomp: 'runtime-default' };
     const granted = rightsOf({ ...careful, user: 7 }, undefined);
     assert.ok(typeof granted !== 'string');
@@ -134,7 +134,7 @@ describe('a confined process', function () {
     assert.match(await create('other'), /user 4720 is in use by a pod of another namespace/);
   });
 
-  it('says which program is missing, also through what sets its rights', async () => {
+  it('reports a missing program, even through the wrapper that sets its privileges', async () => {
     const driver = harness.driver();
     const pod = podConfig();
     valueOf(await driver.runPod(pod));
@@ -149,14 +149,14 @@ describe('a confined process', function () {
     assert.match(exit.message, /"no-such-program": no such program/);
   });
 
-  it('is killed first when it asked for nothing', async () => {
+  it('is OOM-killed first if it has no requests', async () => {
     const { output } = await run('cat /proc/self/oom_score_adj', {
       resources: { oomScoreAdjust: 1_000 },
     });
     assert.equal(output.trim(), '1000');
   });
 
-  it('takes other limits while it runs', async function () {
+  it('gets new limits while it runs', async function () {
     makeTrial(this, 256 * MIB);
     const driver = harness.driver();
     const base = podConfig();
@@ -178,7 +178,7 @@ describe('a confined process', function () {
     deleteCgroup(TRIAL);
   });
 
-  it('says OOMKilled when it used more memory than it may, and leaves no group behind', async function () {
+  it('reports OOMKilled when it exceeds its memory limit, and leaves no cgroup behind', async function () {
     makeTrial(this, 64 * MIB);
     const resources = { memoryLimitBytes: 20 * MIB, cpuShares: 2 };
     const { exit, parent } = await run('tail /dev/zero', { resources });

@@ -64,7 +64,7 @@ describe('processes of pods', () => {
     assert.ok(lines.includes('GREETING=hello'));
   });
 
-  it('run where they are told, or in a directory of their own', async () => {
+  it('run in their workingDir, or in a directory of their own', async () => {
     assert.equal(await outputOf(['pwd'], { workingDirectory: '/' }), '/\n');
     const own = await outputOf(['sh', '-c', 'pwd; touch mine && ls']);
     assert.match(own, /\/work\/[-0-9a-f]+\nmine\n$/);
@@ -208,7 +208,7 @@ describe('processes of pods', () => {
 });
 
 describe('the machine', () => {
-  it('says what it has and what of it pods can have', () => {
+  it('reports its capacity and what is allocatable', () => {
     const { capacity, allocatable } = readNodeCapacity(tmpdir());
     assert.ok(Number(capacity.cpu) >= 1);
     assert.ok(Number.parseInt(allocatable.memory) < Number.parseInt(capacity.memory));

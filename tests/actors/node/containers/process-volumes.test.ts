@@ -13,7 +13,7 @@ import { describeVolumes } from './volumes-compliance.ts';
 describe('volumes of processes', () => {
   describeVolumes({ makeDriver: makeProcessHarness, image: () => 'none' });
 
-  it('are where a command begins whose container begins there', async () => {
+  it('are the working directory of an exec command if they are that of its container', async () => {
     const harness = await makeProcessHarness();
     const directory = mkdtempSync(join(tmpdir(), 'skein-volume-'));
     chmodSync(directory, 0o755);
@@ -32,7 +32,7 @@ describe('volumes of processes', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('cannot lie inside each other', () => {
+  it('cannot be nested', () => {
     const mount = (containerPath: string) => ({ containerPath, hostPath: '/x', isReadOnly: false });
     assert.deepEqual(
       [...valueOf(mountLinks([mount('/data/'), mount('/database')])).keys()],

@@ -55,14 +55,14 @@ describe('an address range', () => {
     assert.ok(!taken.has('127.70.3.1') && !taken.has('127.70.3.0') && !taken.has('127.70.3.255'));
   });
 
-  it('lets an address that was given back rest as long as others are free', () => {
+  it('does not reuse a released address while others are free', () => {
     const range = parseAddressRange('127.70.3.0/29');
     assert.equal(formatAddress(nextFreeAddress(range, new Set(), range.first + 2)!), '127.70.3.3');
     const taken = new Set(['127.70.3.3', '127.70.3.4', '127.70.3.5', '127.70.3.6']);
     assert.equal(formatAddress(nextFreeAddress(range, taken, range.first + 6)!), '127.70.3.2');
   });
 
-  it('refuses what lies elsewhere or holds no pod', () => {
+  it('refuses a range outside loopback or too small for a pod', () => {
     for (const text of ['10.0.0.0/24', '127.0.0.0/8', '127.1.2.300/24', '127.1.2.0/31', 'x', '']) {
       assert.throws(() => parseAddressRange(text), { code: 'invalid' }, text);
     }
@@ -81,7 +81,7 @@ describe('the restart back-off', () => {
     assert.deepEqual(waits, [0, 10, 20, 40, 80, 160, 300, 300]);
   });
 
-  it('begins anew after a run of ten minutes, and never waits longer than five', () => {
+  it('resets after a run of ten minutes, and never waits longer than five', () => {
     assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, BACKOFF_RESET_MS), 0);
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 2 * BACKOFF_RESET_MS })), (runs) => {
@@ -105,20 +105,20 @@ describe('a probe', () => {
     successThreshold: 2,
   };
 
-  it('looks first after its delay and then every period', () => {
+  it('runs first after its initial delay and then every period', () => {
     const begun = beginProbe(probe, 1_000);
     assert.equal(begun.nextAtMs, 4_000);
     assert.equal(afterProbe(markProbing(begun), probe, undefined, 4_100).nextAtMs, 6_100);
   });
 
-  it('learns nothing where nobody could look, such as while the engine is away', () => {
+  it('ignores runs that could not be carried out, such as while the engine is down', () => {
     let state = beginProbe({ failureThreshold: 1 }, 0);
     state = afterProbe(markProbing(state), {}, undefined, 1);
     const after = afterProbe(markProbing(state), { failureThreshold: 1 }, { unknown: 'away' }, 2);
     assert.deepEqual(after, { ...state, nextAtMs: 10_002 });
   });
 
-  it('says so only after as many outcomes in a row as its thresholds ask for', () => {
+  it('changes its result only after as many outcomes in a row as its thresholds require', () => {
     fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 40 }), (outcomes) => {
         let state = beginProbe(probe, 0);
@@ -253,8 +253,8 @@ describe('the table of sockets', () => {
   });
 });
 
-describe('words for a shell', () => {
-  it('are quoted so that they stay one word', () => {
+describe('arguments for a shell', () => {
+  it('are quoted so that each stays one argument', () => {
     assert.equal(quoted("it's $HOME"), `'it'\\''s $HOME'`);
   });
 });

@@ -42,7 +42,7 @@ describe('pods that start', () => {
     assert.equal(begun.size, 7);
   });
 
-  it('lose their place when they are deleted', async () => {
+  it('leave the queue when they are deleted', async () => {
     const { line, begun, given, enter, pass } = begin();
     for (const uid of pods(8)) enter(uid);
     await pass(1);

@@ -35,7 +35,7 @@ describe('static pods', () => {
     assert.ok(mirror()?.metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined);
   });
 
-  it('start and go on while the zone has no quorum', async () => {
+  it('start and keep running while the zone has no quorum', async () => {
     const held = world.store.hold();
     world.boot();
     assert.ok(await world.until(() => world.host.running().length === 1));
@@ -44,7 +44,7 @@ describe('static pods', () => {
     assert.ok(await world.until(() => isRunning(mirror())));
   });
 
-  it('go on when somebody deletes them in the zone, and are there again', async () => {
+  it('keep running when their mirror pod is deleted, which is recreated', async () => {
     world.boot();
     await world.until(() => isRunning(mirror()));
     const [before] = world.host.running();
@@ -72,7 +72,7 @@ describe('static pods', () => {
     assert.ok(await world.until(() => world.host.heldAddresses() === 0 && mirror() === undefined));
   });
 
-  it('end as well when their file went while the peer was away', async () => {
+  it('also stop when their file was removed while the peer was down', async () => {
     world.boot();
     await world.until(() => isRunning(mirror()));
     world.crash();
@@ -81,7 +81,7 @@ describe('static pods', () => {
     assert.ok(await world.until(() => world.host.heldAddresses() === 0 && mirror() === undefined));
   });
 
-  it('are replaced when their file changes, one after the other, and kept when it makes no sense', async () => {
+  it('are replaced when their file changes, one after the other, and kept when it is invalid', async () => {
     world.boot();
     await world.until(() => isRunning(mirror()));
     const first = mirror()?.metadata?.uid;
@@ -98,7 +98,7 @@ describe('static pods', () => {
     assert.equal(most, 1);
   });
 
-  it('are never two when their file changed while the peer was away and the zone knew nothing of them', async () => {
+  it('never run twice when their file changed while the peer was down and they had no mirror pod', async () => {
     const held = world.store.hold();
     // It takes all of its grace.
     world.manifests = [manifest('stubborn')];

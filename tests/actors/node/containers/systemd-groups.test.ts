@@ -8,13 +8,13 @@ import { skipBecause } from '../../../skip-because.ts';
 /** Only ends a hang: the other kernel has one processor, and other tests run beside it. */
 const LIMIT_MS = 10 * 60_000;
 
-describe('containers whose control groups systemd makes', function () {
+describe('containers with the systemd cgroup driver', function () {
   this.timeout(LIMIT_MS + 60_000);
   before(async function () {
     skipBecause(this, 'systemd', await otherKernelTrouble());
   });
 
-  it('are limited, and say so when they exceed it', async () => {
+  it('are limited, and report when they exceed the limit', async () => {
     const files = ['dist/tests/actors/node/containers/cri-limits.test.js'];
     const { isPassed, output } = await runUnderSystemd(files, LIMIT_MS);
     assert.ok(isPassed, output);

@@ -94,11 +94,11 @@ describe('the environment of a container', () => {
       { env: doubling(22), args },
     ]) {
       const built = build(container);
-      assert.match(built.ok ? '' : built.error.message, /more than 8 MiB/);
+      assert.match(built.ok ? '' : built.error.message, /exceed 8 MiB/);
     }
   });
 
-  it('tells the pod its name, its address and the ports to bind', () => {
+  it('gives the pod its name, its address and the ports to bind', () => {
     const { environment } = valueOf(build({}));
     assert.deepEqual(environment, {
       HOSTNAME: 'web-1',
@@ -149,7 +149,7 @@ describe('the environment of a container', () => {
     assert.ok(!unknown.ok && unknown.error.message.includes('"spec.x"'));
   });
 
-  it('cuts host names to what the system takes', () => {
+  it('truncates hostnames to the system limit', () => {
     const long = { metadata: { name: `${'a'.repeat(62)}-${'b'.repeat(20)}` } };
     assert.equal(hostnameOf(long), 'a'.repeat(62));
   });

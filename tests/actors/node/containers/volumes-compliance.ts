@@ -150,7 +150,7 @@ export function describeVolumes({ makeDriver, image }: VolumesSetting): () => Vo
     await remove();
   });
 
-  it('are waited for, and the pod goes on as soon as they are there', async () => {
+  it('are waited for, and the pod starts as soon as they are available', async () => {
     await bind({
       containers: [
         {

@@ -61,21 +61,21 @@ describe('a diagnosis', () => {
     });
   });
 
-  it('warns when the loss of a zone would not fit elsewhere', () => {
+  it('warns when other zones lack the capacity to absorb the loss of a zone', () => {
     const losses = [{ zone: 'paris', other: 'aws', missingMillis: 2_500 }];
     deepEqual(sentences(examination([peer('a')], { losses })), [
       'note: if zone paris is lost, aws lacks the capacity for its replicas: 2.5 CPUs are missing -> add machines in aws, or run fewer replicas; skein evacuate paris --plan shows which ones',
     ]);
   });
 
-  it('names receivers that are not told of alerts', () => {
+  it('names receivers that alerts cannot be sent to', () => {
     const unreached = [{ receiver: 'phone', why: 'no answer' }];
     deepEqual(sentences(examination([peer('a')], { unreached })), [
       'fault: failed to send alerts to receiver phone: no answer -> fix the cause, then test it: skein alerts test phone',
     ]);
   });
 
-  it('names members that nobody met, a lost quorum, and living peers without a Node', () => {
+  it('names members that were never seen, a lost quorum, and live peers without a Node', () => {
     const zone: ZoneExamination = {
       unseen: ['c'],
       voters: ['a', 'b', 'c'],
@@ -140,7 +140,7 @@ describe('a diagnosis', () => {
     ok(fault?.remedy?.includes('h:1') && fault.remedy.includes('--mesh-listen'));
   });
 
-  it('names the silent, the dead, wrong clocks, and versions that differ', () => {
+  it('names unreachable and dead peers, wrong clocks, and versions that differ', () => {
     const found = examination(
       [peer('a'), peer('b', { aheadMs: -5_250, inexactMs: 100 }), peer('c', { version: '1.1.0' })],
       { silent: [{ peer: 'd', reason: 'no answer' }], dead: ['e'] },
@@ -186,7 +186,7 @@ describe('a diagnosis', () => {
   });
 });
 
-describe('the account of a peer', () => {
+describe('the report of a peer', () => {
   const nowMs = 100_000;
   const member = (id: string, status: Member['status'] = 'alive'): Member => ({
     peer: id,
@@ -218,7 +218,7 @@ describe('the account of a peer', () => {
       nowMs,
     );
 
-  it('tells only links to the living that are not direct, and survives the way', () => {
+  it('lists only indirect links to live peers, and survives serialisation', () => {
     const told = account(
       [
         link('b', { roundTripMs: 7 }),
@@ -251,12 +251,12 @@ describe('the account of a peer', () => {
     ok(JSON.stringify(told).length < 80_000);
   });
 
-  it('of another shape is none', () => {
+  it('is rejected if it has another shape', () => {
     equal(readPeerReport({ peer: 'a' }), undefined);
     equal(readPeerReport({ ...account([]), name: 5 }), undefined);
   });
 
-  it('names the machines that cannot mount what the zone has', () => {
+  it('names the machines that cannot mount the volume types in use', () => {
     const machine = { engines: ['process'], sockets: [], unmountable: ['nfs'] };
     const peers = [peer('a', { machine }), peer('b')];
     deepEqual(sentences(examination(peers)), []);
@@ -273,7 +273,7 @@ describe('the account of a peer', () => {
     ]);
   });
 
-  it('says which machine a volume waits for, and how that ends', () => {
+  it('says which machine a volume waits for, and how to release it', () => {
     const heldVolumes = [{ volume: 'data', node: 'n1', hasNode: true }];
     deepEqual(sentences(examination([peer('a')], { heldVolumes })), [
       'fault: volume data is still mounted on n1, which is unreachable: other pods wait for it -> make sure that the machine is off, then kubectl taint nodes n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',

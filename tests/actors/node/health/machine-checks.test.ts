@@ -60,7 +60,7 @@ const place = (directory: string): SurveyOptions => ({
 });
 
 describe('a diagnosis of machines', () => {
-  it('has nothing to say of a good one, of a witness, and of one that tells nothing', () => {
+  it('has no findings for a healthy machine, a witness, and one without a survey', () => {
     deepEqual(findings(good), []);
     deepEqual(
       findings({ ...good, engines: [], sockets: [], controllers: [], forwards: false }),
@@ -78,7 +78,7 @@ describe('a diagnosis of machines', () => {
     ]);
   });
 
-  it('names an engine that is silent, and one that nobody uses', () => {
+  it('names an engine that does not answer, and one that is unused', () => {
     deepEqual(findings({ ...good, sockets: [{ path: socket, answers: false }] }), [
       `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped`,
     ]);
@@ -93,7 +93,7 @@ describe('a diagnosis of machines', () => {
     deepEqual([...without(true), ...without(false)], [`fault: ${sentence}`, `note: ${sentence}`]);
   });
 
-  it('names all that keeps pods from a network', () => {
+  it('names everything that keeps pods from getting a network', () => {
     const networks = { directory: '/etc/cni/net.d', configurations: 0 };
     const lone = { ...good, networks, forwards: false, podNetwork: 'this node has no range' };
     deepEqual(findings(lone), [
@@ -106,7 +106,7 @@ describe('a diagnosis of machines', () => {
     deepEqual(findings({ ...lone, engines: ['process'], sockets: [] }), []);
   });
 
-  it('names missing control groups, contested ports, slow disks and too few files', () => {
+  it('names missing cgroups, conflicting ports, slow disks and low open file limits', () => {
     deepEqual(
       [
         { ...good, controllers: ['cpu', 'pids'] },
@@ -127,7 +127,7 @@ describe('a diagnosis of machines', () => {
     );
   });
 
-  it('names small machines, clocks that nobody sets, closed ports and kernels without overlays', () => {
+  it('names small machines, unsynchronised clocks, closed ports and kernels without overlayfs', () => {
     const lacking = {
       memoryBytes: 256 << 20,
       freeBytes: 1 << 30,
@@ -144,7 +144,7 @@ describe('a diagnosis of machines', () => {
     ]);
   });
 
-  it('says where lines of logs were lost, and where an archive has no room for a day', () => {
+  it('reports lost log lines, and an archive that is too small for a day', () => {
     deepEqual(findings({ ...good, logLosses: { logs: 2, deletedAgeMs: 7_200_000 } }), [
       'fault: p1 lost lines of 2 logs in the last hour: its disk was full, or pods wrote faster than it could compress',
       'note: p1 had to delete logs that were 2 hours old, to free up space',
@@ -158,7 +158,7 @@ describe('a diagnosis of machines', () => {
     ]);
   });
 
-  it('is made of what this machine tells, which fits on the way and leaves nothing behind', async () => {
+  it('uses a survey of this machine, which fits into a message and leaves nothing behind', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'skein-survey-'));
     const survey = await surveyMachine('process', place(directory));
     deepEqual(machineSchema.parse(JSON.parse(JSON.stringify(survey))), survey);

@@ -16,13 +16,13 @@ const findings = (ways: Readonly<Record<string, Ways>>): readonly string[] => {
   );
 };
 
-describe('ways between pods', () => {
-  it('are told where full packets are lost, from the side that noticed', () => {
+describe('network paths between pods', () => {
+  it('are reported where MTU-sized packets are lost, from the side that noticed', () => {
     const way = { node: 'b', link: 'skein-wire', isOpen: false, hasWire: true };
     assert.match(findings({ a: [way], b: [] }).join(), /^fault a,b: look for a firewall/);
   });
 
-  it('are noted once where peers carry packets, with what would spare them that', () => {
+  it('are noted once where peers tunnel packets, with a remedy', () => {
     const carried = { link: 'skein-mesh', isOpen: true };
     const both = (hasWire: boolean) =>
       findings({

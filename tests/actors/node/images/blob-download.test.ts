@@ -60,8 +60,8 @@ async function read(
   return Buffer.concat(pieces);
 }
 
-describe('a blob that arrives', () => {
-  it('goes on where a source broke off, with it or with the next, for all who read', async () => {
+describe('a blob download', () => {
+  it('resumes where a source broke off, from it or from the next, for all readers', async () => {
     const [weak, strong] = [sourceOf(WHOLE, HALF / 2), sourceOf(WHOLE)];
     let isLost = false;
     const dying: BlobSource = {
@@ -78,14 +78,14 @@ describe('a blob that arrives', () => {
     assert.deepEqual([weak.asked, strong.asked], [[0, HALF / 2], [HALF]]);
   });
 
-  it('goes on where an earlier run of this peer stopped', async () => {
+  it('resumes where an earlier run of this peer stopped', async () => {
     const source = sourceOf(WHOLE);
     const arrival = startDownload(DIGEST, memoryFile(WHOLE.subarray(0, HALF)), [source]);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
     assert.deepEqual(source.asked, [HALF]);
   });
 
-  it('is never given whole with wrong bytes, and comes from somebody else then', async () => {
+  it('never completes with wrong bytes, and uses another source then', async () => {
     const wrong = Buffer.from(WHOLE);
     wrong[100] = 0;
     const arrival = startDownload(DIGEST, memoryFile(), [sourceOf(wrong), sourceOf(WHOLE)]);
@@ -93,7 +93,7 @@ describe('a blob that arrives', () => {
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
 
-  it('is called damaged to whoever has read of it, whatever is wrong with the next source', async () => {
+  it('is reported as corrupt to readers of the wrong bytes, whatever is wrong with the next source', async () => {
     const wrong = Buffer.from(WHOLE);
     wrong[100] = 0;
     for (const next of [[nobody, sourceOf(WHOLE)], [nobody]]) {
@@ -102,18 +102,18 @@ describe('a blob that arrives', () => {
     }
   });
 
-  it('comes whole from one source if what was there before is wrong', async () => {
+  it('restarts from one source if the partial data is wrong', async () => {
     const arrival = startDownload(DIGEST, memoryFile(Buffer.alloc(HALF)), [sourceOf(WHOLE)]);
     await read(arrival.open(0)).catch(() => undefined);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
 
-  it('needs nobody if an earlier run of this peer had all of it', async () => {
+  it('needs no source if an earlier run of this peer had all of it', async () => {
     const arrival = startDownload(DIGEST, memoryFile(WHOLE), [nobody]);
     assert.ok((await read(arrival.open(0))).equals(WHOLE));
   });
 
-  it('says why when nobody has it', async () => {
+  it('says why when no source has it', async () => {
     const opened = await startDownload(DIGEST, memoryFile(), [nobody]).open(0);
     assert.match(opened.ok ? '' : opened.error.message, /nobody: it is not here/);
   });

@@ -30,8 +30,8 @@ function filesWith(...names: string[]): BlobFiles & { readonly names: Set<string
   };
 }
 
-describe('blobs on their way to a machine', () => {
-  it('come once for all who ask, and go when nobody has asked for a minute', async () => {
+describe('blob downloads of a machine', () => {
+  it('are shared by all readers, and removed after a minute without requests', async () => {
     const clock = createTestClock();
     const files = filesWith('sha256:left');
     const arrivals = createBlobDownloads(files, clock);

@@ -18,7 +18,7 @@ describe('a peer that is asked for a blob', () => {
     return { giving: meshes.get('giving')!, ask };
   };
 
-  it('says so when it cannot even look, so that the next one is asked', async () => {
+  it('reports an error when its lookup fails, so that the next source is tried', async () => {
     const clock = createTestClock();
     const { giving, ask } = peers();
     const look = async () => {
@@ -31,7 +31,7 @@ describe('a peer that is asked for a blob', () => {
     assert.match(given.ok ? '' : given.error.message, /no space left/);
   });
 
-  it('is given up when it falls silent, before its answer or after', async () => {
+  it('times out when it stops sending, before its response or after', async () => {
     const clock = createTestClock();
     const { giving, ask } = peers();
     const stop = giving.handleStream(BLOB_PROTOCOL, () => undefined);

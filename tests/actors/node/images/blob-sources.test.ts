@@ -12,8 +12,8 @@ const wish = (change: Partial<BlobSourceInputs>): BlobSourceInputs => ({
   ...change,
 });
 
-describe('whom a peer asks for a blob', () => {
-  it('is the same one for all peers, who then asks the registry itself', () => {
+describe('the source of a blob', () => {
+  it('is the same peer for all, which fetches from the registry', () => {
     const firsts = peers.map((self) => blobOrder(wish({ self }))[0]!);
     const named = firsts.flatMap((step) => (step.type === 'peer' ? [step.peer] : []));
     assert.equal(new Set(named).size, 1);
@@ -21,18 +21,18 @@ describe('whom a peer asks for a blob', () => {
     assert.equal(named.length, peers.length - 1);
   });
 
-  it('is another one for another blob', () => {
+  it('is another peer for another blob', () => {
     const digests = peers.map((_, index) => `sha256:${index}`);
     const firsts = digests.map((digest) => JSON.stringify(blobOrder(wish({ digest }))[0]));
     assert.ok(new Set(firsts).size > 3);
   });
 
-  it('is first who has the image, unless it is dead', () => {
+  it('is first a peer that has the image, unless it is dead', () => {
     const steps = blobOrder(wish({ holders: ['gone', 'peer-0', 'peer-7'] }));
     assert.deepEqual(steps[0], { type: 'peer', peer: 'peer-7', mayFetch: false });
   });
 
-  it('is everybody while the registry is away, and nobody fetches', () => {
+  it('is every peer while the registry is unreachable, and none fetches', () => {
     const steps = blobOrder(wish({ isRegistryAway: true }));
     assert.equal(steps.length, peers.length - 1);
     assert.ok(steps.every((step) => step.type === 'peer' && !step.mayFetch));

@@ -23,13 +23,13 @@ function queueAfter(seconds: number): number {
 }
 const waits: number[] = [];
 
-describe('a window that yields', () => {
-  it('fills a slow line, but adds little to the way of others', () => {
+describe('the congestion window', () => {
+  it('fills a slow link, but adds little delay for other traffic', () => {
     const queuedMs = queueAfter(20);
     assert.ok(queuedMs >= PIECE_MS && queuedMs < 150, `${queuedMs} ms`);
   });
 
-  it('opens where nothing slows down', () => {
+  it('grows while there is no congestion', () => {
     const window = createCongestionWindow();
     for (let i = 0; i < 100; i++) window.taken(1, i);
     assert.equal(window.pieces(), 64);

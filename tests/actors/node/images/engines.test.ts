@@ -100,7 +100,7 @@ describe('the images of two machines', function () {
 
   const pull = (peer: 0 | 1, image: string) => imagesOf(peer).pull(image, undefined);
 
-  it('leave the registry once, although both want them at the same time', async () => {
+  it('are downloaded from the registry once, although both pull at the same time', async () => {
     const both = await Promise.all([pull(0, 'open.test/node:1'), pull(1, 'open.test/node:1')]);
     for (const pulled of both)
       assert.match(valueOf(pulled).digests[0]!, /^open\.test\/node@sha256:/);
@@ -110,7 +110,7 @@ describe('the images of two machines', function () {
     assert.equal(new Set(asked.map(([, digest]) => digest)).size, asked.length);
   });
 
-  it('come from the other machine while the registry is away', async () => {
+  it('come from the other machine while the registry is unreachable', async () => {
     valueOf(await pull(0, 'open.test/web:1'));
     await registry.kill();
     const { warning, tags } = valueOf(await pull(1, 'open.test/web:1'));

@@ -43,7 +43,7 @@ describe('a registry', () => {
     credentials: { username: 'reader', password: 'secret' },
   });
 
-  it('gets the secret only for its tokens, and mirrors never', async () => {
+  it('gets the secret only for token requests, and mirrors never get it', async () => {
     const seen: (string | undefined)[] = [];
     const mirror = await serve((request, response) => {
       seen.push(request.headers.authorization);
@@ -80,7 +80,7 @@ describe('a registry', () => {
     assert.equal(await read(blob.bytes), '456789');
   });
 
-  it('that has no more says how much it has, for a peer that lost the end in a power cut', async () => {
+  it('reports the size of a blob when the offset is at its end, for a peer that lost the end in a power cut', async () => {
     const registry = await serve((_request, response) =>
       response.writeHead(416, { 'content-range': 'bytes */10' }).end(),
     );
@@ -89,7 +89,7 @@ describe('a registry', () => {
     assert.equal(await read(blob.bytes), '');
   });
 
-  it('that breaks off, or is not there, says so', async () => {
+  it('that breaks off, or is unreachable, gives an error', async () => {
     const registry = await serve((_request, response) => {
       response.writeHead(200, { 'content-length': '10' });
       response.write('01234', () => response.destroy());
@@ -124,8 +124,8 @@ describe('a registry', () => {
   });
 });
 
-describe('the door for the engine', () => {
-  it('ends a connection whose answer breaks off, and serves the next', async () => {
+describe('the image server for the engine', () => {
+  it('closes a connection whose response breaks off, and serves the next', async () => {
     const broken = async function* () {
       yield Buffer.from('01234');
       throw new Error('the peer is gone');
@@ -149,7 +149,7 @@ describe('the door for the engine', () => {
 });
 
 describe('files for blobs', () => {
-  it('go on after a restart, and leave alone what is none of them', async () => {
+  it('are resumed after a restart, and other files are left alone', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'skein-blobs-'));
     try {
       const files = createDiskBlobFiles(directory);

@@ -36,8 +36,8 @@ function memoryBlobs(whole: Set<string>): LoadedBlobs {
   };
 }
 
-describe('the keeper of loaded images', () => {
-  it('gets all that somebody has, although one before them is lost', async () => {
+describe('the loaded images actor', () => {
+  it('fetches all available images, although an earlier one is lost', async () => {
     const simulation = createSimulation(1);
     const { clock, random, dispatcher } = simulation.peer('a');
     const system = createActorSystem({

@@ -18,7 +18,7 @@ describe('a manifest', () => {
   it('may have 100,000 JSON values', async () => {
     const list = (count: number): string => JSON.stringify(Array(count).fill(0));
     assert.equal((await read(list(100_000))).toString(), list(100_000));
-    await assert.rejects(read(list(100_001)), /more than 100000 JSON values/);
+    await assert.rejects(read(list(100_001)), /exceeds 100000 JSON values/);
   });
 
   it('of a loaded image may name 20,000 blobs', async () => {

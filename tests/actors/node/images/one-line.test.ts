@@ -104,13 +104,13 @@ describe('an image for ten machines', () => {
     assert.deepEqual(close(), []);
   };
 
-  it('leaves its registry once', async () => {
+  it('is downloaded from its registry once', async () => {
     await Promise.all(desks.map(pull));
     const imageBytes = [...blobs.values()].reduce((sum, { length }) => sum + length, 0);
     assert.equal(sentBytes, imageBytes);
   });
 
-  it('is for the engine alone, not for other programs of the machine', async () => {
+  it('is served only to the engine, not to other programs of the machine', async () => {
     const { name } = desks[0]!.open({
       digest: digestOf(manifest),
       place: { registry: 'registry.test', repository: 'app', mirrors: [url] },

@@ -100,8 +100,8 @@ describe('a machine that configures its own source for a registry', () => {
   });
 });
 
-describe('who gets an image of other peers', () => {
-  it('is whom the registry lets in, and the zone remembers with which Secret', async () => {
+describe('an image from other peers', () => {
+  it('is for pods that the registry authorises, and the zone records with which Secret', async () => {
     const world = worldOf({ registry: (has) => (has ? ok(DIGEST) : refusal('unauthorized')) });
     assert.ok((await world.images.pull(IMAGE, SECRET)).ok);
     assert.deepEqual(world.remembered, [[IMAGE, DIGEST, ['uid/7']]]);
@@ -110,7 +110,7 @@ describe('who gets an image of other peers', () => {
     assert.equal(world.pulls.length, 1);
   });
 
-  it('is everybody where the zone lends its Secret, also while the registry is away', async () => {
+  it('is for all pods if the zone shares its Secret, also while the registry is unreachable', async () => {
     const letsIn = (has: boolean) => (has ? ok(DIGEST) : refusal('unauthorized'));
     const here = worldOf({ registry: letsIn, lent: SECRET });
     assert.ok((await here.images.pull(IMAGE, undefined)).ok);
@@ -119,13 +119,13 @@ describe('who gets an image of other peers', () => {
     assert.ok((await later.images.pull(IMAGE, undefined)).ok);
   });
 
-  it('is everybody when the registry asks nobody', async () => {
+  it('is for all pods if the registry needs no credentials', async () => {
     const world = worldOf({ registry: () => ok(DIGEST) });
     assert.ok((await world.images.pull(IMAGE, SECRET)).ok);
     assert.deepEqual(world.remembered, [[IMAGE, DIGEST, [undefined]]]);
   });
 
-  it('stays the same while the registry is away', async () => {
+  it('has the same access rules while the registry is unreachable', async () => {
     const known = { digest: DIGEST, openTo: ['uid/7'] };
     const world = worldOf({ registry: away, known });
     const given = await world.images.pull(IMAGE, SECRET);
@@ -136,7 +136,7 @@ describe('who gets an image of other peers', () => {
     assert.equal(world.pulls.length, 1);
   });
 
-  it('is everybody where somebody brought it, and no registry is asked', async () => {
+  it('is for all pods if it was loaded from a file, and no registry is asked', async () => {
     const world = worldOf({ registry: () => assert.fail('nobody asks') });
     // Podman names what it has built after localhost.
     for (const name of ['brought:1', 'localhost/brought:1']) {
@@ -145,7 +145,7 @@ describe('who gets an image of other peers', () => {
     assert.deepEqual(world.remembered, []);
   });
 
-  it('is nobody while no peer has what somebody brought: a registry may have another by that name', async () => {
+  it('is refused while no peer has the loaded image: a registry may have another by that name', async () => {
     let asked = 0;
     const registry = () => {
       asked += 1;
@@ -159,14 +159,14 @@ describe('who gets an image of other peers', () => {
     assert.equal(asked, 0);
   });
 
-  it('is nobody who wants the newest, if the zone says so', async () => {
+  it('is refused to pods that want the newest, if the zone is configured so', async () => {
     const known = { digest: DIGEST, openTo: [''] };
     const world = worldOf({ registry: away, known, whenAway: 'none' });
     assert.ok(!(await world.images.pull(IMAGE, undefined, true)).ok);
     assert.ok((await world.images.pull(IMAGE, undefined, false)).ok);
   });
 
-  it('is whom a mirror serves, although it lacked another image and the registry is away', async () => {
+  it('is for pods that a mirror serves, although it lacked another image and the registry is unreachable', async () => {
     const lacked = new SkeinError('unavailable', 'no answer', { isHeard: true });
     const answers: Result<string>[] = [failed(lacked), ok(DIGEST)];
     const world = worldOf({ registry: () => answers.shift() ?? away() });
@@ -174,7 +174,7 @@ describe('who gets an image of other peers', () => {
     assert.ok((await world.images.pull(IMAGE, undefined)).ok);
   });
 
-  it('is each of the pods that start together, by one pull', async () => {
+  it('is pulled once for all pods that start together', async () => {
     const world = worldOf({ registry: () => ok(DIGEST) });
     const pull = () => world.images.pull(IMAGE, undefined);
     const all = await Promise.all([pull(), pull(), pull()]);
@@ -182,7 +182,7 @@ describe('who gets an image of other peers', () => {
     assert.equal(world.pulls.length, 1);
   });
 
-  it('is nobody where the name means another registry on each machine', async () => {
+  it('is not used if the name means another registry on each machine', async () => {
     const world = worldOf({ registry: () => ok(DIGEST) });
     for (const name of ['localhost/app:1', '127.0.0.1:5000/app:1']) {
       assert.ok(!(await world.images.pull(name, undefined)).ok);
@@ -191,8 +191,8 @@ describe('who gets an image of other peers', () => {
   });
 });
 
-describe('an engine that has kept wrong bytes', () => {
-  it('is told to forget them after each try, also the last one', async () => {
+describe('an engine that has cached corrupt bytes', () => {
+  it('is told to discard them after each attempt, including the last', async () => {
     const layer = `sha256:${'d'.repeat(64)}`;
     const message = `image ${IMAGE}: failed to copy: failed commit on ref "layer-${layer}": unexpected commit digest ${DIGEST}, expected ${layer}: failed precondition`;
     const fromPeers = failed(new SkeinError('unavailable', message));

@@ -86,7 +86,7 @@ describe('HAProxy in front of Gateways', function () {
       });
     });
 
-  it('leads TLS by host: to pods as it came, opened, or to Ingresses of the same port', async () => {
+  it('routes TLS by SNI: passed through, terminated, or to Ingresses of the same port', async () => {
     const issue = (host: string) => authority.issue(`CN=${host}`, 'server', [host]);
     const inside = await issue('pod.org');
     const passing = createTlsServer(
@@ -175,7 +175,7 @@ describe('HAProxy in front of Gateways', function () {
     scene.endPod(pod);
   });
 
-  it('leads all connections of a port to the Service of a TCPRoute, or closes them', async () => {
+  it('routes all connections of a port to the Service of a TCPRoute, or closes them', async () => {
     const [port, other] = (await somePorts(2)) as [number, number];
     const pod = await add('plain', createTcpServer(speaker('tcp')));
     await serve(
@@ -194,7 +194,7 @@ describe('HAProxy in front of Gateways', function () {
     scene.endPod(pod);
   });
 
-  it('gives each Service its share, with the headers for it, and an error for what is missing', async () => {
+  it('gives each Service its weighted share and its headers, and an error for a missing one', async () => {
     const header = (value: string): object => ({
       filters: [
         {
@@ -245,7 +245,7 @@ describe('HAProxy in front of Gateways', function () {
     assert.deepEqual(await at(other), ['b', '80']);
   });
 
-  it('shows at each port the certificate of its own Gateway, whoever else has the host', async () => {
+  it('serves at each port the certificate of its own Gateway, even if others have the same host', async () => {
     const ports = await somePorts(2);
     const names = ['first', 'second'];
     const secrets = await Promise.all(
@@ -271,7 +271,7 @@ describe('HAProxy in front of Gateways', function () {
     assert.deepEqual(await Promise.all(ports.map(shownAt)), names);
   });
 
-  it('has a host of a listener for that one alone', async () => {
+  it('reserves the hostname of a listener for that listener', async () => {
     const listener = (name: string, hostname?: string): object => ({
       name,
       port: 80,

@@ -69,7 +69,7 @@ describe('HAProxy with objects at its limits', function () {
       }).on('error', reject);
     });
 
-  it('shows certificates with the longest names, and for more hosts than fit on a line', async () => {
+  it('serves certificates with the longest names, and for more hosts than fit on a line', async () => {
     const long = (i: number): string =>
       `${times(3, () => 'h'.repeat(63)).join('.')}.${'x'.repeat(50)}.${i}`;
     const hosts = [times(2_500, (i) => `${i}.org`), times(400, long)];

@@ -43,12 +43,12 @@ describe('the program HAProxy', () => {
     assert.equal(refused.error.details['refused'], `port ${port}`);
   });
 
-  it('does not live where its file has no number', () => {
+  it('is not running if its pid file has no number', () => {
     write('pid', ['']);
     assert.equal(isAlive(directory, 'pid'), false);
   });
 
-  it('lives on while it writes that file anew', () => {
+  it('counts as running while it rewrites its pid file', () => {
     assert.equal(isAlive(process.cwd(), 'no such file', process.pid), true);
   });
 });

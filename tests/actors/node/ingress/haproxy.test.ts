@@ -54,7 +54,7 @@ describe('HAProxy in front of Ingresses', function () {
     return answer.status === 200 ? echoed(answer).name : String(answer.status);
   };
 
-  it('leads by host and path', async () => {
+  it('routes by host and path', async () => {
     await serve(
       ingress('one', leading({ 'x.org/': 'a', 'x.org/b': 'b', '*.x.org/': 'c', 'z.org/z': 'b' })),
       ingress('two', { defaultBackend: { service: { name: 'missing', port: { number: 80 } } } }),
@@ -79,7 +79,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.equal(typed.status, 200);
   });
 
-  it('lets nobody past the guard of a path who writes it in another way', async () => {
+  it('lets no request bypass the restriction of a path by another spelling', async () => {
     await serve(
       ingress('all', leading({ 'x.org/': 'a' })),
       ingress(
@@ -95,7 +95,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.equal((await scene.ask('http://x.org/admin', { headers })).status, 403);
   });
 
-  it('serves all others where it refuses one, and that one once it is mended', async () => {
+  it('serves all other Ingresses when it rejects one, and that one once it is fixed', async () => {
     const weak = await weakCertificate(authority);
     const pattern = (path: string) =>
       ingress('pattern', leading({ [`p.org${path}`]: 'b' }), nginx({ 'use-regex': 'true' }));
@@ -112,7 +112,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.equal(await nameAt('p.org/q'), 'b');
   });
 
-  it('takes long times, many ranges and conditions, and values that look like options', async () => {
+  it('accepts long timeouts, many ranges and conditions, and values that look like options', async () => {
     const ranges = Array.from({ length: 150 }, (_, i) => `192.0.2.${i}`);
     const many = Array.from({ length: 15 }, (_, i) => ({ name: `n${i}`, value: '1' }));
     const named = (name: string, spec: object): KindAndObject => ({
@@ -163,7 +163,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.deepEqual([(await offset('-1')).status, (await offset('1')).status], [200, 404]);
   });
 
-  it('goes on at its other ports where another program has one', async () => {
+  it('keeps serving its other ports when another program has one', async () => {
     const [port] = await somePorts(1);
     const squatter = createTcpServer().listen(port, '127.0.0.1');
     await once(squatter, 'listening');
@@ -188,7 +188,7 @@ describe('HAProxy in front of Ingresses', function () {
     squatter.close();
   });
 
-  it('keeps no key that it does not show, and gives nothing of root to who sees requests', async () => {
+  it('keeps no unused private key, and handles requests without root privileges', async () => {
     const issued = await authority.issue('CN=x.org', 'server', ['x.org']);
     const site = leading({ 'x.org/': 'a' });
     await serve(ingress('one', { ...site, tls: [{ secretName: 'x' }] }), tlsSecret('x', issued));
@@ -205,7 +205,7 @@ describe('HAProxy in front of Ingresses', function () {
     }
   });
 
-  it('tells pods who asked, whatever the client says', async () => {
+  it('passes the real client address to pods, whatever headers the client sends', async () => {
     await serve(ingress('one', leading({ 'x.org/': 'a' })));
     const headers = { 'X-Forwarded-For': '192.0.2.1', 'X-Forwarded-Proto': 'https' };
     const told = echoed(await scene.ask('http://x.org/', { headers })).headers;
@@ -215,7 +215,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.equal(told['x-forwarded-port'], String(scene.httpPort));
   });
 
-  it('shows each host its certificate, leads to it, and takes a new one while it runs', async () => {
+  it('serves each host its certificate, redirects to HTTPS, and loads a new one while it runs', async () => {
     const issue = (host: string) => authority.issue(`CN=${host}`, 'server', [host]);
     const certificateOf = (servername: string): Promise<string> =>
       new Promise((settle, reject) => {
@@ -294,7 +294,7 @@ describe('HAProxy in front of Ingresses', function () {
     }
   });
 
-  it('does what the usual annotations say', async () => {
+  it('implements the common annotations', async () => {
     const path = '/shop(/|$)(.*)';
     await serve(
       ingress('rewrite', leading({ [`x.org${path}`]: 'a' }), nginx({ 'rewrite-target': '/$2' })),
@@ -334,7 +334,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.equal(await nameAt('g.org/'), '503');
   });
 
-  it('lets pages of other origins in as far as they are named', async () => {
+  it('allows cross-origin requests from the listed origins', async () => {
     await serve(
       ingress('all', leading({ 'x.org/': 'a' }), nginx({ 'enable-cors': 'true' })),
       ingress(
@@ -454,7 +454,7 @@ describe('HAProxy in front of Ingresses', function () {
     assert.ok(asked > 20);
   });
 
-  it('tells when it has ended by itself, and only then', async () => {
+  it('reports its exit only when it was unexpected', async () => {
     let ends = 0;
     const pid = () => Number(readFileSync(join(scene.directory, 'haproxy.pid'), 'utf8'));
     const ended = new Promise<void>((settle) => {

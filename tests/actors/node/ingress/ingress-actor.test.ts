@@ -88,7 +88,7 @@ function startScene() {
   return { scene, startsWithin };
 }
 
-describe('a proxy that has ended', () => {
+describe('a proxy that has exited', () => {
   it('is started again at once, and only after a pause if it ends again soon', async () => {
     const { scene, startsWithin } = startScene();
     assert.equal(await startsWithin(1_000), 1);
@@ -100,7 +100,7 @@ describe('a proxy that has ended', () => {
   });
 });
 
-describe('a proxy that does not take what is new', () => {
+describe('a proxy that rejects a new configuration', () => {
   it('is given the rest at once, and its Node names the object that is left out', async () => {
     const { scene, startsWithin } = startScene();
     scene.rejects = true;
@@ -111,7 +111,7 @@ describe('a proxy that does not take what is new', () => {
     assert.match(scene.message, / Ingress\/default\/one:settings$/);
   });
 
-  it('goes on with what it has, is asked again soon, and its machine stays in use', async () => {
+  it('keeps its old configuration, is retried soon, and its machine stays in use', async () => {
     const { scene, startsWithin } = startScene();
     await startsWithin(1_000);
     scene.next = failed(new SkeinError('unavailable', 'not now'));
@@ -126,7 +126,7 @@ describe('a proxy that does not take what is new', () => {
     assert.deepEqual(scene.told, [true, false]);
   });
 
-  it('answers as before while all proxies refuse the same, unless it ends', async () => {
+  it('serves as before while all proxies reject the same configuration, unless it exits', async () => {
     const { scene, startsWithin } = startScene();
     await startsWithin(1_000);
     scene.next = failed(new SkeinError('invalid', 'no such word'));

@@ -28,7 +28,7 @@ function commandsFrom(old: ProxySite, next: ProxySite): readonly string[] {
 }
 
 describe('the commands for a running proxy', () => {
-  it('take a path as one word, whatever is in it', () => {
+  it('quote a path as one argument, whatever is in it', () => {
     const [few, more] = [siteWith({ '/a': 'a' }), siteWith({ '/a': 'a', '/a;b\\c': 'a' })];
     assert.deepEqual(commandsFrom(more, few), ['del map exact.map 80:x.org/a\\;b\\\\c/']);
     assert.deepEqual(commandsFrom(few, more), [
@@ -36,7 +36,7 @@ describe('the commands for a running proxy', () => {
     ]);
   });
 
-  it('end servers once no path leads to them', () => {
+  it('disable servers once no path routes to them', () => {
     const commands = commandsFrom(
       siteWith({ '/': 'a', '/b': 'b' }),
       siteWith({ '/': 'b', '/b': 'b' }),

@@ -101,8 +101,8 @@ function world(pods: readonly Stored<'Pod'>[], disk: Disk) {
   };
 }
 
-describe('the keeper of an archive of logs', () => {
-  it('says once that the disk is full, and remembers all pods when there is room', async () => {
+describe('the log archive actor', () => {
+  it('logs once that the disk is full, and records all pods when there is space', async () => {
     const disk = { isFull: true, waitingBytes: 0 };
     const { done, warnings, pass } = world([pod('a'), pod('b')], disk);
     await pass(5 * MINUTE_MS);
@@ -112,7 +112,7 @@ describe('the keeper of an archive of logs', () => {
     assert.deepEqual(done, ['remembered a', 'remembered b']);
   });
 
-  it('does not try to pack for each log that arrives while the disk is full', async () => {
+  it('does not try to compress for each log that arrives while the disk is full', async () => {
     const disk = { isFull: true, waitingBytes: MUCH_BYTES };
     const { done, arrive, warnings, pass } = world([], disk);
     for (let i = 0; i < 10; i++) {
@@ -129,7 +129,7 @@ describe('the keeper of an archive of logs', () => {
     assert.equal(done.length, 3, 'at once again');
   });
 
-  it('packs when pods go, where nobody tells that logs arrive', async () => {
+  it('compresses when pods are removed, if there are no notifications of new logs', async () => {
     const disk = { isFull: false, waitingBytes: 0 };
     const { done, change, pass } = world([], disk);
     await pass(1_000);
@@ -139,7 +139,7 @@ describe('the keeper of an archive of logs', () => {
     assert.deepEqual(done, ['packed']);
   });
 
-  it('forgets pods with their logs, where none are kept', async () => {
+  it('forgets pods with their logs if retention is off', async () => {
     const disk = { isKept: false, isFull: false, waitingBytes: 0 };
     const { done, change, pass } = world([pod('a')], disk);
     await pass(1_000);

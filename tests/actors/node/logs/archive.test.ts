@@ -82,7 +82,7 @@ describe('the archive of logs', () => {
     writeFileSync(join(places.inbox, `${uid}_main_0.00000${number}.${endedMs}`), text);
   };
 
-  it(`finds ${LINES} lines once each and in order, written while files are rotated and packed`, () => {
+  it(`finds ${LINES} lines once each and in order, written while files are rotated and compressed`, () => {
     const path = join(directory, 'main_0.log');
     const inbox = { path: places.inbox, limitBytes: Infinity };
     const letGo = handOverTo(inbox, 'a_main_0');
@@ -138,7 +138,7 @@ describe('the archive of logs', () => {
     );
   });
 
-  it('goes on after a crash at any point of packing, and gives nothing twice', () => {
+  it('recovers from a crash at any point of compression, and returns nothing twice', () => {
     remember(record('a'));
     arrive('a', 1, ['one', 'two']);
     const [name] = readdirSync(places.inbox);
@@ -162,7 +162,7 @@ describe('the archive of logs', () => {
     assert.deepEqual(texts(), ['one', 'two']);
   });
 
-  it('remembers whose a log is that comes when its pod is gone, and forgets pods without one', () => {
+  it('remembers the pod of a log that arrives after the pod is gone, and forgets pods without a log', () => {
     const isRemembered = (uid: string): boolean => existsSync(join(places.pods, `${uid}.json`));
     const long = ['old', 'lives'];
     for (const uid of ['new', ...long]) remember(record(uid));
@@ -175,7 +175,7 @@ describe('the archive of logs', () => {
     assert.deepEqual(texts({ scope }).toSorted(), ['last words of lives', 'last words of new']);
   });
 
-  it('packs the events of a namespace in which nothing happens any more', () => {
+  it('compresses the Events of an idle namespace', () => {
     remember(record('events-ns-1', { what: 'events', name: '', labels: {}, owners: [] }));
     const [idle, busy] = ['events-ns-1', 'events-ns-2'].map((uid) =>
       join(places.events, `${uid}.log`),
@@ -189,7 +189,7 @@ describe('the archive of logs', () => {
     assert.equal(found(), 1);
   });
 
-  it('leaves no copy behind when a log cannot come from another disk', function () {
+  it('leaves no copy behind when moving a log from another disk fails', function () {
     const disk = '/dev/shm';
     const isOther = existsSync(disk) && statSync(disk).dev !== statSync(directory).dev;
     skipBecause(this, 'second disk', isOther ? undefined : `${disk} is none`);
@@ -233,7 +233,7 @@ describe('the archive of logs', () => {
     assert.match(found.at(-1)!, /the end of this file is damaged/);
   });
 
-  it('takes from the largest workload first, and says at its place what had to go', () => {
+  it('deletes from the largest workload first, and marks the gap', () => {
     const much = Array.from({ length: 3_000 }, () => Buffer.from(`${Math.E}`).toString('hex'));
     remember(record('calm', { owners: [] }));
     remember(record('loud'));

@@ -24,17 +24,17 @@ describe('the budget of an archive of logs', () => {
   const gone = (budgetBytes: number, filesLimit?: number): readonly string[] =>
     beyondBudget([...many, ...large], budgetBytes, filesLimit).map(({ path }) => path);
 
-  it('takes the oldest of who takes most of the disk', () => {
+  it('deletes the oldest logs of the workload that uses the most disk', () => {
     assert.deepEqual(gone(2_005), []);
     assert.deepEqual(gone(2_004), ['large-1']);
   });
 
-  it('takes the oldest of who has most files, where these are too many', () => {
+  it('deletes the oldest logs of the workload with the most files, if there are too many', () => {
     assert.deepEqual(gone(Infinity, 5), ['many-3', 'many-4']);
     assert.deepEqual(gone(2_004, 5), ['large-1', 'many-3']);
   });
 
-  it('takes from the largest namespace, however many workloads it has', () => {
+  it('deletes from the largest namespace, however many workloads it has', () => {
     const spread = Array.from({ length: 90 }, (_, at) => piece(`job${at}`, 10 + at, 100, 'batch'));
     const all = [...spread, ...large];
     const namespaces = (budgetBytes: number): readonly string[] =>

@@ -39,7 +39,7 @@ const QUESTION: PeerLogQuery = {
   context: 0,
 };
 
-describe('the program that packs and searches logs', () => {
+describe('the log worker', () => {
   let directory: string;
   let archive: LogArchive;
   beforeEach(() => {
@@ -73,7 +73,7 @@ describe('the program that packs and searches logs', () => {
       )
       .map(([pid]) => Number(pid));
 
-  it('searches what waits, and what it has packed', async () => {
+  it('searches the inbox and the compressed files', async () => {
     arrive('a line\u2028of \u001b[31mcolours');
     assert.equal(await archive.waitingBytes(), 65);
     assert.deepEqual(await found(), ['a line\u2028of \u001b[31mcolours']);
@@ -82,7 +82,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(await found(), ['a line\u2028of \u001b[31mcolours']);
   });
 
-  it('gives a disk that is short the older half, and keeps what is too little to help', async () => {
+  it('deletes the older half when the disk is short, and keeps logs that are too small to help', async () => {
     arrive('a line');
     assert.equal(await archive.shrink(), 0);
     const older = join(directory, 'packed', 'uid_main_0.000000.1.1.gz');
@@ -95,7 +95,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(await found(), ['a line']);
   });
 
-  it('loses nothing when two peers in a row are killed while it packs', async () => {
+  it('loses nothing when two peers in a row are killed while it compresses', async () => {
     const packed = join(directory, 'packed');
     const lines = Array.from(
       { length: 300_000 },
@@ -147,7 +147,7 @@ describe('the program that packs and searches logs', () => {
     assert.equal((await archive.losses()).logs, 2);
   });
 
-  it('remembers whose a log is, although the owners go before their pod', async () => {
+  it('remembers the workload of a log, although the owners are deleted before their pod', async () => {
     arrive('a line');
     const owners = [
       { kind: 'ReplicaSet', name: 'web-1' },
@@ -168,7 +168,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(await found(question), ['a line']);
   });
 
-  it('deletes what was kept when nothing is to be kept any more, also by keepers that do not know', async () => {
+  it('deletes stored logs once retention is off, also those from keepers that do not know that', async () => {
     arrive('a line');
     assert.equal((await archive.pack([])).packed, 1);
     const log = createRingLogger(createSystemClock());
@@ -182,7 +182,7 @@ describe('the program that packs and searches logs', () => {
     assert.deepEqual(log.lines(), []);
   });
 
-  it('opens although the disk takes nothing, and keeps logs as soon as it does', async () => {
+  it('opens although the disk is not writable, and stores logs as soon as it is', async () => {
     const place = join(directory, 'place');
     writeFileSync(place, 'no directory can be made here');
     const log = createRingLogger(createSystemClock());
@@ -197,7 +197,7 @@ describe('the program that packs and searches logs', () => {
     assert.equal(log.lines().length, 1);
   });
 
-  it('answers the next question after it was killed, or left in the middle of an answer', async () => {
+  it('answers the next query after it was killed, or abandoned in the middle of a result', async () => {
     arrive('a line');
     assert.deepEqual(await found(), ['a line']);
     const [first] = programs();

@@ -88,7 +88,7 @@ function peersWith(copied: Readonly<Record<string, string>>, dead: readonly stri
 }
 
 describe('a search in the logs of all peers', () => {
-  it('asks for copies where a peer is silent, and says until when they go', async () => {
+  it('queries replicas when a peer is unreachable, and reports where they end', async () => {
     const { searches, nodes } = peersWith({ c: 'C', a: 'A' }, ['c']);
     for (const [index, { search }] of searches.slice(0, 2).entries()) {
       const found = await search(QUESTION, nodes);

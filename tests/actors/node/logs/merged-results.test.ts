@@ -23,7 +23,7 @@ function answerOf(node: string, times: readonly number[], end: Partial<ResultEnd
 const shown = ({ lines }: MergedResults): string =>
   lines.map(({ node, text }) => `${node}${text}`).join(' ');
 
-describe('answers of several peers', () => {
+describe('results of several peers', () => {
   it('are merged by time, and a peer that fails is named', async () => {
     const broken: PeerResults = { node: 'c', next: () => Promise.reject(new Error('gone')) };
     const late = answerOf('b', [6, 2], { searchedToMs: 2 });
@@ -34,21 +34,21 @@ describe('answers of several peers', () => {
     assert.deepEqual(merged.late, [{ node: 'b', searchedToMs: 2 }]);
   });
 
-  it('end where a peer had to leave out what is older', async () => {
+  it('end where a peer had to omit older lines', async () => {
     const cut = answerOf('a', [9, 8, 7], { isCut: true });
     const merged = await mergeResults([cut, answerOf('b', [8, 1], {})], 10);
     assert.equal(shown(merged), 'b8 a8 a9');
     assert.equal(merged.isCut, true);
   });
 
-  it('have lines once that two copies of a machine have', async () => {
+  it('have lines once that are in two replicas of a machine', async () => {
     const [one, other] = [answerOf('a', [9, 8, 8, 7, 5], {}), answerOf('a', [8, 7, 6], {})];
     const merged = await mergeResults([one, answerOf('b', [7], {}), other], 6);
     assert.equal(shown(merged), 'a6 b7 a7 a8 a8 a9');
     assert.equal(merged.isCut, true);
   });
 
-  it('have whole moments only, so that the next question can begin at the oldest', async () => {
+  it('never split a timestamp, so that the next query can begin at the oldest', async () => {
     const answers = () => [answerOf('a', [9, 8, 7, 7], {}), answerOf('b', [7, 1], {})];
     assert.equal(shown(await mergeResults(answers(), 3)), 'a8 a9');
     assert.equal(shown(await mergeResults(answers(), 5)), 'b7 a7 a7 a8 a9');

@@ -49,8 +49,8 @@ async function world(
   };
 }
 
-describe('a turn of collecting', () => {
-  it('keeps what this peer and its pods say, and who is down', async () => {
+describe('a scrape cycle', () => {
+  it('stores the metrics of this peer and its pods, and which targets are down', async () => {
     let isUp = true;
     const refused = failed(new SkeinError('unavailable', 'connection refused'));
     const { collector, turn, newest } = await world({
@@ -74,7 +74,7 @@ describe('a turn of collecting', () => {
     assert.deepEqual(await newest('sent'), { web: 7, db: 8 });
   });
 
-  it('keeps what the machine does while nobody knows its pods', async () => {
+  it('stores the metrics of the machine while its pods are unknown', async () => {
     const { turn, newest } = await world({}, async () => {
       throw new SkeinError('unavailable', 'the engine is down');
     });
@@ -82,7 +82,7 @@ describe('a turn of collecting', () => {
     assert.deepEqual(await newest('load'), { own: 1 });
   });
 
-  it('knows a pod by its new labels', async () => {
+  it('uses the new labels of a pod', async () => {
     let pod = 'web';
     const { turn, newest } = await world({ web: () => ok('sent 7') }, async () => [
       { ...target('web'), labels: ['namespace', 'shop', 'pod', pod] },
@@ -102,7 +102,10 @@ describe('a turn of collecting', () => {
     });
     await turn();
     assert.deepEqual(await newest('up'), { web: 0, db: 1 });
-    assert.match(collector.troubles().join(), /^pod shop\/web:80 .*more than 10002? samples/);
+    assert.match(
+      collector.troubles().join(),
+      /^failed to scrape pod shop\/web:80: .*more than 10002? samples/,
+    );
   });
 
   it('gives a namespace its share of a full peer, and names who uses the series', async () => {
@@ -139,7 +142,7 @@ describe('a turn of collecting', () => {
     assert.equal(Object.keys(await newest('quick')).length, 40);
     assert.equal(Object.keys(await newest('up')).length, 80);
     await turn();
-    assert.match(collector.troubles()[0]!, /^pod slow\/.* used up the 15 s/);
+    assert.match(collector.troubles()[0]!, /^failed to scrape pod slow\/.* used up the 15 s/);
   });
 
   it('reports every namespace, in sentences that a machine survey accepts', async () => {
@@ -150,6 +153,6 @@ describe('a turn of collecting', () => {
     const sentences = collector.troubles();
     assert.equal(sentences.length, 16);
     assert.ok(sentences.every(({ length }) => length <= 512));
-    assert.ok(sentences.some((one) => one.startsWith('pod shop/web')));
+    assert.ok(sentences.some((one) => one.startsWith('failed to scrape pod shop/web')));
   });
 });

@@ -79,7 +79,7 @@ describe('the quota of series', () => {
   });
 });
 
-describe('what targets say besides values', () => {
+describe('the metadata and labels of targets', () => {
   it('is described within a share of the memory for each namespace', () => {
     const descriptions = createDescriptions();
     const names = Array.from({ length: 3_000 }, (_, at) => `m${at}`);

@@ -14,7 +14,7 @@ import {
 } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
-it('a range of Services that is added leads to them here, once no other network has it', async () => {
+it('an added Service range is routed on this machine, once no other network uses it', async () => {
   const simulation = createSimulation('ranges');
   const { clock, random, dispatcher } = simulation.peer('a');
   const log = createRingLogger(clock);

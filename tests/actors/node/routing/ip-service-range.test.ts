@@ -53,7 +53,7 @@ describe('cluster addresses in the kernel', () => {
     ]);
   });
 
-  it('lead to Services, not to a pod with that port of the machine; and are left alone where somebody uses them', async () => {
+  it('route to Services, not to a pod with that host port; and are left alone if the machine uses them', async () => {
     const words = ['-n', process.execPath, '--input-type=module', '-e', SCRIPT];
     const { stdout } = await run('unshare', words, { timeout: 20_000 });
     assert.deepEqual(JSON.parse(stdout), {

@@ -197,7 +197,7 @@ function scene() {
 }
 
 describe('the routes of a peer', () => {
-  it('are those that a look at all Services finds, after any changes', async () => {
+  it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 8 }),
@@ -238,7 +238,7 @@ describe('the routes of a peer', () => {
     );
   });
 
-  it('change by one element where one port of one Service leads elsewhere', () => {
+  it('change by one element when one port of one Service is routed elsewhere', () => {
     const route = (port: number, node: string): Route =>
       someRoute({
         key: `default/a:${port}`,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { routesOf } from '../../../../actors/node/routing/route-table.ts';
 
 describe('the routes of a Service', () => {
-  it('have one port for questions about its health, whatever the number of its ports', () => {
+  it('have one health check port, whatever the number of its ports', () => {
     const ports = ['SCTP', 'TCP', 'UDP'].map((protocol) => ({
       name: protocol,
       port: 53,

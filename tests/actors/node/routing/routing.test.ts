@@ -63,7 +63,7 @@ const nodesOf = (endpoints: readonly Endpoint[] = []): readonly string[] =>
   endpoints.map((endpoint) => ('node' in endpoint ? endpoint.node : endpoint.address));
 
 describe('the route table', () => {
-  it('leads a port to the ready pods behind it, by their own port', () => {
+  it('routes a port to the ready pods behind it, by their own port', () => {
     const [route] = routesOf(service(), [slice(['a', 'b'])], outlook());
     assert.equal(route?.key, 'default/web:80');
     assert.deepEqual(route.endpoints, [
@@ -80,7 +80,7 @@ describe('the route table', () => {
     assert.deepEqual(nodesOf(suspected[0]?.endpoints), ['b']);
   });
 
-  it('leaves out pods that their own peer says do not serve, unless the Service wants those too', () => {
+  it('leaves out pods that their own peer reports as not ready, unless the Service wants those too', () => {
     const isDoubted = (node: string, podUid: string): boolean =>
       node === 'a' && podUid === 'pod-on-a';
     const endpoints = (over: object) =>
@@ -89,7 +89,7 @@ describe('the route table', () => {
     assert.equal(endpoints({ publishNotReadyAddresses: true })?.length, 2);
   });
 
-  it('leads to addresses that are no pods, but to no private door of a machine', () => {
+  it('routes to addresses that are not pods, but to no machine-local address', () => {
     const addresses = ['192.0.2.1', '127.0.0.1', '169.254.169.254'];
     const outside = {
       ...slice([]),
@@ -99,7 +99,7 @@ describe('the route table', () => {
     assert.deepEqual(route?.endpoints, [{ address: '192.0.2.1', port: 8080 }]);
   });
 
-  it('leads to the API of each peer, and to one on loopback only where it is', () => {
+  it('routes to the API of each peer, and to one on loopback only on its own machine', () => {
     const api = {
       metadata: { name: 'kubernetes', namespace: 'default' },
       spec: { clusterIP: '10.96.0.1', ports: [{ name: 'https', port: 443 }] },
@@ -150,7 +150,7 @@ describe('a Service with session affinity', () => {
   const first = (client: string, among: readonly Endpoint[], nowMs = 0): string =>
     nodesOf(balancer.order({ ...route, endpoints: among }, client, nowMs))[0]!;
 
-  it('leads a client where it was, and spreads clients', () => {
+  it('routes a client to the same endpoint, and spreads clients', () => {
     const counts = new Map<string, number>();
     for (const client of clients) {
       const node = first(client, endpoints);
@@ -161,7 +161,7 @@ describe('a Service with session affinity', () => {
       assert.ok(counts.get(node)! > 50, JSON.stringify([...counts]));
   });
 
-  it('keeps a client where it was when others come, until its time is over', () => {
+  it('keeps the endpoint of a client when others are added, until its timeout', () => {
     const [a = [], ...others] = endpoints.map((one) => [one]);
     for (const client of clients) {
       balancer.forget('r');
@@ -174,7 +174,7 @@ describe('a Service with session affinity', () => {
     }
   });
 
-  it('spreads clients anew after a time that is shorter than usual', () => {
+  it('redistributes clients after a timeout that is shorter than the default', () => {
     const short = { ...route, staySeconds: 10, endpoints };
     const at = (nowMs: number) =>
       clients.map((client) => nodesOf(balancer.order(short, client, nowMs))[0]);
@@ -184,7 +184,7 @@ describe('a Service with session affinity', () => {
     balancer.forget('r');
   });
 
-  it('moves only the clients of an endpoint that goes', () => {
+  it('moves only the clients of an endpoint that is removed', () => {
     for (const client of clients) {
       const before = first(client, endpoints);
       const after = first(client, endpoints.slice(0, 2));
@@ -193,7 +193,7 @@ describe('a Service with session affinity', () => {
   });
 });
 
-describe('a front', () => {
+describe('a proxy listener', () => {
   const clock = createOwnTime();
 
   /** A pod that answers with its name, and half-closes. */

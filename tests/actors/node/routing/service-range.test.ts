@@ -29,7 +29,7 @@ describe('the sockets of a Service', () => {
     assert.deepEqual(at(true), ['127.70.0.1:80', '192.0.2.1:30080', '10.96.7.7:80']);
   });
 
-  it('are tried again where another peer has them, and that is said once', async () => {
+  it('are retried if another peer has them, and that is logged once', async () => {
     const simulation = createSimulation(1);
     const { clock, random, dispatcher } = simulation.peer('a');
     const log = createRingLogger(clock, 10);

@@ -25,8 +25,8 @@ async function open(): Promise<Socket> {
   return socket;
 }
 
-describe('a front for datagrams', () => {
-  it('carries each to the pod of its client, whole, and the answers back', async () => {
+describe('a UDP proxy listener', () => {
+  it('forwards each datagram whole to the pod of its client, and the replies back', async () => {
     const pod = await open();
     pod.on('message', (datagram, from) => {
       pod.send(`${datagram.length} for ${from.port}`, from.port, from.address);
@@ -65,7 +65,7 @@ describe('a front for datagrams', () => {
     for (const socket of [pod, ...clients]) socket.close();
   });
 
-  it('leaves no socket open that got no port, and takes nothing without a port to answer', async () => {
+  it('leaves no socket open that failed to bind, and ignores datagrams without a source port', async () => {
     const bind = mock.method(Socket.prototype, 'bind');
     const clients: string[] = [];
     const listen = (port: number) =>
@@ -86,7 +86,7 @@ describe('a front for datagrams', () => {
     }
   });
 
-  it('closes the stream when there is no way to the pod', async () => {
+  it('closes the stream when the pod is unreachable', async () => {
     const dialled = await dialDatagrams('256.0.0.1', 1);
     assert.equal(dialled.ok, false);
   });

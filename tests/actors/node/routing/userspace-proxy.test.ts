@@ -86,7 +86,7 @@ function scene(elsewhere: typeof nowhereElse) {
   return { put, events, settle };
 }
 
-it('closes a front only after the rules that lead elsewhere', async () => {
+it('closes a proxy listener only after the rules route elsewhere', async () => {
   const { put, events, settle } = scene({ ...nowhereElse, isShared: () => true });
   await settle();
   events.length = 0;

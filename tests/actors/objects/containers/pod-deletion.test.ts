@@ -15,13 +15,13 @@ const outcome = (of: Pod) => {
 };
 
 describe('the pod that a controller deletes', () => {
-  it('gets its time to end', () => {
+  it('gets its grace period', () => {
     assert.deepEqual(outcome(pod({ nodeName: 'one' })), ['update', 30]);
     const patient = pod({ nodeName: 'one', terminationGracePeriodSeconds: 90 });
     assert.deepEqual(outcome(patient), ['update', 90]);
   });
 
-  it('is gone at once when it wants no time, or runs nowhere', () => {
+  it('is gone at once if its grace period is zero, or it runs nowhere', () => {
     const hasty = { nodeName: 'one', terminationGracePeriodSeconds: 0 };
     assert.deepEqual(outcome(pod(hasty)), ['delete', undefined]);
     assert.deepEqual(outcome(pod({})), ['delete', undefined]);

@@ -52,7 +52,7 @@ const seenFrom = (self: string, parts: readonly number[], others: Absences = new
 
 const nothing = { here: 0, availableIn: () => 0 };
 
-describe('copies of a shared workload', () => {
+describe('replicas of a shared workload', () => {
   const shares: ReplicaDistribution = {
     generation: 7,
     copies: { aws: 0, office: 12, paris: 8 },
@@ -61,13 +61,13 @@ describe('copies of a shared workload', () => {
   const inEach = (absences: Absences) =>
     Object.keys(shares.copies).map((zone) => localReplicas(shares, zone, absences, nothing));
 
-  it('run where the shares say, and at the stand-ins of a silent zone', () => {
+  it('run where the distribution says, and at the failover targets of an unreachable zone', () => {
     deepEqual(inEach(new Map()), [0, 12, 8]);
     equal(localReplicas(shares, 'paris', new Map([['office', silent]]), nothing), 15);
     equal(localReplicas(shares, 'aws', new Map([['office', silent]]), nothing), 5);
   });
 
-  it('pass to the next when a stand-in is silent, too', () => {
+  it('pass to the next zone when a failover target is unreachable, too', () => {
     const lost = new Map([
       ['office', silent],
       ['paris', silent],
@@ -75,7 +75,7 @@ describe('copies of a shared workload', () => {
     equal(localReplicas(shares, 'aws', lost, nothing), 20);
   });
 
-  it('are covered less and less while a zone returns', () => {
+  it('are failed back in stages while a zone returns', () => {
     const at = (covered: number) =>
       localReplicas(
         shares,
@@ -93,7 +93,7 @@ describe('copies of a shared workload', () => {
     equal(localReplicas(shares, 'office', alone, nothing), 20);
   });
 
-  it('make one sum in every part that hears itself, however the zones are parted', () => {
+  it('add up to the total in every connected group of zones, however they are partitioned', () => {
     fc.assert(
       fc.property(sharings, partings, (given, parts) => {
         const all = sum(Object.values(given.copies));
@@ -109,7 +109,7 @@ describe('copies of a shared workload', () => {
     );
   });
 
-  it('are never too few while zones return or are emptied', () => {
+  it('are never too few while zones return or are evacuated', () => {
     const states = fc.array(
       fc.oneof(
         fc.constant(undefined),

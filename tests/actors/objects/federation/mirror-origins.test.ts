@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { originKey, originOf } from '../../../../actors/objects/federation/mirror-origins.ts';
 import { createMemoryStore } from '../memory-store.ts';
 
-describe('the origin of a copy', () => {
-  it('is known by the key of the copy, and unknown for what is no copy', async () => {
+describe('the origin of a mirrored object', () => {
+  it('is found by the key of the mirror, and unknown for other objects', async () => {
     const store = createMemoryStore();
     const copy = '/registry/services/shop/web';
     const success = [{ type: 'put', key: originKey(copy), value: '41' }] as const;

@@ -48,7 +48,7 @@ const cases: readonly (readonly [string, KindName, KubernetesObject & object, bo
 ];
 
 describe('other zones', () => {
-  it('follow a claim that came through the API', async () => {
+  it('mirror a claim that came through the API', async () => {
     const { json, options } = await createFixture();
     const resources = { requests: { storage: '1Gi' } };
     const body = { metadata: { name: 'a' }, spec: { accessModes: ['ReadWriteOnce'], resources } };
@@ -58,7 +58,7 @@ describe('other zones', () => {
   });
 
   for (const [what, kind, object, isFollowed] of cases) {
-    it(`${isFollowed ? 'follow' : 'have no copy of'} ${what}`, () =>
+    it(`${isFollowed ? 'mirror' : 'do not mirror'} ${what}`, () =>
       assert.equal(isMirrorable(kind, object), isFollowed));
   }
 });

@@ -205,7 +205,7 @@ describe('the claims on a host', () => {
 });
 
 describe('a reserved host', () => {
-  it('is taken from whoever has it, and from wider routes and default backends of others', () => {
+  it('is taken from its current owner, and from wider routes and default backends of others', () => {
     const others = [
       ingressOf('b/one@1', ['x.org/', 'p.q.y.org/', 'free.y.org/', 'own.net/', '*.org/']),
       ingressOf('b/rest@1', [], {}, { defaultBackend: WEB }),
@@ -230,7 +230,7 @@ describe('a reserved host', () => {
     );
   });
 
-  it('is served to nobody if its entry is not understood', () => {
+  it('is not served at all if its entry is invalid', () => {
     const reserved = classes('x.org, y.org=a, y.org=b, not_a_host=a');
     const table = after([...reserved, ingressOf('a/shop', ['x.org/', 'y.org/', 'z.org/'])]);
     assert.equal(answers(table, 'x.org/', 'y.org/', 'z.org/'), '404 404 a');

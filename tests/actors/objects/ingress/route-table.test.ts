@@ -128,7 +128,7 @@ describe('the routes of Ingresses', () => {
     });
   }
 
-  it('join where Ingresses share a host, and the older one keeps what both want', () => {
+  it('are merged where Ingresses share a host, and the older one wins conflicts', () => {
     const routes = routesOf(
       ingress('z', rules('x.org /foo Prefix a')),
       ingress('b', rules('x.org /foo Prefix b', 'x.org /bar Prefix b')),
@@ -199,7 +199,7 @@ describe('the routes of Ingresses', () => {
     );
   });
 
-  it('say which path no request can have', () => {
+  it('report a path that no request can have', () => {
     const routes = routesOf(ingress('one', rules(`x.org /${'a'.repeat(20_000)} Prefix a`)));
     assert.deepEqual(routes.hosts, []);
     assert.deepEqual(

@@ -21,7 +21,7 @@ const refusal = (change: Partial<ZoneNetwork>): string | undefined =>
   refuseChange(FIRST_NETWORK, { ...FIRST_NETWORK, pool: POOL, ...change }, held);
 
 describe('a change of the networks', () => {
-  it('may be of all that nobody depends on', () => {
+  it('may change everything that is not in use', () => {
     const fine: readonly Partial<ZoneNetwork>[] = [
       { trustsLan: true, podPort: 8472, loadBalancers: 'others' },
       { pods: ['10.244.0.0/16', '10.245.0.0/16'] },
@@ -65,7 +65,7 @@ describe('a pool of addresses', () => {
     assert.deepEqual(asked, ['192.0.2.50', '192.0.2.51', '192.0.2.9', undefined, '2001:db8::8']);
   });
 
-  it('knows its own', () => {
+  it('recognises the addresses that it contains', () => {
     const own = ['192.0.2.51', '2001:db8::9', '192.0.2.9', '192.0.2.52', '2001:db8::a', 'x'];
     assert.deepEqual(
       own.map((address) => isInPool(pool, address)),

@@ -32,13 +32,13 @@ describe('the ranges of a new zone', () => {
     });
   }
 
-  it('leave room for each other where one is named', () => {
+  it('do not overlap when only one is given', () => {
     const named = choose({ services: ['10.240.0.0/12'] });
     assert.deepEqual(named, { services: ['10.240.0.0/12'], pods: ['10.239.0.0/16'] });
     assert.deepEqual(choose({ pods: ['10.96.0.0/16'] }).services, ['10.112.0.0/12']);
   });
 
-  it('are unique ones of IPv6, beside IPv4 or alone', () => {
+  it('are unique local ranges for IPv6, beside IPv4 or alone', () => {
     const both = choose({ families: ['IPv4', 'IPv6'] });
     assert.equal(both.services[0], '10.96.0.0/12');
     assert.match(both.services[1]!, /^fd[\da-f]{2}:[\da-f:]+::\/108$/);
@@ -87,7 +87,7 @@ describe('a machine that joins', () => {
     });
   }
 
-  it('may have links of pods in their range, and no other network', () => {
+  it('may have pod interfaces in the pod range, but no other network', () => {
     const used = ['cni0', 'vethab12', 'skein-pods'].map((at) => ({ network: '10.244.1.0/24', at }));
     assert.equal(podRangeConflict(['10.244.0.0/16'], used), undefined);
     const trouble = podRangeConflict(['10.244.0.0/16'], [...used, ...on('10.244.7.0/24')]);

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { reservedIn } from '../../../../actors/objects/routing/reserved-addresses.ts';
 
 describe('addresses that no Service can have', () => {
-  it('are routers, and the first and last of a network, but none of pods and small links', () => {
+  it('are routers, and the first and last address of a subnet, except in pod networks and tiny subnets', () => {
     const used = [
       { network: '192.0.2.7/32', at: 'eth0' },
       { network: '192.0.2.0/24', at: 'eth0' },

@@ -20,7 +20,7 @@ describe('the settings of a zone’s networks', () => {
     return [apiAddressOf(network), dnsAddressOf(network), network.pods.join()];
   };
 
-  it('are those of the first release where nobody set them', () => {
+  it('are those of the first release if they were never set', () => {
     assert.deepEqual(addressesIn(undefined), ['10.96.0.1', '10.96.0.10', '10.244.0.0/16']);
   });
 

@@ -63,7 +63,7 @@ async function zone(pods: readonly Pod[]) {
 }
 
 describe('binding a pod', () => {
-  it('gives it the node and the condition, and the record the pod', async () => {
+  it('sets its node and condition, and adds it to the allocation record', async () => {
     const { bind, pod, record, objects } = await zone([podAsking('a', '400m', 8080)]);
     assert.ok((await bind('a')).ok);
     assert.equal(pod('a').spec?.nodeName, 'n1');
@@ -95,7 +95,7 @@ describe('binding a pod', () => {
     assert.equal(pod('b').spec?.nodeName, undefined);
   });
 
-  it('refuses what the node has no room for, with every reason', async () => {
+  it('refuses a pod that does not fit the node, with every reason', async () => {
     const { bind } = await zone([podAsking('a', '600m', 80), podAsking('b', '600m', 80)]);
     assert.ok((await bind('a')).ok);
     const second = await bind('b');
@@ -113,7 +113,10 @@ describe('binding a pod', () => {
     assert.ok((await bind('a', 'b')).ok);
     assert.equal(allocated(readAllocation(record())).storageBytes, 2 * 2 ** 30);
     const third = await bind('c');
-    assert.match(third.ok ? '' : third.error.message, /no room: Insufficient ephemeral-storage$/);
+    assert.match(
+      third.ok ? '' : third.error.message,
+      /lacks the capacity: Insufficient ephemeral-storage$/,
+    );
   });
 
   it('refuses a pod that is bound already', async () => {
@@ -139,7 +142,7 @@ describe('binding a pod', () => {
 });
 
 describe('releasing a pod', () => {
-  it('deletes it and takes it from the record, which goes with the last', async () => {
+  it('deletes it and removes it from the record, which is deleted with the last pod', async () => {
     const { bind, pod, record, objects } = await zone([podAsking('a', '1m'), podAsking('b', '1m')]);
     await bind('a', 'b');
     for (const name of ['a', 'b']) {

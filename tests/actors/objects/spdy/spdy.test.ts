@@ -81,12 +81,12 @@ describe('frames of SPDY', () => {
     ['HTTP', Buffer.from('\xff\xffGET / HTTP/1.1\r\n', 'latin1'), /version 32767/],
   ];
   for (const [what, sent, words] of wrong) {
-    it(`are refused in words: ${what}`, () => {
+    it(`are refused with a message: ${what}`, () => {
       assert.throws(() => decode([sent]), words);
     });
   }
 
-  it('of any bytes are read or refused, never worse', () => {
+  it('of any bytes are parsed or refused, and never crash the decoder', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 64 })), (chunks) => {
         try {
@@ -106,7 +106,7 @@ describe('headers of SPDY', () => {
     assert.equal(first.subarray(2, 6).toString('hex'), 'e3c6a7c2');
   });
 
-  it('go on from block to block', () => {
+  it('share their compression state from block to block', () => {
     const [write, read] = [createHeaderWriter(), createHeaderReader()];
     fc.assert(
       fc.property(
@@ -130,7 +130,7 @@ describe('headers of SPDY', () => {
     ['a block that inflates without end', packed(Buffer.alloc(10_000_000)), /over 16384 bytes/],
   ];
   for (const [what, sent, words] of wrong) {
-    it(`are refused in words: ${what}`, () => {
+    it(`are refused with a message: ${what}`, () => {
       assert.throws(() => createHeaderReader()(sent), words);
     });
   }
@@ -195,7 +195,7 @@ describe('a session of SPDY', () => {
     });
   }
 
-  it('survives any frames: each stream is told of in order, and nothing throws', () => {
+  it('survives any frames: the events of each stream are in order, and nothing throws', () => {
     const frame = fc.oneof(
       fc.nat(12).map((id) => ({ make: () => encodeReset(id, 5) })),
       fc.tuple(fc.nat(12), fc.boolean()).map(([id, fin]) => ({
@@ -255,7 +255,7 @@ describe('a connection of SPDY', () => {
     assert.equal(await client.all(id), 'hello back');
   });
 
-  it('reads nothing more while one reader is behind, and goes on after', async () => {
+  it('reads nothing more while one reader is behind, and resumes afterwards', async () => {
     const { client, near, streams, opened } = serve();
     const [slow, fast] = [client.open({}), client.open({})];
     await opened(2);
@@ -268,7 +268,7 @@ describe('a connection of SPDY', () => {
     assert.equal(chunk.toString(), 'x');
   });
 
-  it('goes on after a stream that ended while its reader was behind', async () => {
+  it('resumes after a stream that ended while its reader was behind', async () => {
     const { client, near, far, streams, opened } = serve();
     const [slow, fast] = [client.open({}), client.open({})];
     await opened(2);
@@ -280,7 +280,7 @@ describe('a connection of SPDY', () => {
     assert.equal(chunk.toString(), 'x');
   });
 
-  it('lets go of a stream whose reader was behind when it went', async () => {
+  it('releases a stream whose reader was behind when it closed', async () => {
     const { client, near, streams, opened } = serve();
     const [slow, fast] = [client.open({}), client.open({})];
     await opened(2);
@@ -333,7 +333,7 @@ describe('a connection of SPDY', () => {
     );
   });
 
-  it('is pinged, so that a client that went without a word is found', async () => {
+  it('is pinged, so that a client that vanished is detected', async () => {
     const { client, near, clock, far } = serve();
     await clock.advance(30_000);
     while (!client.seen.includes('ping')) await once(far, 'data');

@@ -83,7 +83,7 @@ describe('writing objects', () => {
     assert.ok((await objects.write([{ type: 'create', kind: 'Pod', object: pod('a') }], also)).ok);
     assert.equal(store.view.get('/skein/x')?.modRevision, 1);
     const second = await objects.write([{ type: 'create', kind: 'Pod', object: pod('b') }], also);
-    refused(second, 'conflict', /\/skein\/x changed meanwhile/);
+    refused(second, 'conflict', /\/skein\/x changed concurrently/);
   });
 
   it('refuses an update without a revision, a nameless object, one object twice, and too many', async () => {

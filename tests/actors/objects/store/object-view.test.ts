@@ -166,7 +166,7 @@ describe('the view of the objects', () => {
     assert.equal(view.getByUid('Node', 'u1'), undefined);
   });
 
-  it('has all changes of one revision before it tells of the first', () => {
+  it('has all changes of one revision before it reports the first', () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
     const seen: number[] = [];
@@ -180,7 +180,7 @@ describe('the view of the objects', () => {
     assert.deepEqual(seen, [2, 2]);
   });
 
-  it('tells of an object that was deleted and made again while it could not see as of two', () => {
+  it('reports two changes for an object that was deleted and recreated while it was not watching', () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
     const value = podValue('a', '', '', 'first');
@@ -203,7 +203,7 @@ describe('the view of the objects', () => {
     );
   });
 
-  it('tells only of the kinds asked for, and nothing once it is told to stop', () => {
+  it('reports only the watched kinds, and nothing after the watch is stopped', () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
     const kinds: KindId[] = [];

@@ -55,7 +55,7 @@ describe('a Secret in the log', () => {
     assert.deepEqual(objects.view.list('Secret'), [found]);
   });
 
-  it('is judged by what its author wrote', async () => {
+  it('is checked by the write guard in plaintext', async () => {
     const { memory, objects, keys } = world();
     await objects.write([{ type: 'create', kind: 'Secret', object: secret('a') }]);
     const [proposed] = memory.proposed;
@@ -71,7 +71,7 @@ describe('a Secret in the log', () => {
     assert.deepEqual(objects.view.get('Secret', 'web', 'door')?.data, object.data);
   });
 
-  it('does not open under another name', async () => {
+  it('cannot be decrypted under another name', async () => {
     const { memory, objects } = world();
     await objects.write([{ type: 'create', kind: 'Secret', object: secret('a') }]);
     const { value } = memory.view.get(AT)!;
@@ -82,7 +82,7 @@ describe('a Secret in the log', () => {
     });
   });
 
-  it('is closed to a peer without the key, which cannot spoil it either', async () => {
+  it('is unreadable for a peer without the key, which cannot corrupt it either', async () => {
     const { held, key, objects, memory, keys } = world();
     await objects.write([{ type: 'create', kind: 'Secret', object: secret('a') }]);
     held.clear();

@@ -76,7 +76,7 @@ const change = fc
   });
 
 describe('the view of the objects, asked for a selection', () => {
-  it('finds what a look at every object finds, after any changes', () => {
+  it('finds what a scan of every object finds, after any changes', () => {
     fc.assert(
       fc.property(
         fc.array(change, { minLength: 1, maxLength: 40 }),

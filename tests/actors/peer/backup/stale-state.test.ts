@@ -73,7 +73,7 @@ const objects: readonly (readonly [KindName, object])[] = [
   ]),
 ];
 
-describe('letting go of lost machines', () => {
+describe('removing the state of lost machines', () => {
   const store = createMemoryStore();
   const get = (kind: KindName, name: string): unknown => {
     const namespace = ['Node', 'PersistentVolume'].includes(kind) ? '' : 'default';

@@ -31,7 +31,7 @@ describe('a peer that starts again', () => {
   });
 });
 
-describe('a peer that took an engine with a warning for none, as an earlier release did', () => {
+describe('a peer that ignored an engine because of a warning, as an earlier release did', () => {
   const warning = { type: 'ContainerdHasNoDeprecationWarnings', status: false };
   const Status = () => ({ status: { conditions: [READY, NETWORK, warning] } });
   let engine: FakeEngine;
@@ -65,7 +65,7 @@ describe('a peer that took an engine with a warning for none, as an earlier rele
     assert.deepEqual(await start({}), ['cri']);
   });
 
-  it('goes on with pods that are processes', async () => {
+  it('keeps running pods that are processes', async () => {
     const run = async (driver: ContainerDriver): Promise<void> => {
       valueOf(await driver.open());
       valueOf(await driver.runPod(podConfig()));
@@ -73,7 +73,7 @@ describe('a peer that took an engine with a warning for none, as an earlier rele
     assert.deepEqual(await start({}, run), ['process']);
   });
 
-  it('runs them as processes where somebody asks for that', async () => {
+  it('runs them as processes on request', async () => {
     assert.deepEqual(await start({ drivers: ['process'] }), ['process']);
   });
 });
@@ -129,7 +129,7 @@ describe('a peer on a machine with a container engine', () => {
     return hostDrivers({ ...wishes, log: createRingLogger(createSystemClock()) }, place);
   };
 
-  it('runs its pods there, and goes on with them though the engine is away when it starts again', async () => {
+  it('runs its pods there, and keeps them although the engine is down when it restarts', async () => {
     const chosen = await choose('lasting', { criSocket: machine.socket });
     const driver = chosen.create(undefined);
     assert.equal(driver.name, 'cri');

@@ -21,7 +21,7 @@ async function outcomeOf(facts: NodeFacts, protocol: string): Promise<string> {
 }
 
 describe('streams to another peer', () => {
-  it('are only those that it knows, if it is of the first release', async () => {
+  it('are limited to the protocols that it knows, if it runs the first release', async () => {
     const facts = { name: 'bob', protocol: protocolAt(FIRST_LEVEL) };
     for (const known of Object.values(ofFirstRelease)) {
       assert.equal(await outcomeOf(facts, known), 'opened');
@@ -29,7 +29,7 @@ describe('streams to another peer', () => {
     assert.equal(await outcomeOf(facts, datagrams), 'unsupported');
   });
 
-  it('are any, once it is known to be newer', async () => {
+  it('may use any protocol, once it is known to be newer', async () => {
     assert.equal(await outcomeOf({}, datagrams), 'unavailable');
     const facts = { name: 'bob', protocol: protocolAt(NEWEST_LEVEL) };
     assert.equal(await outcomeOf(facts, datagrams), 'opened');

@@ -42,7 +42,7 @@ describe('two machines with one identity', () => {
     return { log, ends, watch };
   };
 
-  it('hear of each other by whom both are linked to', async () => {
+  it('learn of each other through a peer that both are linked to', async () => {
     const heard: string[] = [];
     const third = await startPeer(authority);
     const contact = [{ peer: third.identity.peer, addresses: third.transport.addresses() }];
@@ -56,7 +56,7 @@ describe('two machines with one identity', () => {
     await eventually(() => heard.some((address) => known.includes(address)), 'one of them told');
   });
 
-  it('are named with the remedy, and the one that began later ends', async () => {
+  it('are reported with the remedy, and the one that started later exits', async () => {
     const twin = await startPeer(authority, { identity, startedMs: 2_000 });
     peers.push(twin);
     const [address = ''] = twin.transport.addresses();
@@ -95,7 +95,7 @@ describe('two machines with one identity', () => {
     equal(earlier!.ends.length, 0);
   });
 
-  it('are not seen in an earlier life of the same, nor in another peer at its old address', async () => {
+  it('are not confused with an earlier run of the same peer, nor with another peer at its old address', async () => {
     const other = await startPeer(authority);
     peers.push(other);
     const { watch, ends, log } = watchOf(3_000);

@@ -58,7 +58,7 @@ const user = (name: string): Record<string, string> => ({
 });
 
 describe('a search in the logs of all peers', () => {
-  it('asks for the namespaces that one may read, by their uid', async () => {
+  it('queries the namespaces that the user may read, by their uid', async () => {
     const { ask, asked, uids, bind } = await world();
     await bind('anna');
     await bind('otto', ['web-0']);
@@ -79,7 +79,7 @@ describe('a search in the logs of all peers', () => {
     assert.equal(await scopeOf('', as('nobody')), 401);
   });
 
-  it('answers with a document for each line, and at last with who did not answer', async () => {
+  it('returns a document for each line, and finally the nodes that did not answer', async () => {
     const { ask, json, answer, asked } = await world();
     const made = await json('POST', '/api/v1/namespaces/shop/pods', pod('web-1'));
     const { uid } = made['metadata'] as { uid: string };
@@ -107,7 +107,7 @@ describe('a search in the logs of all peers', () => {
     assert.deepEqual([question.contains, question.limit, nodes], [['a', 'b'], 7, ['n1']]);
   });
 
-  it('says whose lines come from copies, also of a machine that has left', async () => {
+  it('says whose lines come from replicas, also of a machine that has left', async () => {
     const { ask, answer } = await world();
     answer.copies = [{ node: 'n0', from: 'n1', untilMs: 0 }];
     const response = await ask('GET', `${PATH}?node=n0`);
@@ -117,7 +117,7 @@ describe('a search in the logs of all peers', () => {
     assert.deepEqual(copies, [{ node: 'n0', from: 'n1', until: '1970-01-01T00:00:00.000Z' }]);
   });
 
-  it('names what is wrong with a question, and what would be right', async () => {
+  it('says what is wrong with a query, and what would be right', async () => {
     const { json } = await world();
     const said = async (query: string): Promise<string> =>
       String((await json('GET', `${PATH}?${query}`))['message']);

@@ -68,7 +68,7 @@ describe('metrics.k8s.io', () => {
     );
   });
 
-  it('tells what is used now, of those whose nodes answer', async () => {
+  it('reports current usage, for the nodes that answer', async () => {
     const { json } = await world();
     const nodes = await json('GET', `${ROOT}/nodes`);
     assert.equal(nodes['kind'], 'NodeMetricsList');
@@ -114,7 +114,7 @@ describe('metrics.k8s.io', () => {
     assert.deepEqual(row!.cells, ['web', '26m', '6Mi', '10.000s']);
   });
 
-  it('does not know what is not there, or not measured, and takes no writes', async () => {
+  it('finds nothing that does not exist or is not measured, and accepts no writes', async () => {
     const { json } = await world();
     const missing = await json('GET', `${ROOT}/namespaces/default/pods/none`);
     assert.deepEqual(

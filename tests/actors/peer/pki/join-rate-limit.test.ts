@@ -30,8 +30,8 @@ function member(size = 1) {
   };
 }
 
-describe('the pace of joins', () => {
-  it('lets four in, and one more for each that is at work', async () => {
+describe('the join rate limit', () => {
+  it('admits four, and one more for each that has started', async () => {
     const { ask, inAt, atWork } = member();
     ask('abcdef');
     equal(await inAt(1_000), 'abcd');
@@ -39,13 +39,13 @@ describe('the pace of joins', () => {
     equal(await inAt(2_000), 'abcde');
   });
 
-  it('lets an eighth of a large zone in', async () => {
+  it('admits an eighth of a large zone', async () => {
     const { ask, inAt } = member(80);
     ask('abcdefghijkl');
     equal(await inAt(1_000), 'abcdefghij');
   });
 
-  it('tells who has waited long to ask again, and gives away the places of those who never came', async () => {
+  it('tells machines that have waited long to retry, and frees the slots of those that never started', async () => {
     const { ask, inAt, outcomes } = member();
     ask('abcde');
     await inAt(31_000);
@@ -54,7 +54,7 @@ describe('the pace of joins', () => {
     equal(await inAt(32_000), 'abcde');
   });
 
-  it('keeps no place for one that is refused, and no second for one that asks again', async () => {
+  it('keeps no slot for a machine that is refused, and no second slot for one that retries', async () => {
     const { ask, inAt, outcomes } = member();
     ask('wxyz', failed(new SkeinError('unauthorized', 'no such token')));
     ask('aaaabcd');

@@ -31,15 +31,15 @@ async function joinWith(...answers: readonly Result<string>[]) {
 }
 
 describe('a machine that joins', () => {
-  it('asks again while the member has no place for it, or breaks off', async () => {
+  it('retries while the member has no free slot, or the connection breaks', async () => {
     deepEqual(await joinWith(FULL, BROKEN, ok('member')), { joined: ok('member'), tries: 3 });
   });
 
-  it('asks again while the log of the member does not answer', async () => {
+  it('retries while the Raft log of the member does not answer', async () => {
     deepEqual(await joinWith(LATE, LEADERLESS, ok('member')), { joined: ok('member'), tries: 3 });
   });
 
-  it('says at once that nobody is there, or that it is refused', async () => {
+  it('fails at once if no peer is there, or if it is refused', async () => {
     for (const code of ['unavailable', 'unauthorized', 'conflict'] as const) {
       equal((await joinWith(failed(new SkeinError(code, 'no')))).tries, 1, code);
     }
@@ -50,7 +50,7 @@ describe('a machine that joins', () => {
     deepEqual(await joinWith(...crowded, ok('member')), { joined: ok('member'), tries: 51 });
   });
 
-  it('gives up in the end, with the last reason', async () => {
+  it('eventually gives up, with the last reason', async () => {
     deepEqual(await joinWith(LATE, BROKEN), { joined: BROKEN, tries: 8 });
     equal((await joinWith(BROKEN, FULL)).joined, FULL);
   });

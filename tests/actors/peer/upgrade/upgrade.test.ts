@@ -21,13 +21,13 @@ const peer = (name: string, level: number | undefined) => ({
 });
 
 describe('the end of an upgrade', () => {
-  it('waits for peers that speak too little, and for those that nobody has heard of', () => {
+  it('waits for peers that support too low a format level, and for those whose level is unknown', () => {
     assert.equal(missingFor(2, [peer('ada', 2), peer('bob', 3)]), undefined);
     const missing = missingFor(2, [peer('ada', 1), peer('bob', 2), peer('eve', undefined)]);
     assert.match(missing!, /install the new version on ada; start eve, .*skein peers remove/);
   });
 
-  it('takes a peer of the first release, and one that says nothing, for level 1', () => {
+  it('assumes level 1 for a peer of the first release, and for one that reports no level', () => {
     assert.equal(supportedLevel({ name: 'ada', protocol: 2 }), 1);
     assert.equal(supportedLevel({ name: 'ada' }), 1);
     assert.equal(supportedLevel({ name: 'ada', protocol: protocolAt(NEWEST_LEVEL) }), NEWEST_LEVEL);

@@ -100,7 +100,7 @@ describe('the devices of a node', () => {
     await rm(directory, { recursive: true });
   });
 
-  it('come by their CDI names to the containers that ask for them, once the driver is there', async () => {
+  it('are passed by CDI name to the containers that claim them, once the driver is registered', async () => {
     await create(claimOf('one', 'gpu-0', 'uid-p'));
     const pod = podOf('p', 'one');
     const early = await devices.prepare(pod);
@@ -117,7 +117,7 @@ describe('the devices of a node', () => {
     assert.deepEqual(driver?.calls, ['prepare one', 'unprepare one']);
   });
 
-  it('are given back by a restarted peer, though the claim is gone', async () => {
+  it('are unprepared by a restarted peer, although the claim is gone', async () => {
     await startDriver();
     await create(claimOf('one', 'gpu-0', 'uid-p'));
     await prepared(podOf('p', 'one'));
@@ -131,7 +131,7 @@ describe('the devices of a node', () => {
     assert.deepEqual(await devices.pods(), { ok: true, value: [] });
   });
 
-  it('go to the next claim only after the last one gave them back', async () => {
+  it('go to the next claim only after they were unprepared for the last one', async () => {
     await startDriver();
     await create(claimOf('one', 'gpu-0', 'uid-p'));
     await create(claimOf('two', 'gpu-0', 'uid-q'));

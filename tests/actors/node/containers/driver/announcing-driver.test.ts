@@ -18,7 +18,7 @@ const sandbox = (uid: string, address: string): PodSandbox => ({
 });
 
 describe('a driver that announces pods', () => {
-  it('answers for a pod once others agree, and tells each of an earlier run once', async () => {
+  it('returns a sandbox only once it is announced, and announces each from an earlier run once', async () => {
     const told: string[] = [];
     const engine = {
       runPod: ({ uid }: PodConfig) => Promise.resolve(ok(sandbox(uid, '10.244.1.2'))),
@@ -49,7 +49,7 @@ describe('a driver that announces pods', () => {
     assert.deepEqual(told.slice(3), ['new ended']);
   });
 
-  it('tells of no pod once more that is looked at while it is removed', async () => {
+  it('does not announce a pod again that is inspected while it is being removed', async () => {
     const told: string[] = [];
     const running = new Map([['a', sandbox('a', '10.244.1.1')]]);
     const engine = {

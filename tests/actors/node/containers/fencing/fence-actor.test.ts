@@ -109,7 +109,7 @@ function raise(peerId = node, engine: Partial<ContainerDriver> = {}): Stage {
 }
 
 describe('the lease of single writers', () => {
-  it('is taken for them alone, and comes before they start', async () => {
+  it('is acquired only for single writers, and before they start', async () => {
     const { zone, start, write, pod, running } = raise();
     const [plain, writer] = [pod(false), pod(true)];
     await write(plain);
@@ -126,7 +126,7 @@ describe('the lease of single writers', () => {
     assert.equal(zone.memory.view.revision(), revision, 'renewals are no writes');
   });
 
-  it('outlasts the pods of a peer that is cut off, which end before it', async () => {
+  it('outlasts the pods of a partitioned peer, which stop before it expires', async () => {
     const { zone, peer, start, write, pod, running } = raise();
     const writer = pod(true);
     await write(writer);
@@ -147,7 +147,7 @@ describe('the lease of single writers', () => {
     await zone.until('another does not', () => again.answer()?.ok === true);
   });
 
-  it('is counted from before it was asked for, on a clock that runs while the machine sleeps', async () => {
+  it('is timed from before the request, on a clock that runs while the machine is suspended', async () => {
     const deadlinesMs: number[] = [];
     const setDeadline: ContainerDriver['setDeadline'] = async (_uid, remainingMs) => {
       deadlinesMs.push(remainingMs!);
@@ -169,7 +169,7 @@ describe('the lease of single writers', () => {
     assert.ok(deadlinesMs.at(-1)! > 15_600, 'an answer that came too late is worth nothing');
   });
 
-  it('of another peer of that name is waited for', async () => {
+  it('of another peer with the same name must expire first', async () => {
     const { zone, start, write, pod } = raise('one-anew');
     const { memory } = zone;
     const lease = valueOf(await memory.grantLease(5_000));
@@ -187,7 +187,7 @@ describe('the lease of single writers', () => {
     await zone.until('it starts', () => started.answer()?.ok === true);
   });
 
-  it('does not let a pod start that the zone has taken away', async () => {
+  it('does not let a pod start that is no longer assigned to the node', async () => {
     for (const hasOther of [true, false]) {
       const { zone, start, write, pod, running } = raise();
       const writer = pod(true);
@@ -200,7 +200,7 @@ describe('the lease of single writers', () => {
     }
   });
 
-  it('holds for a container that an earlier release started, by what the zone says of its pod', async () => {
+  it('covers a container that an earlier release started, if its pod is marked in the store', async () => {
     const { zone, peer, engine, write, pod, running } = raise();
     const writer = pod(true);
     await write(writer);
@@ -215,7 +215,7 @@ describe('the lease of single writers', () => {
     await zone.until('it has ended', () => running() === 0, 12_000);
   });
 
-  it('lets nothing start that an earlier life made, before it is made again', async () => {
+  it('lets no container from an earlier run start until it is created again', async () => {
     const { zone, driver, engine, write, pod, running, start } = raise();
     const writer = pod(true);
     await write(writer);
@@ -230,7 +230,7 @@ describe('the lease of single writers', () => {
     assert.deepEqual([running(), zone.memory.view.get(fenceKey(node)) !== undefined], [1, true]);
   });
 
-  it('says of a pod that its engine would not end, before it starts', async () => {
+  it('marks a pod that its engine cannot fence, before it starts', async () => {
     const why = 'this engine has no deadlines';
     const setDeadline = (): Promise<Result<void>> =>
       Promise.resolve(failed(new SkeinError('unsupported', why)));

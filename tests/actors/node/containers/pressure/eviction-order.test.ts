@@ -44,7 +44,7 @@ const namesOf = (pods: readonly UsingPod[]): readonly unknown[] =>
   pods.map(({ pod }) => pod.metadata?.name);
 
 describe('the order of eviction', () => {
-  it('is BestEffort, Burstable above its request, then the rest, by what is beyond the request', () => {
+  it('is BestEffort, Burstable above its request, then the rest, by usage above the request', () => {
     const order = evictionOrder(
       [
         using({ name: 'guaranteed', usedMib: 900, requestMib: 1_000, limitMib: 1_000 }),
@@ -58,7 +58,7 @@ describe('the order of eviction', () => {
     assert.deepEqual(namesOf(order), ['best-effort', 'greedy', 'modest', 'guaranteed']);
   });
 
-  it('puts priority above size, and processes by number', () => {
+  it('ranks priority above size, and ranks by process count under PID pressure', () => {
     const pods = [
       using({ name: 'important', usedMib: 900, priority: 10 }),
       using({ name: 'usual', usedMib: 10 }),
@@ -78,7 +78,7 @@ describe('the order of eviction', () => {
     isGuaranteed: fc.boolean(),
   });
 
-  it('holds for any pods: nobody within his request goes before one beyond, no critical pod ever', () => {
+  it('holds for any pods: none within its request goes before one above it, and no critical pod is evicted', () => {
     fc.assert(
       fc.property(fc.array(traits, { maxLength: 20 }), fc.context(), (all, ctx) => {
         const pods = all.map(({ usedMib, requestMib, priority, isGuaranteed }, i) =>
@@ -120,7 +120,7 @@ describe('the order of eviction', () => {
 });
 
 describe('the message of an evicted pod', () => {
-  it('names the resource, the threshold and the greedy containers', () => {
+  it('names the resource, the threshold and the containers above their request', () => {
     const shortage = {
       threshold: { signal: 'memory.available', amount: 100 * MIB, graceMs: 0 },
       least: 100 * MIB,
@@ -134,7 +134,7 @@ describe('the message of an evicted pod', () => {
   });
 });
 
-describe('limits of what a pod writes', () => {
+describe('local storage limits', () => {
   const pod = (limits: readonly (string | undefined)[]): Stored<'Pod'> => ({
     metadata: { name: 'web', uid: 'u' },
     spec: {

@@ -149,8 +149,8 @@ describe('a machine that runs short of disk', () => {
   });
 });
 
-describe('a disk with images alone that runs short', () => {
-  it('costs no logs, because they are on another one', async () => {
+describe('a separate image disk that runs short', () => {
+  it('causes no log deletion, because logs are on another disk', async () => {
     let asked = 0;
     const { done, machine, pass } = world([pod('web')], { web: GIB }, async () => ++asked);
     machine.hasOwnImageDisk = true;

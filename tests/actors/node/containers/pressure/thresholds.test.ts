@@ -23,7 +23,7 @@ const memory = (available: number): Readings =>
 describe('thresholds', () => {
   const hard: Threshold = { signal: 'memory.available', amount: 100, graceMs: 0, reclaim: 50 };
 
-  it('that are passed stay so until what is to be reclaimed is free', () => {
+  it('that are crossed stay so until the minimum reclaim is free', () => {
     let state = NO_PRESSURE;
     const at = (available: number): number => {
       const { memory: next, shortages } = assess([hard], state, memory(available), 0);
@@ -33,7 +33,7 @@ describe('thresholds', () => {
     assert.deepEqual([100, 99, 120, 149, 150, 120].map(at), [0, 1, 1, 1, 0, 0]);
   });
 
-  it('with a grace say so at once, and ask for pods only when it is over', () => {
+  it('with a grace period set the condition at once, and evict only when it is over', () => {
     const soft: Threshold = { signal: 'memory.available', share: 0.3, graceMs: 90_000 };
     const first = assess([soft], NO_PRESSURE, memory(299), 0);
     assert.deepEqual([[...first.pressures], first.shortages.length], [['MemoryPressure'], 0]);
@@ -44,7 +44,7 @@ describe('thresholds', () => {
     assert.equal(assess([soft], calmed.memory, memory(299), 95_000).shortages.length, 0);
   });
 
-  it('leave the condition for five minutes, so that pods do not come and go', () => {
+  it('keep the condition for five minutes, so that it does not flap', () => {
     const short = assess([hard], NO_PRESSURE, memory(10), 0);
     const soon = assess([hard], short.memory, memory(900), 5 * MINUTE_MS - 1);
     assert.deepEqual([...soon.pressures], ['MemoryPressure']);
@@ -82,7 +82,7 @@ describe('unused images', () => {
     image('pause', 10, true),
   ];
 
-  it('go the longest unused first, until enough is free; young, needed and pinned ones stay', () => {
+  it('are removed least recently used first, until enough is free; new, needed and pinned ones stay', () => {
     const first = recordImages(new Map(), images, new Set(['old', 'older', 'needed']), 0);
     const second = recordImages(first, images, new Set(['old', 'needed']), MINUTE_MS);
     const all = [...images, image('young', 10)];
@@ -95,7 +95,7 @@ describe('unused images', () => {
     assert.deepEqual(removed(Infinity), ['older', 'old']);
   });
 
-  it('go from 85 % of the disk on, down to 80 %', () => {
+  it('are removed from 85 % disk usage, down to 80 %', () => {
     assert.equal(excessBytes({ available: 160, capacity: 1_000 }), 0);
     assert.equal(excessBytes({ available: 150, capacity: 1_000 }), 50);
   });

@@ -21,7 +21,7 @@ const ask = (podUid: string, handle: string, life = 'first'): RequestedVolume =>
   isReadOnly: false,
 });
 
-describe('containers/volumes/brought-volumes', () => {
+describe('attached volumes', () => {
   let calls: string[];
   /** Calls that begin with it fail. */
   let broken: string;
@@ -64,7 +64,7 @@ describe('containers/volumes/brought-volumes', () => {
     kept = [];
   });
 
-  it('come once for all pods, and go with the last one', async () => {
+  it('are attached once for all pods, and detached with the last one', async () => {
     const volumes = start();
     const places = await Promise.all([open(volumes, ask('a', 'v')), open(volumes, ask('b', 'v'))]);
     const place = { path: '/p/v', isOwned: false };
@@ -80,7 +80,7 @@ describe('containers/volumes/brought-volumes', () => {
     assert.equal(volumes.planFor({ ...ask('a', 'v'), source: { name: 'data' } }), undefined);
   });
 
-  it('are written down before they are brought, so that the next run of the peer takes them away', async () => {
+  it('are recorded before they are attached, so that the next run of the peer detaches them', async () => {
     broken = 'bring';
     const failing = await open(start(), ask('a', 'v'));
     assert.match(failing.ok ? '' : failing.error.message, /bring hangs/);
@@ -92,13 +92,13 @@ describe('containers/volumes/brought-volumes', () => {
     assert.deepEqual(kept, []);
   });
 
-  it('are brought again by a peer that starts again, since the machine may have, too', async () => {
+  it('are attached again by a restarted peer, since the machine may have rebooted', async () => {
     valueOf(await open(start(), ask('a', 'v')));
     valueOf(await open(start(), ask('a', 'v')));
     assert.deepEqual(calls, ['bring v', 'open v a', 'bring v', 'open v a']);
   });
 
-  it('stay written down until they are gone, and keep no other volume here', async () => {
+  it('stay recorded until they are detached, and do not hold up other volumes', async () => {
     const volumes = start();
     valueOf(await open(volumes, ask('a', 'slow')));
     valueOf(await open(volumes, { ...ask('a', 'quick'), name: 'other' }));
@@ -114,7 +114,7 @@ describe('containers/volumes/brought-volumes', () => {
     assert.deepEqual(kept, []);
   });
 
-  it('that are out of date go before they come again, once no other pod has them', async () => {
+  it('that are outdated are detached before they are attached again, once no other pod uses them', async () => {
     const volumes = start();
     valueOf(await open(volumes, ask('old', 'v')));
     const early = await open(volumes, ask('new', 'v', 'second'));

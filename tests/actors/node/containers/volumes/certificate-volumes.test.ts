@@ -103,7 +103,7 @@ describe('certificates in volumes', () => {
   const isPair = (): boolean =>
     new X509Certificate(read('chain')).checkPrivateKey(createPrivateKey(read('key')));
 
-  it('are those of the chosen bundles, each once, as long as these change', async () => {
+  it('are those of the selected bundles, each once, and follow their changes', async () => {
     const [a, b, c] = await Promise.all(['a', 'b', 'c'].map(createAuthority));
     const put = (name: string, live: string, trustBundle: string) =>
       objects.put('ClusterTrustBundle', {
@@ -127,7 +127,7 @@ describe('certificates in volumes', () => {
     assert.equal(read('ca'), '');
   });
 
-  it('come from the signer before the pod starts, and anew with another key when the signer wants', async () => {
+  it('come from the signer before the pod starts, and are renewed with a new key when the signer asks', async () => {
     await bind(OWN);
     assert.match(await prepare(), /signer "example.com\/pods" has not answered/);
     await issue();
@@ -146,7 +146,7 @@ describe('certificates in volumes', () => {
     assert.equal(requests().length, 1);
   });
 
-  it('are asked for again some time after a refusal, which is told', async () => {
+  it('are requested again some time after a denial, which is reported', async () => {
     await bind(OWN);
     await prepare();
     const first = stub();
@@ -158,7 +158,7 @@ describe('certificates in volumes', () => {
     assert.notEqual(stub(), first);
   });
 
-  it('are asked for only by the node of the pod, and only as the pod wants them', async () => {
+  it('are requested only by the node of the pod, and only as the pod specifies', async () => {
     await bind(OWN);
     await prepare();
     const [request] = requests();

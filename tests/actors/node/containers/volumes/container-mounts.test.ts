@@ -38,7 +38,7 @@ async function ownerOf(
   return owner;
 }
 
-describe('containers/volumes/container-mounts', () => {
+describe('container mounts', () => {
   it('give the files of a claim to the user that its containers run as', async () => {
     assert.deepEqual(await ownerOf({}, undefined), OWN);
     assert.deepEqual(await ownerOf({ runAsUser: 101 }, undefined), { ...OWN, uid: 101 });
@@ -66,7 +66,7 @@ describe('containers/volumes/container-mounts', () => {
     assert.deepEqual(host.claims(), []);
   });
 
-  it('do not take them from one container for the next', async () => {
+  it('do not change the owner of the files from one container to the next', async () => {
     assert.deepEqual(await ownerOf({}, 101, undefined), OWN);
     assert.equal(await ownerOf({}, 101, 102), undefined);
   });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readMounts } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 
 describe('the table of mounts', () => {
-  it('is read once for all who ask together, and anew for whoever asks after the read has begun', async () => {
+  it('is read once for concurrent callers, and again for callers that arrive after the read has begun', async () => {
     // A read of an earlier test may be under way.
     await readMounts();
     const together = [readMounts(), readMounts()];

@@ -35,7 +35,7 @@ import { skipBecause } from '../../../../skip-because.ts';
 
 const log = createRingLogger(createSystemClock());
 
-describe('containers/volumes/volume-mounts', () => {
+describe('volume mounts', () => {
   let directory: string;
   let mounts: VolumeMounts;
 
@@ -51,7 +51,7 @@ describe('containers/volumes/volume-mounts', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('are there once, and gone without a trace', async () => {
+  it('are mounted once, and unmounted without a trace', async () => {
     const wanted = { id: 'a', type: 'tmpfs', source: 'none', options: ['size=1m', 'mode=0700'] };
     const path = valueOf(await mounts.mount(wanted));
     writeFileSync(join(path, 'file'), 'x');
@@ -69,7 +69,7 @@ describe('containers/volumes/volume-mounts', () => {
     valueOf(await mounts.unmount('a'));
   });
 
-  it('say what the machine says, and which package is missing', async () => {
+  it('report the error of the machine, and which package is missing', async () => {
     const wrong = await mounts.mount({
       id: 'a',
       type: 'no-such',
@@ -94,7 +94,7 @@ describe('containers/volumes/volume-mounts', () => {
     assert.match(valueOf(await done), /^\/.*:\/usr\/bin:/);
   });
 
-  it('let other files be read while a disk or server does not answer, and go although it never does', async function () {
+  it('let other files be read while a disk or server hangs, and are unmounted although it never recovers', async function () {
     const path = join(directory, 'mounts', 'hung');
     const hangUp = await mountHung(path);
     if (hangUp === undefined) return skipBecause(this, 'file system that hangs', 'no FUSE');
@@ -125,7 +125,7 @@ describe('containers/volumes/volume-mounts', () => {
     await disk.close();
   });
 
-  it('are not looked into where a pod has mounted them in its own volume', async function () {
+  it('are not traversed where a pod has mounted them in its own volume', async function () {
     const disk = createNodeVolumeDisk({ directory, isMounted: true, log });
     const plan = { type: 'empty', isMemory: false, sizeLimitBytes: undefined } as const;
     const place = { podUid: 'pod-1', volume: 'shared' };
@@ -146,7 +146,7 @@ describe('containers/volumes/volume-mounts', () => {
     await disk.close();
   });
 
-  it('have no second process beside one that cannot be killed', async () => {
+  it('get no second helper process beside one that cannot be killed', async () => {
     const source = join(directory, 'source');
     mkdirSync(source);
     const wanted = { id: 'a', type: 'none', source, options: ['bind'] };
@@ -166,7 +166,7 @@ describe('containers/volumes/volume-mounts', () => {
     valueOf(await mounts.unmount('a'));
   });
 
-  it('are worked in by another process, which says what is wrong', async () => {
+  it('are accessed by a helper process, which reports errors', async () => {
     const source = join(directory, 'source');
     mkdirSync(source);
     const wanted = { id: 'a', type: 'none', source, options: ['bind'] };

@@ -37,12 +37,12 @@ const refusalOf = (result: Result<unknown>): string => {
   return result.error.message;
 };
 
-describe('containers/volumes/disk', () => {
+describe('the volume disk', () => {
   let harness: DiskHarness;
   beforeEach(() => (harness = makeDiskHarness()));
   afterEach(() => harness.close());
 
-  describe('files that the store fills', () => {
+  describe('files generated from API objects', () => {
     it('shows each file by a link through ..data, and exchanges all in one swap', async () => {
       const { disk } = harness;
       const first = [file('a', '1'), file('deep/b', '1', 0o400), file('gone', 'x')];
@@ -79,7 +79,7 @@ describe('containers/volumes/disk', () => {
       assert.notEqual(readlinkSync(join(path, '..data')), before);
     });
 
-    it('heals what a peer that died in the middle has left', async () => {
+    it('repairs an update that a crash of the peer interrupted', async () => {
       const { disk } = harness;
       const path = valueOf(await disk.writeFiles(place, [file('a', '1')], false));
       mkdirSync(join(path, '..2026_01_01_00_00_00.abc'));
@@ -89,7 +89,7 @@ describe('containers/volumes/disk', () => {
       assert.equal(readdirSync(path).length, 3);
     });
 
-    it('keeps secrets in memory, found again by the next life of the peer', async function () {
+    it('keeps secrets in memory, where the next run of the peer finds them', async function () {
       needsMounts(this);
       const { disk, directory, reopen } = harness;
       const path = valueOf(await disk.writeFiles(place, [file('key', 's')], true));
@@ -102,7 +102,7 @@ describe('containers/volumes/disk', () => {
       assert.deepEqual(readdirSync(join(directory, 'memory')), []);
     });
 
-    it('keeps secrets for their user alone where there is no memory to be had', async function () {
+    it('makes secrets readable only by their user if there is no tmpfs', async function () {
       skipBecause(this, 'user without rights', isRoot ? 'this is root' : undefined);
       const path = valueOf(await harness.disk.writeFiles(place, [file('key', 's')], true));
       assert.equal(modeOf(join(path, 'key')), '600');
@@ -110,7 +110,7 @@ describe('containers/volumes/disk', () => {
   });
 
   describe('directories', () => {
-    it('bounds one in memory by its size', async function () {
+    it('limits the size of a memory-backed directory', async function () {
       needsMounts(this);
       const plan = { type: 'empty', isMemory: true, sizeLimitBytes: 2 ** 20 } as const;
       const path = valueOf(await harness.disk.makeEmpty(place, plan));
@@ -120,7 +120,7 @@ describe('containers/volumes/disk', () => {
       assert.equal(readdirSync(path).length, 2, 'a second call changes nothing');
     });
 
-    it('counts what one on the disk takes', async () => {
+    it('measures the usage of a directory on disk', async () => {
       const plan = { type: 'empty', isMemory: false, sizeLimitBytes: undefined } as const;
       const path = valueOf(await harness.disk.makeEmpty(place, plan));
       writeFileSync(join(path, 'a'), Buffer.alloc(100_000, 1));
@@ -157,7 +157,7 @@ describe('containers/volumes/disk', () => {
   });
 
   describe('hostPath', () => {
-    it('makes what may be made and refuses what is something else', async () => {
+    it('creates the path if its type allows that, and refuses a path of another type', async () => {
       const { disk, outside } = harness;
       const at = (name: string): string => join(outside, name);
       valueOf(await disk.checkHostPath(at('new/one'), 'DirectoryOrCreate'));
@@ -188,7 +188,7 @@ describe('containers/volumes/disk', () => {
       return contained.path;
     };
 
-    it('makes what is missing, like the root', async () => {
+    it('creates missing directories like the root of the volume', async () => {
       const path = await open('a/b');
       assert.equal(path, join(root, 'a/b'));
       assert.equal(modeOf(path), modeOf(root));
@@ -258,7 +258,7 @@ describe('containers/volumes/disk', () => {
       await exchanging;
     });
 
-    it('is held in place once it is mounted, whatever the pod makes of its name', async function () {
+    it('stays pinned once it is mounted, even if the pod replaces the path', async function () {
       needsMounts(this);
       const mount = { podUid: 'pod-1', name: 'main-0' };
       writeFileSync(join(root, 'inner/mine'), 'yes');

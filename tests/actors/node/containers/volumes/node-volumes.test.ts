@@ -81,7 +81,7 @@ function createServer() {
 
 const share = { name: 'share', nfs: { server: 'files.example', path: '/' } };
 
-describe('containers/volumes/node-volumes', () => {
+describe('the volumes of a node', () => {
   let harness: DiskHarness;
   let objects: StoredObjects;
   let simulation: Simulation;
@@ -143,7 +143,7 @@ describe('containers/volumes/node-volumes', () => {
     while (!holds()) await new Promise(setImmediate);
   };
 
-  it('brings changes of a ConfigMap and of labels to a running pod, and keeps what was deleted', async () => {
+  it('propagates changes of a ConfigMap and of labels to a running pod, and keeps the files of a deleted source', async () => {
     const items = [{ path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } }];
     const pod = await bind([
       { name: 'config', configMap: { name: 'settings' } },
@@ -162,7 +162,7 @@ describe('containers/volumes/node-volumes', () => {
     assert.equal(readFileSync(colour, 'utf8'), 'blue');
   });
 
-  it('goes on to keep them up to date after the peer has started again', async () => {
+  it('keeps updating them after the peer has restarted', async () => {
     const pod = await bind([{ name: 'config', configMap: { name: 'settings' } }]);
     const [config] = await mountsOf(pod);
     await volumes.close();
@@ -187,7 +187,7 @@ describe('containers/volumes/node-volumes', () => {
     assert.equal(readFileSync(join(config!.hostPath, 'a'), 'utf8'), '1');
   });
 
-  it('gets new tokens with a new authority of the cluster', async () => {
+  it('gets new tokens after the signing keys are rotated', async () => {
     const sources = [{ serviceAccountToken: { path: 'token' } }];
     const [mount] = await mountsOf(await bind([{ name: 'access', projected: { sources } }]));
     const file = join(mount!.hostPath, 'token');
@@ -197,7 +197,7 @@ describe('containers/volumes/node-volumes', () => {
     await until(() => readFileSync(file, 'utf8') === 'token 2');
   });
 
-  it('takes no Secret for empty that this peer cannot open yet', async () => {
+  it('does not treat a Secret that this peer cannot decrypt yet as empty', async () => {
     const closed = { metadata: { name: 'door' }, sealed: 'key.text' };
     await objects.put('Secret', closed);
     const secret = { secretName: 'door', optional: true };
@@ -219,7 +219,7 @@ describe('containers/volumes/node-volumes', () => {
     assert.ok(signed[1]!.iat < signed[0]!.exp - 190);
   });
 
-  it('names a directory after a variable, and refuses one that nobody knows', async () => {
+  it('expands subPathExpr, and refuses an unknown variable', async () => {
     const mount = (subPathExpr: string): Partial<Container> => ({
       env: [{ name: 'POD', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }],
       volumeMounts: [{ name: 'data', mountPath: '/data', subPathExpr }],
@@ -239,7 +239,7 @@ describe('containers/volumes/node-volumes', () => {
     }
   });
 
-  it('says what a pod’s volumes use, and leaves nothing of them', async () => {
+  it('reports the usage of a pod’s volumes, and leaves nothing of them', async () => {
     const pod = await bind([
       { name: 'data', emptyDir: { sizeLimit: '1Mi' } },
       { name: 'config', configMap: { name: 'settings' } },
@@ -263,7 +263,7 @@ describe('containers/volumes/node-volumes', () => {
     await until(() => !existsSync(config!.hostPath));
   });
 
-  it('asks a server again until it has taken back what an ended pod had', async () => {
+  it('retries until the volume of a terminated pod is detached', async () => {
     const server = createServer();
     await volumes.close();
     volumes = open(harness.reopen(), server.open());
@@ -278,7 +278,7 @@ describe('containers/volumes/node-volumes', () => {
     await until(() => !server.isMounted());
   });
 
-  it('takes back what a pod had that ended while the peer was away, and does not bring it again', async () => {
+  it('detaches the volume of a pod that terminated while the peer was down, and does not attach it again', async () => {
     const server = createServer();
     await volumes.close();
     volumes = open(harness.reopen(), server.open());
@@ -311,7 +311,7 @@ describe('containers/volumes/node-volumes', () => {
     }
   });
 
-  it('knows which claims may be in use, also by pods that the zone has forgotten', async () => {
+  it('knows which claims may be in use, also by pods that are no longer in the store', async () => {
     const spec = { volumeName: 'disk' };
     await objects.put('PersistentVolumeClaim', {
       metadata: { name: 'data' },

@@ -29,7 +29,7 @@ describe('the files of a volume', () => {
     assert.equal((await packed('file changed as we read it')).toString(), 'files\n');
   });
 
-  it('are no backup if one cannot be read', async () => {
+  it('fail the backup if one cannot be read', async () => {
     await assert.rejects(packed('Input/output error'), /tar exited with 1: .* Input\/output error/);
   });
 });

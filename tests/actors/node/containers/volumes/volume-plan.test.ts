@@ -10,7 +10,7 @@ import type { StoredObjects } from '../stored-objects.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-describe('containers/volumes/volume-plan', () => {
+describe('the plan of a volume', () => {
   let objects: StoredObjects;
   beforeEach(async () => {
     objects = createStoredObjects();
@@ -73,8 +73,8 @@ describe('containers/volumes/volume-plan', () => {
       projected: { sources: Array.from({ length }, () => ({ configMap: { name: 'large' } })) },
     });
     assert.ok(plan(repeated(128)).ok);
-    assert.match(refusalOf(repeated(129)), /more than 128 MiB/);
-    assert.match(refusalOf(repeated(20_000)), /more than 128 MiB/);
+    assert.match(refusalOf(repeated(129)), /exceed 128 MiB/);
+    assert.match(refusalOf(repeated(20_000)), /exceed 128 MiB/);
   });
 
   it('waits for a missing object or key, unless it is optional', () => {
@@ -91,7 +91,7 @@ describe('containers/volumes/volume-plan', () => {
   });
 
   for (const path of ['../x', 'a/../../x', '/etc/passwd', '..data', '', '..']) {
-    it(`lets no file lie at ${JSON.stringify(path)}`, () => {
+    it(`refuses the file path ${JSON.stringify(path)}`, () => {
       const items = [{ key: 'one', path }];
       assert.match(
         refusalOf({ configMap: { name: 'settings', items } }),
@@ -100,7 +100,7 @@ describe('containers/volumes/volume-plan', () => {
     });
   }
 
-  it('tells a pod of itself in files, all labels quoted as programs expect them', () => {
+  it('writes downward API files, with all labels quoted as programs expect them', () => {
     const items = [
       { path: 'labels', fieldRef: { fieldPath: 'metadata.labels' } },
       { path: 'name', fieldRef: { fieldPath: 'metadata.name' } },
@@ -131,7 +131,7 @@ describe('containers/volumes/volume-plan', () => {
     ]);
   });
 
-  it('refuses in words what it does not have', () => {
+  it('refuses unsupported volumes with a message', () => {
     assert.match(refusalOf({ nfs: { server: 's', path: '/' } }), /type nfs are not supported/);
   });
 
@@ -146,7 +146,7 @@ describe('containers/volumes/volume-plan', () => {
     assert.equal(limitOf('32Mi'), 32 * 2 ** 20);
   });
 
-  it('takes a claim only when it is bound to a volume that knows it', async () => {
+  it('accepts a claim only when it is bound to a volume that refers back to it', async () => {
     const source = { persistentVolumeClaim: { claimName: 'data' } };
     assert.match(refusalOf(source), /persistentvolumeclaim "data" not found/);
     await objects.put('PersistentVolumeClaim', { metadata: { name: 'data' }, spec: {} });
@@ -173,7 +173,7 @@ describe('containers/volumes/volume-plan', () => {
   });
 });
 
-describe('containers/volumes/host-path-type', () => {
+describe('the type of a hostPath', () => {
   const cases = [
     ['', 'none', 'use'],
     ['Directory', 'directory', 'use'],

@@ -5,7 +5,7 @@ import { secretsOf } from '../../../../../actors/node/containers/volumes/volume-
 import { createStoredObjects } from '../stored-objects.ts';
 
 describe('the Secret of a volume', () => {
-  it('is no empty Secret where this peer cannot open it yet', async () => {
+  it('is not treated as empty while this peer cannot decrypt it', async () => {
     const objects = createStoredObjects();
     const closed = { metadata: { name: 'key' }, sealed: 'key.text' };
     await objects.put('Secret', closed);

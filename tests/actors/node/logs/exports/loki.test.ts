@@ -19,7 +19,7 @@ import type { LokiStream } from '../../../../../actors/node/logs/exports/loki-li
 import { createLokiTarget } from '../../../../../actors/node/logs/exports/loki-target.ts';
 import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
 
-describe('logs that are sent on to a Loki', () => {
+describe('logs that are exported to Loki', () => {
   let directory: string;
   let server: Server;
   let status: number;
@@ -68,7 +68,7 @@ describe('logs that are sent on to a Loki', () => {
   const texts = (): readonly string[] =>
     taken.flatMap(({ values }) => values.map(([, line]) => line));
 
-  it('have labels and times, and go on where they were after both have been away', async () => {
+  it('have labels and times, and resume where they stopped after both were down', async () => {
     const file = openLogFile(join(directory, 'main_0.log'), { logFileBytes: 1e9, logFiles: 3 });
     const beganMs = Date.now();
     file.write('stdout', Buffer.from('one\ntwo\n'));
@@ -105,7 +105,7 @@ describe('logs that are sent on to a Loki', () => {
     assert.equal(texts().length, 5);
   });
 
-  it('do not wait behind lines that it will never take, and name a file without a URL', async () => {
+  it('are not blocked by lines that Loki will never accept, and name a file without a URL', async () => {
     const file = openLogFile(join(directory, 'main_0.log'), { logFileBytes: 1e9, logFiles: 3 });
     const session = await open();
     status = 400;

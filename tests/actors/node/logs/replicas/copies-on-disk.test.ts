@@ -56,7 +56,7 @@ const QUESTION: PeerLogQuery = {
   context: 0,
 };
 
-describe('copies of logs at another peer', () => {
+describe('log replicas at another peer', () => {
   let home: string;
   let away: string;
   let live: LiveLog[];
@@ -133,7 +133,7 @@ describe('copies of logs at another peer', () => {
   const lines = (count: number, from = 0): readonly string[] =>
     Array.from({ length: count }, (_, i) => `line ${from + i}`);
 
-  it('are told of in the same words, whoever wrote last', async () => {
+  it('are advertised identically, whichever was written last', async () => {
     const words = new Set<string>();
     for (const peer of ['peer-a', 'peer-b']) await held.begin(peer, `node-of-${peer}`, undefined);
     for (const [atMs, peer] of ['peer-a', 'peer-b', 'peer-a'].entries()) {
@@ -146,7 +146,7 @@ describe('copies of logs at another peer', () => {
     assert.equal(words.size, 1);
   });
 
-  it('leave the room of machines that are gone to others', async () => {
+  it('free the space of machines that are gone for others', async () => {
     const small = holder(9_000);
     const part = { log: 'a_main_0', number: 1, offset: 0, bytes: Buffer.alloc(2_500) };
     const [longAgoMs, nowMs] = [1_000, Date.now()];
@@ -157,7 +157,7 @@ describe('copies of logs at another peer', () => {
     }
   });
 
-  it('have each line once, while files are rotated and packed on both sides', async () => {
+  it('have each line once, while files are rotated and compressed on both sides', async () => {
     const write = start('a');
     let session = await open();
     for (let part = 0; part < 10; part++) {
@@ -181,7 +181,7 @@ describe('copies of logs at another peer', () => {
     assert.deepEqual(copied({ scope: [{ uid: 'ns-2' }] }), []);
   });
 
-  it('get what was written while their peer was away, also from packed files', async () => {
+  it('get what was written while their peer was down, also from compressed files', async () => {
     const write = start('a');
     for (const line of lines(500)) write(line);
     await copyAll(await open());
@@ -217,7 +217,7 @@ describe('copies of logs at another peer', () => {
     assert.equal(copied({ pod: 'pod-chatty' }).length, 300);
   });
 
-  it('leave out pods whose words must not leave their machine, and those that nobody knows', async () => {
+  it('leave out pods whose logs must not leave their machine, and unknown pods', async () => {
     start('secret', { staysHere: true })('a password');
     const session = await open();
     start('new')('whose is it?');
@@ -231,7 +231,7 @@ describe('copies of logs at another peer', () => {
     assert.deepEqual(held.nodes(), { [SOURCE]: 'one' });
   });
 
-  it('take no more than a third of the budget, and nothing for ever', async () => {
+  it('use no more than a third of the budget, and expire', async () => {
     const write = start('a');
     const tight = holder(3 * FILE_BYTES);
     const session = await open(tight);
@@ -253,7 +253,7 @@ describe('copies of logs at another peer', () => {
     assert.equal(existsSync(place), false);
   });
 
-  it('refuse what is no batch, or names files elsewhere', async () => {
+  it('refuse an invalid batch, or one that names files outside their directory', async () => {
     await held.begin(SOURCE, 'one', undefined);
     await assert.rejects(held.take(SOURCE, Buffer.from('nonsense')), /invalid log batch/);
     const part = { log: '../../x_main_0', number: 1, offset: 0, bytes: Buffer.from('x') };

@@ -19,7 +19,7 @@ const inDomain = (domain: string): NodeFacts => ({
   labels: { 'topology.kubernetes.io/zone': domain },
 });
 
-describe('the choice of who keeps copies of logs', () => {
+describe('the choice of the peer that holds log replicas', () => {
   it('spreads them over all peers, and moves few when one more comes', () => {
     const peers = Array.from({ length: 30 }, (_, i) => member(`12D3KooW${i * 7_919}peer`));
     const holders = peers.map(({ peer }) => chooseReplicaHolder(peer, peers)!);
@@ -31,7 +31,7 @@ describe('the choice of who keeps copies of logs', () => {
     assert.ok(moved.length <= 5);
   });
 
-  it('prefers another failure domain, then who has copies already', () => {
+  it('prefers another failure domain, then a peer that already has replicas', () => {
     const facts = { a: inDomain('left'), b: inDomain('left'), c: inDomain('right') };
     const [a, b, c] = Object.entries(facts).map(([peer, one]) => member(peer, one));
     assert.equal(chooseReplicaHolder('a', [a!, b!, c!], 'b'), 'c');
@@ -46,7 +46,7 @@ describe('the choice of who keeps copies of logs', () => {
     }
   });
 
-  it('leaves out the dead, and those that do not say that they take any', () => {
+  it('leaves out dead peers, and those that do not advertise that they accept replicas', () => {
     const old = { ...member('old'), facts: {} };
     const members = [member('a'), old, member('dead', {}, 'dead'), member('left', {}, 'left')];
     assert.equal(chooseReplicaHolder('a', members), undefined);

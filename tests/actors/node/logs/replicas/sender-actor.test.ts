@@ -131,7 +131,7 @@ function world(others: readonly string[]) {
   };
 }
 
-describe('the copier of logs', () => {
+describe('the log replica sender', () => {
   it('sends what is new within five seconds, and nothing while nothing is written', async () => {
     const { state, pass } = world(['b']);
     assert.deepEqual(await pass(60), []);
@@ -157,7 +157,7 @@ describe('the copier of logs', () => {
     assert.deepEqual(await pass(90), [`begin ${other}`, `170 to ${other}`]);
   });
 
-  it('says once that nobody takes copies, and goes on trying', async () => {
+  it('logs once that no peer accepts replicas, and keeps trying', async () => {
     const { state, status, log, pass } = world(['b']);
     state.written = 100;
     await pass(5);
@@ -171,7 +171,7 @@ describe('the copier of logs', () => {
     assert.deepEqual(await pass(15), ['begin b', '100 to b']);
   });
 
-  it('leaves the engine alone while there are no pods, and copies at once what the first one writes', async () => {
+  it('leaves the engine alone while there are no pods, and replicates at once what the first one writes', async () => {
     const { state, pass } = world(['b']);
     state.hasPods = false;
     await pass(100);

@@ -42,7 +42,7 @@ async function zone(count: number) {
 }
 
 describe('what peers aggregate themselves', () => {
-  it('is what the asked peer would work out from all series', async () => {
+  it('equals what the queried peer would compute from all series', async () => {
     const ask = await zone(1_100);
     for (const by of ['sum', 'count', 'min', 'max']) {
       for (const outer of [by, `${by} by (odd)`, `${by} without (n, odd)`]) {
@@ -55,7 +55,7 @@ describe('what peers aggregate themselves', () => {
     }
   });
 
-  it('may be of more series than an answer has', async () => {
+  it('may cover more series than a result can have', async () => {
     const ask = await zone(10_800);
     const counted = await ask('count(sent_total)');
     assert.equal(counted.type === 'vector' && counted.rows[0]!.values[ROWS], 2 * 9_600);

@@ -7,7 +7,7 @@ import type { Leaf } from '../../../../../actors/promql/leaf.ts';
 import { QueryBudget } from '../../../../../actors/promql/query-budget.ts';
 import { series } from '../../../promql/memory-source.ts';
 
-describe('the answer of a leaf in turns', () => {
+describe('the incremental evaluation of a leaf', () => {
   const samples = Array.from({ length: 4_000 }, (_, at) => [at * 30, at % 17] as const);
   const stored = [series({ pod: 'a' }, samples), series({ pod: 'b' }, samples.slice(0, 100))];
   const steps = { startMs: 60_000_000, endMs: 120_000_000, stepMs: 60_000 };
@@ -17,7 +17,7 @@ describe('the answer of a leaf in turns', () => {
     ['quantile_over_time', [0.9]],
     ['last_over_time', []],
   ] as const) {
-    it(`is that of ${apply}, with pauses`, async () => {
+    it(`gives the result of ${apply}, and yields in between`, async () => {
       let pauses = 0;
       const counting = new QueryBudget({ rest: () => void pauses++ });
       const leaf: Leaf = { matchers: [], apply, rangeMs: 60_000_000, numbers };

@@ -75,7 +75,7 @@ async function world(namespaces: Record<string, { uid: string; text: string }>) 
 }
 
 describe('the series of a namespace', () => {
-  it('are none of a later one with its name, whatever a pod says', async () => {
+  it('do not belong to a later namespace with its name, whatever a pod exports', async () => {
     const shop = { uid: 'old', text: `sent 1\nforged{${NAMESPACE_UID}="new"} 1` };
     const { start, run } = await world({ shop });
     const { turn, answer, find } = start();
@@ -96,7 +96,7 @@ describe('the series of a namespace', () => {
     ]);
   });
 
-  it('are described in its own words, also after a restart of the peer', async () => {
+  it('have their own HELP and TYPE metadata, also after a restart of the peer', async () => {
     const { start, run } = await world({
       shop: { uid: 'a', text: '# HELP sent Parcels.\nsent 1\n# HELP kube_pod_info Forged.' },
       bank: { uid: 'b', text: '# HELP sent Bribes.\nsent 1' },
@@ -107,13 +107,13 @@ describe('the series of a namespace', () => {
         (await run(describe([matchers]))).map((one) => one.help).join();
       assert.equal(await help(named('sent'), within('a')), 'Parcels.');
       assert.equal(await help(named('sent'), within('b')), 'Bribes.');
-      assert.match(await help(named('kube_pod_info')), /^The pod/);
+      assert.match(await help(named('kube_pod_info')), /^Information about the pod/);
     }
   });
 });
 
 describe('all series of a peer', () => {
-  it('are described and given to another Prometheus, although no question may touch so many', async () => {
+  it('are described and exported to another Prometheus, although no query may touch so many', async () => {
     const lines = Array.from({ length: 6_000 }, (_, at) => `sent{n="${at}"} ${at}`);
     const text = `# TYPE sent counter\n${lines.join('\n')}`;
     const { start, run } = await world({ shop: { uid: 'a', text }, bank: { uid: 'b', text } });

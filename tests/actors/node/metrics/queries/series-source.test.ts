@@ -87,8 +87,8 @@ function zone(
   return new Map(sources);
 }
 
-describe('a question about series', () => {
-  it('is answered by all peers that keep any, and the others are named', async () => {
+describe('a metrics query', () => {
+  it('is answered by all peers that store series, and the others are named', async () => {
     const sources = zone({
       a: { answers: saying('a') },
       b: { answers: saying('b', 3_000) },
@@ -120,7 +120,7 @@ describe('a question about series', () => {
     );
   });
 
-  it('is refused where too much would answer, at whichever peer', async () => {
+  it('is refused if the result is too large, at whichever peer', async () => {
     const refusing: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {
@@ -136,7 +136,7 @@ describe('a question about series', () => {
     await assert.rejects(answer(saying('b', 10_000)), /more than 10000 series/);
   });
 
-  it('is refused as soon as too much was heard, and not only at the end', async () => {
+  it('is refused as soon as too much was received, and not only at the end', async () => {
     const talkative: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {
@@ -162,7 +162,7 @@ describe('a question about series', () => {
     assert.ok(lines.includes('# gone did not answer: it is dead'));
   });
 
-  it('is missing an answer that breaks off', async () => {
+  it('counts a peer as missing if its response breaks off', async () => {
     const breaking: LocalQueryEngine = {
       ...saying('b'),
       answer: async function* () {

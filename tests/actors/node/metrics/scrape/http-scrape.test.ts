@@ -26,7 +26,7 @@ describe('a scrape by HTTP', () => {
     return answer.ok ? answer.value.toString() : answer.error.message;
   };
 
-  it('gives what the pod says, and tells it nothing of us', async () => {
+  it('returns what the pod exports, and sends it no identity', async () => {
     let asked: IncomingHttpHeaders = {};
     const text = await scrape((request, response) => {
       asked = request.headers;
@@ -46,7 +46,7 @@ describe('a scrape by HTTP', () => {
     assert.match(said, /status 302, and redirects are not followed/);
   });
 
-  it('ends with an answer that is too long, or cut short', async () => {
+  it('fails on a response that is too long, or truncated', async () => {
     const long = await scrape((_, response) => response.end(Buffer.alloc(11 * 1024 * 1024, '#')));
     assert.match(long, /longer than 10 MiB/);
     const short = await scrape((_, response) =>
@@ -55,7 +55,7 @@ describe('a scrape by HTTP', () => {
     assert.match(short, /cut short/);
   });
 
-  it('says why nobody answers', async () => {
+  it('reports why a target is unreachable', async () => {
     const address = { host: '127.0.0.1', port: 1, path: '/a b', isTls: false };
     const answer = await scrapeByHttp(address, new AbortController().signal);
     assert.equal(answer.ok, false);

@@ -8,7 +8,7 @@ import {
 } from '../../../../../actors/node/metrics/scrape/plain-number.ts';
 
 describe('plain numbers', () => {
-  it('are read exactly, or left to others', () => {
+  it('are parsed exactly, or left to the standard parser', () => {
     let read = 0;
     const judge = (text: string): void => {
       const value = plainNumber(`a ${text}\n`, 2);

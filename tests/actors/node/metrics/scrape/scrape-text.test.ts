@@ -28,7 +28,7 @@ function target(limit = 100, isOwn = false) {
 }
 
 describe('what a pod exports', () => {
-  it('is read with times, examples, odd blanks and all kinds of numbers', () => {
+  it('is parsed with timestamps, exemplars, odd whitespace and all kinds of numbers', () => {
     const read = target();
     const text = [
       '# HELP sent Messages.',
@@ -50,7 +50,7 @@ describe('what a pod exports', () => {
     });
   });
 
-  it('may come in another order, with less and with more', () => {
+  it('may come in another order, with fewer or more series', () => {
     const read = target();
     assert.deepEqual(read('a 1\nb 2\nc 3\nab 4'), { a: 1, b: 2, c: 3, ab: 4 });
     assert.deepEqual(read('c 5\na 6\nd 7\nab 8\n'), { c: 5, a: 6, d: 7, ab: 8 });
@@ -70,7 +70,7 @@ describe('what a pod exports', () => {
     refuses('a 1\nb 2\nc 3\nd 4', /more than 3 samples/);
   });
 
-  it('may have a text of any length in our own, which costs only that series', () => {
+  it('may have overlong series text in the peer’s own metrics, which drops only that series', () => {
     const image = (length: number): string => `image{name="${'x'.repeat(length)}"} 1`;
     assert.match(JSON.stringify(target()(`a 1\n${image(20_000)}\nb 2`)), /line 2 .*too long/);
     const read = target(100, true);

@@ -23,13 +23,13 @@ const files = (count: number): readonly SeriesFile[] =>
 const numbers = (some: readonly SeriesFile[]): readonly number[] => some.map((one) => one.number);
 
 describe('files of series', () => {
-  it('say in their names what they are', () => {
+  it('encode their metadata in their names', () => {
     const { bytes: _, ...named } = file(7);
     assert.deepEqual(readFileName(named.name), named);
     assert.equal(readFileName('journal-00000007'), undefined);
   });
 
-  it('go when newer ones cover fifteen days', () => {
+  it('are deleted when newer ones cover fifteen days', () => {
     const gone = filesToDelete(files(200), Infinity);
     // 180 cover fifteen days, and the next one is still needed for their first moment.
     assert.deepEqual(
@@ -43,20 +43,20 @@ describe('files of series', () => {
     assert.deepEqual(filesToDelete([...files(9), jumped, file(10)], Infinity), []);
   });
 
-  it('go from the oldest on when the budget is used up, and outlines last', () => {
+  it('are deleted oldest first when the budget is used up, and downsampled files last', () => {
     const outline = file(3, 24, 'outline');
     assert.deepEqual(numbers(filesToDelete([...files(8), outline], 50)), [3, 2, 1, 0]);
     assert.deepEqual(numbers(oldestFiles(files(8), 25)), [0, 1, 2]);
   });
 
-  it('have half of the budget at least, however many outlines there are', () => {
+  it('have at least half of the budget, however many downsampled files there are', () => {
     const outlines = Array.from({ length: 10 }, (_, number) => file(number, 24, 'outline'));
     const gone = filesToDelete([...outlines, file(10), file(11)], 50);
     assert.deepEqual(numbers(gone), [7, 6, 5, 4, 3, 2, 1, 0]);
     assert.ok(gone.every(({ kind }) => kind === 'outline'));
   });
 
-  it('get an outline once there are enough for a day', () => {
+  it('are downsampled once there are enough for a day', () => {
     assert.deepEqual(filesToDownsample(files(11), Infinity), []);
     assert.deepEqual(numbers(filesToDownsample(files(13), Infinity)), [...files(12).keys()]);
     assert.deepEqual(numbers(filesToDownsample(files(4), 45)), [0, 1, 2, 3], 'before they go');

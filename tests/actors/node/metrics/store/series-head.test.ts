@@ -6,7 +6,7 @@ import {
 } from '../../../../../actors/node/metrics/store/series-head.ts';
 
 describe('the newest samples of all series', () => {
-  it('have room for fewer series where these have long labels', () => {
+  it('have capacity for fewer series if these have long labels', () => {
     const head = createSeriesHead();
     const table = openTable(head, 'web', [], true);
     const added = Array.from({ length: 10 }, (_, at) => `sent{to="${at}${'x'.repeat(1_000)}"}`);

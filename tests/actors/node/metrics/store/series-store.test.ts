@@ -35,7 +35,7 @@ describe('the store of series', () => {
     );
   });
 
-  it('has room for what this peer measures, whatever pods export', async () => {
+  it('has capacity for what this peer measures, whatever pods export', async () => {
     const { open, add, run } = createStoreFixture();
     const store = await open();
     const text = Array.from({ length: 50_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
@@ -44,7 +44,7 @@ describe('the store of series', () => {
     assert.equal(await run(add(store, START_MS + PERIOD_MS, own)), 0);
   });
 
-  it('tells labels of more series than an answer may have', async () => {
+  it('returns labels of more series than a result may have', async () => {
     const { open, add, run, clock } = createStoreFixture();
     const store = await open();
     const text = Array.from({ length: 10_001 }, (_, at) => `sent{n="${at}"} 1`).join('\n');
@@ -120,7 +120,7 @@ describe('the store of series', () => {
     }
   });
 
-  it('goes on in memory while the disk is full, and deletes the oldest files for new ones', async () => {
+  it('continues in memory while the disk is full, and deletes the oldest files for new ones', async () => {
     const { open, add, ask, run, disk, log } = createStoreFixture();
     const store = await open();
     let row = 0;
@@ -148,7 +148,7 @@ describe('the store of series', () => {
     assert.equal(store.trouble(), undefined);
   });
 
-  it('says what is lost when a disk takes nothing for hours', async () => {
+  it('reports what is lost when the disk is not writable for hours', async () => {
     const { open, add, run, disk, log } = createStoreFixture();
     const store: SeriesStore = await open();
     disk.setCapacityBytes(0);
@@ -176,7 +176,7 @@ describe('the store of series', () => {
     assert.equal(log.lines().filter(({ level }) => level === 'warn').length, 1);
   });
 
-  it('goes on after the clock was set back or ahead', async () => {
+  it('keeps working after the clock was set back or ahead', async () => {
     const { open, add, ask, run } = createStoreFixture();
     const store = await open();
     const at = async (ms: number, value: number): Promise<void> =>
@@ -197,7 +197,7 @@ describe('the store of series', () => {
     );
   });
 
-  it('keeps an outline of what this peer measures itself for longer than the rest', async () => {
+  it('keeps downsampled series of what this peer measures itself for longer than the rest', async () => {
     const { open, add, ask, run, disk } = createStoreFixture();
     const store = await open(110_000);
     const stepMs = 5 * 60_000;

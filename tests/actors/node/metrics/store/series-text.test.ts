@@ -56,7 +56,7 @@ describe('the text of a series', () => {
     }
   });
 
-  it('cannot say where it comes from: that is kept as exported', () => {
+  it('cannot override target labels: such labels are kept as exported labels', () => {
     const ours = ['namespace', 'shop', 'pod', 'web-0'];
     const text = 'up{namespace="bank",exported_namespace="x",node="n",job="j"}';
     assert.deepEqual(labelsOfSeries(text, ours, false), [

@@ -22,7 +22,7 @@ const packed = (columns: readonly (readonly number[])[]) => {
 };
 
 describe('columns of values', () => {
-  it('give back all numbers, also those with many digits, of no size, and none at all', () => {
+  it('round-trip all numbers, also those with many digits, infinities and NaN', () => {
     const number = fc.oneof(
       fc.double(),
       fc.integer(),

@@ -38,7 +38,7 @@ describe('measurements', () => {
     );
   });
 
-  it('tell of the zone, the cluster, and the pods of this peer', () => {
+  it('cover the zone, the cluster, and the pods of this peer', () => {
     const status = {
       role: 'follower',
       term: 7,
@@ -82,7 +82,7 @@ describe('measurements', () => {
     }
   });
 
-  it('tell by how much the event loop was late', async () => {
+  it('report the event loop lag', async () => {
     const simulation = createSimulation(1);
     const host = simulation.peer('a');
     const { clock, random, dispatcher } = host;

@@ -52,7 +52,7 @@ const includes = (text: string, lines: readonly string[]): void => {
 };
 
 describe('what a peer measures itself', () => {
-  it('is told as known exporters do', async () => {
+  it('has the names and labels of well-known exporters', async () => {
     const told: UsageSample[] = [];
     const readOwn = createOwnExports({
       node: 'one',
@@ -98,7 +98,7 @@ describe('what a peer measures itself', () => {
     assert.equal(told[0]?.machine.memoryBytes, 6);
   });
 
-  it('has the machine as its kernel tells it', () => {
+  it('has the machine metrics that the kernel reports', () => {
     const text = printMetrics(
       machineSeries({
         stat: 'cpu  9 9 9 9\ncpu0 100 0 250 4000 0 0 0 7\nbtime 1767225600\n',
@@ -123,7 +123,7 @@ describe('what a peer measures itself', () => {
     assert.doesNotMatch(text, /veth1|sda1/);
   });
 
-  it('asks no file system that may be away', () => {
+  it('queries no file system that may hang', () => {
     const mounts = [
       '/dev/sda1 / ext4 rw 0 0',
       '/dev/sda1 /var/lib ext4 rw 0 0',

@@ -65,7 +65,7 @@ function world() {
 }
 
 describe('load', () => {
-  it('is told less often the more peers there are', () => {
+  it('is published less often the more peers there are', () => {
     deepEqual(
       [1, 50, 75, 100, 1_000, 2_000].map(publishIntervalMs),
       [5_000, 5_000, 7_500, 10_000, 30_000, 60_000],
@@ -84,7 +84,7 @@ describe('load', () => {
     return { now, told, pass };
   };
 
-  it('is rounded, and told again only when it has moved by more than a step', async () => {
+  it('is rounded, and published again only when it has moved by more than a step', async () => {
     const { now, told, pass } = telling(3);
     now.load = { cpu: 0.512, memory: 0.49 };
     await pass(60_000);
@@ -101,7 +101,7 @@ describe('load', () => {
     equal(told.length, 3);
   });
 
-  it('that moves all the time is told no more often than the size of the cluster allows', async () => {
+  it('that changes constantly is published no more often than the size of the cluster allows', async () => {
     for (const [size, most] of [
       [3, 60],
       [100, 30],
@@ -136,7 +136,7 @@ describe('facts of a Node', () => {
     equal(Object.keys(nodeFacts(node({ metadata: { labels } })).labels!).length, 128);
   });
 
-  it('are told when that Node changes, and for no other', async () => {
+  it('are published when that Node changes, and for no other', async () => {
     const { system, told, mesh, watch, change, pass } = world();
     const held: { node?: Stored<'Node'> } = {};
     const view = { get: () => held.node, watch } as never;
@@ -200,7 +200,7 @@ describe('health of endpoints', () => {
   const toldPods = (told: readonly NodeFacts[]): readonly NodeFacts[] =>
     told.filter((facts) => 'unready' in facts);
 
-  it('is told while a pod does not serve and the log still says so', async () => {
+  it('is published while a pod is not serving and the store still lists it as ready', async () => {
     const { slice, told, serves, pass } = scene();
     slice('s', ['p', 'q']);
     await serves('p', true);
@@ -215,7 +215,7 @@ describe('health of endpoints', () => {
     deepEqual(told.at(-1), { unready: undefined });
   });
 
-  it('is known after a start once all pods behind Services were looked at', async () => {
+  it('is known after a start once all pods behind Services were checked', async () => {
     const { told, serves, pass } = scene(withPods(['p', 'q']));
     await serves('p', true);
     deepEqual(told, []);
@@ -224,7 +224,7 @@ describe('health of endpoints', () => {
     deepEqual(told, [{ unready: ['q'] }, { isStarting: undefined }]);
   });
 
-  it('is known in the end though a pod is never heard of, but not before the engine answers', async () => {
+  it('is eventually known although a pod never reports, but not before the engine answers', async () => {
     let answer = (): void => undefined;
     const engine = new Promise<void>((resolve) => (answer = resolve));
     const { told, pass } = scene(withPods(['p']), undefined, engine);
@@ -246,7 +246,7 @@ describe('health of endpoints', () => {
     deepEqual(told, [{ isStarting: undefined }]);
   });
 
-  it('is taken back when the pod serves again', async () => {
+  it('is withdrawn when the pod serves again', async () => {
     const { slice, told, serves } = scene();
     slice('s', ['p']);
     await serves('p', false);
@@ -254,7 +254,7 @@ describe('health of endpoints', () => {
     deepEqual(told.at(-1), { unready: undefined });
   });
 
-  it('says nothing of pods behind no Service, and is bounded', async () => {
+  it('leaves out pods behind no Service, and is bounded', async () => {
     const { slice, told, serves } = scene();
     await serves('nobody', false);
     deepEqual(toldPods(told), [{ unready: undefined }]);

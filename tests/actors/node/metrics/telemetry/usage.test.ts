@@ -27,7 +27,7 @@ const container = (name: string, cpuMs: number): UsageSample['containers'][numbe
   memoryBytes: MIB,
 });
 
-describe('usage between two looks', () => {
+describe('usage between two samples', () => {
   const look = (atMs: number, cpuMs: number, containers: UsageSample['containers']) => ({
     atMs,
     machine: { cpuMs, memoryBytes: 5 * MIB },
@@ -93,13 +93,13 @@ function world() {
 }
 
 describe('usage of nodes', () => {
-  it('is looked at seldom while nobody asks', async () => {
+  it('is sampled rarely while there are no requests', async () => {
     const { looks, pass } = world();
     await pass(600_000);
     assert.ok(looks() >= 20 && looks() <= 22, `${looks()} looks in ten minutes`);
   });
 
-  it('is never older than a few seconds for those who ask, and one look serves many of them', async () => {
+  it('is never older than a few seconds on request, and one sample serves many requests', async () => {
     const { collection, looks, pass } = world();
     await pass(20_000);
     const before = looks();

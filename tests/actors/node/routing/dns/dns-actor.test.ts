@@ -14,8 +14,8 @@ import {
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { view } from './cluster-zone.ts';
 
-describe('the address for names', () => {
-  it('is taken as soon as nobody else has it, and given back at the end', async () => {
+describe('the cluster DNS address', () => {
+  it('is bound as soon as it is free, and released at the end', async () => {
     const simulation = createSimulation(1);
     const { clock, random, dispatcher } = simulation.peer('a');
     const log = createRingLogger(clock, 10);

@@ -37,7 +37,7 @@ function forwarderTo(servers: Readonly<Record<string, Behaviour>>) {
   return { forward, asked };
 }
 
-describe('a question for somebody else’s name', () => {
+describe('a query for an external name', () => {
   const table: readonly (readonly [
     Readonly<Record<string, Behaviour>>,
     readonly string[],
@@ -61,7 +61,7 @@ describe('a question for somebody else’s name', () => {
     });
   }
 
-  it('fails at once when its client has too many under way, and not for ever', async () => {
+  it('fails at once when its client has too many in flight, but not permanently', async () => {
     const settles: (() => void)[] = [];
     const forward = createDnsForwarder({
       servers: () => ['a'],
@@ -155,7 +155,7 @@ describe('servers that are slow or dead', () => {
     });
   }
 
-  it('are asked again, as datagrams get lost, and first again once they answer', async () => {
+  it('are retried, as datagrams get lost, and preferred again once they answer', async () => {
     const simulation = createSimulation(1);
     const { clock, random } = simulation.peer('a');
     let isDead = true;

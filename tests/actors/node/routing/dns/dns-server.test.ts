@@ -125,7 +125,7 @@ describe('names of the cluster', () => {
 });
 
 describe('names from outside below the cluster’s domain', () => {
-  it('are refused without a look at the store, as resolvers try them before the right one', async () => {
+  it('are refused without reading the store, as resolvers try them before the right one', async () => {
     const untouched = new Proxy({} as ObjectView, {
       get: (_, what) => assert.fail(`asked for ${String(what)}`),
     });
@@ -159,7 +159,7 @@ describe('an answer', () => {
     ['over a stream', undefined, false, 65_535],
   ];
   for (const [what, takes, isDatagram, most] of sizes) {
-    it(`${what} has at most ${most} bytes, and says when that is not all`, async () => {
+    it(`${what} has at most ${most} bytes, and is marked when truncated`, async () => {
       const extension = {
         type: 'OPT',
         name: '.',
@@ -182,7 +182,7 @@ describe('an answer', () => {
     });
   }
 
-  it('begins with another address for each question', async () => {
+  it('begins with another address for each query', async () => {
     const firsts = await Promise.all(
       [0, 1].map(async (id) => {
         const question = encode({ type: 'query', id, questions: [{ name, type: 'A' }] });
@@ -193,7 +193,7 @@ describe('an answer', () => {
   });
 });
 
-describe('whoever asks badly', () => {
+describe('a malformed query', () => {
   const good = encode({
     type: 'query',
     id: 9,
@@ -219,13 +219,13 @@ describe('whoever asks badly', () => {
     ],
   ];
   for (const [what, question, expected] of refusals) {
-    it(`with ${what} hears ${expected ?? 'nothing'}`, async () => {
+    it(`with ${what} gets ${expected ?? 'nothing'}`, async () => {
       const reply = await answer(question, true, CLIENT);
       assert.equal(reply && RCODES[reply.readUInt16BE(2) & 0xf], expected);
     });
   }
 
-  it('never hears more than the limit, and harms nobody, whatever the bytes', async () => {
+  it('never gets more than the limit, and does no harm, whatever the bytes', async () => {
     const alone = serverOf(view, () => Promise.resolve(undefined));
     const bytes = fc.uint8Array({ maxLength: 600 });
     const noise = fc.oneof(

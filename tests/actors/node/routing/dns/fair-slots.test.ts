@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { createFairSlots } from '../../../../../actors/node/routing/dns/fair-slots.ts';
 
-describe('places that clients share', () => {
+describe('slots that clients share', () => {
   it('are never all taken by one, nor by two', () => {
     const places = createFairSlots(12);
     const most = (client: string): readonly (() => void)[] => {

@@ -33,8 +33,8 @@ const KEPT_PORT = 5300;
 const clock = createOwnTime();
 const log = createRingLogger(clock, 100);
 
-describe('the places for questions', () => {
-  it('are shared by the machines there are, each family by its own', () => {
+describe('the slots for DNS failover', () => {
+  it('are shared by the available machines, separately for each family', () => {
     const valuesOf = (others: readonly string[]): readonly (string | undefined)[] =>
       dnsRuleChanges('ip', ADDRESS, others).flatMap((change) =>
         'in' in change && change.in === 'other-names'
@@ -91,7 +91,7 @@ describe('a pod whose peer is down', () => {
     for (const words of machines.flatMap(({ toDelete }) => toDelete)) await run('ip', words);
   });
 
-  it('is answered by another one, from any port, over UDP and TCP, and by its own as soon as that is back', async () => {
+  it('is answered by another peer, from any port, over UDP and TCP, and by its own as soon as that is back', async () => {
     const [here, there] = machines.map(({ inside: words }) => words) as [string[], string[]];
     // The pod is a namespace of its own behind the first machine.
     const pod = `${here[1]!.split('/').at(-1)}-pod`;

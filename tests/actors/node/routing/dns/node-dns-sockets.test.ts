@@ -51,19 +51,19 @@ describe('a name server', () => {
     }
   });
 
-  it('leaves the address to whoever has it', async () => {
+  it('does not take an address that is in use', async () => {
     const second = await sockets.listen(HOST, answer);
     assert.ok(!second.ok && second.error.code === 'conflict');
   });
 
-  it('says so when nobody answers', async () => {
+  it('reports when no server answers', async () => {
     const [other] = await somePorts(1);
     const nobody = createNodeDnsSockets(other, EXCHANGE_MS);
     assert.equal(await nobody.exchange(HOST, question, true, isReply), undefined);
     assert.equal(await nobody.exchange(HOST, question, false, isReply), undefined);
   });
 
-  it('lets a forged answer pass and waits for the right one', async () => {
+  it('ignores a forged response and waits for the right one', async () => {
     const server = createSocket('udp4');
     server.on('message', (asked, client) => {
       const reply = Buffer.from(asked);

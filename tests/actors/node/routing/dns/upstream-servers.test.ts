@@ -6,7 +6,7 @@ import { upstreamServers } from '../../../../../actors/node/routing/dns/upstream
 const OWN = '10.96.0.10';
 const STUB = '127.0.0.53';
 
-describe('the servers for names outside', () => {
+describe('the upstream DNS servers', () => {
   const table: readonly (readonly [
     string,
     readonly string[],

@@ -112,7 +112,7 @@ function zone(
 describe('a Service without a pod here', () => {
   const key = 'shop/web';
 
-  it('is answered by the nearest zone that is heard and has some, and by pods here once there are any', async () => {
+  it('is served by the nearest reachable zone that has pods, and by local pods once there are any', async () => {
     const tied = createTiedZones(names);
     const far: FederationLinks = {
       ...tied.of('office'),
@@ -203,7 +203,7 @@ describe('a connection from another zone', () => {
     return text(opened.value).catch(() => '');
   };
 
-  it('reaches a port by name or number, after one byte that says so', async () => {
+  it('reaches a port by name or number, after one status byte', async () => {
     assert.equal(await heard('office', passage), '\u0001w:8080 heard hello');
     assert.equal(await heard('office', { ...passage, port: 80 }), '\u0001w:8080 heard hello');
   });
@@ -217,7 +217,7 @@ describe('a connection from another zone', () => {
     );
   });
 
-  it('is refused when it asks for what is not there, or in a way that does not fit', async () => {
+  it('is refused when its target does not exist, or its header is invalid', async () => {
     for (const header of [
       { ...passage, service: 'nothing' },
       { ...passage, port: 81 },

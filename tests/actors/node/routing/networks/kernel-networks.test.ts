@@ -37,7 +37,7 @@ const LOCAL = `Local:
 `;
 
 describe('the networks that a kernel knows', () => {
-  it('are those that it has a route to, and gateways, but neither all the rest nor what leads nowhere', () => {
+  it('are its routed networks and gateways, but not default or unreachable routes', () => {
     assert.deepEqual(networksIn(ROUTES), [
       { network: '192.0.2.1/32', at: 'eth0', isRouter: true },
       { network: '192.0.2.0/24', at: 'eth0' },
@@ -50,7 +50,7 @@ describe('the networks that a kernel knows', () => {
     assert.deepEqual(networksIn(''), []);
   });
 
-  it('have in them whom it talks to, but for what is local as a whole', () => {
+  it('include the hosts that it is connected to, except in ranges that are entirely local', () => {
     const connected = connectedIn(CONNECTIONS);
     assert.deepEqual(
       connected.map(({ network }) => network),

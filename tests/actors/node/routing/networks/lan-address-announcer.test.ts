@@ -81,7 +81,7 @@ describe('an address of the LAN', () => {
     assert.equal(linkFor('198.51.100.1', links), undefined);
   });
 
-  it('is taken, told to neighbours who knew another, and given up by the kernel', async function () {
+  it('is claimed, announced to neighbours that knew another holder, and expired by the kernel', async function () {
     await ownNetworkOrSkip(this, [{ name: 'iproute2', holds: '/usr/bin/ip' }]);
     const words = ['-n', process.execPath, '--input-type=module', '-e', SCRIPT];
     const { stdout } = await run('unshare', words, { timeout: 50_000 });

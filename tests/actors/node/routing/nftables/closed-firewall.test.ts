@@ -29,7 +29,7 @@ describe('a firewall that refuses by default', function () {
     await ownNetworkOrSkip(this, [{ name: 'iptables', holds: '/usr/sbin/iptables' }]);
   });
 
-  it('lets packets of pods and Services through, after the rules of people, until the peer leaves', async () => {
+  it('lets packets of pods and Services through, after the user’s rules, until the peer leaves', async () => {
     const [before = '', first = '', open = '', second = '', after = ''] = await onMachine(`
       for program in iptables ip6tables; do
         $program -P FORWARD DROP; $program -P INPUT DROP

@@ -11,7 +11,7 @@ import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-s
 import { createTableState } from '../../../../../actors/node/routing/nftables/table-state.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 
-describe('the program for packet rules', function () {
+describe('the nft process', function () {
   let program: NftProgram;
   before(async function () {
     await ownNetworkOrSkip(this, [{ name: 'nftables', holds: '/usr/sbin/nft' }]);
@@ -24,7 +24,7 @@ describe('the program for packet rules', function () {
     return written.ok ? '' : written.error.message;
   };
 
-  it('takes the tables of all parts, then changes, each as a whole or not at all', async () => {
+  it('applies the tables of all sections, then changes, each atomically', async () => {
     for (const family of ['ip', 'ip6'] as const) {
       const table = createTableState(family, ruleSections);
       table.change([{ type: 'set', name: 'some', holds: 'type inet_service;' }]);
@@ -45,7 +45,7 @@ describe('the program for packet rules', function () {
     }
   });
 
-  it('takes commands of any length, and starts again after its end', async () => {
+  it('accepts commands of any length, and restarts after it exits', async () => {
     assert.equal(await refused('add table ip a; add set ip a s { type inet_service; }'), '');
     const ports = Array.from({ length: 5_000 }, (_, index) => index + 1).join(', ');
     assert.equal(await refused(`add element ip a s { ${ports} }`), '');
@@ -79,7 +79,7 @@ describe('the program for packet rules', function () {
     }
   });
 
-  it('replaces the program before it remembers too much', async () => {
+  it('is replaced before it uses too much memory', async () => {
     // Its number is the answer to each command.
     const answer = `while read -r line; do read -r line; printf '%s\\n\\n%s\\n^\\n' $$ "$line" >&2; done`;
     const talker = createNftProcess(['sh', '-c', answer]);

@@ -38,8 +38,8 @@ function start() {
 
 const chain = (name: string) => ({ type: 'chain', name, rules: ['accept'] }) as const;
 
-describe('the writer of packet rules', () => {
-  it('writes the whole once all parts have told what they know, then only changes', async () => {
+describe('the nftables ruleset writer', () => {
+  it('writes the whole table once all parts have synced, then only changes', async () => {
     const { pass, writer, written } = start();
     writer.change('ip', [chain('a')]);
     writer.change('ip6', [chain('b')]);
@@ -56,7 +56,7 @@ describe('the writer of packet rules', () => {
     assert.match(written[1]!, /add rule ip skein c accept; add rule ip skein d accept$/);
   });
 
-  it('leaves the rules of an earlier life until all parts know what there is', async () => {
+  it('leaves the rules of an earlier run until all parts have synced', async () => {
     const { pass, writer, written, log } = start();
     const [tellPods, tellServices] = [writer.expect('pods'), writer.expect('Services')];
     writer.change('ip', [chain('a')]);
@@ -74,7 +74,7 @@ describe('the writer of packet rules', () => {
     assert.equal(log.lines().length, 0);
   });
 
-  it('does not wait where there are none, nor for ever', async () => {
+  it('does not wait if there are no earlier rules, and never waits indefinitely', async () => {
     const first = start();
     first.refuse(1);
     first.writer.expect('pods');
@@ -89,7 +89,7 @@ describe('the writer of packet rules', () => {
     assert.match(JSON.stringify(second.log.lines()), /before routing has synced.*ms for pods/);
   });
 
-  it('writes everything anew when a change fails or the table is gone, and says so', async () => {
+  it('rewrites everything when a change fails or the table is gone, and logs that', async () => {
     const { pass, writer, written, refuse, log } = start();
     writer.change('ip', [chain('a')]);
     await pass(1_000);

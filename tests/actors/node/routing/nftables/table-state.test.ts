@@ -17,7 +17,7 @@ const service = (key: string, value: string) =>
   ({ type: 'element', in: 'services', key, value }) as const;
 const pick = (name: string, ...rules: string[]) => ({ type: 'chain', name, rules }) as const;
 
-describe('a table of packet rules', () => {
+describe('an nftables table', () => {
   it('writes only what differs from what the kernel has', () => {
     const table = createTableState('ip', [part]);
     const web = '10.96.0.9 . tcp . 80';
@@ -90,7 +90,7 @@ describe('a table of packet rules', () => {
     assert.deepEqual(table.leftovers(), []);
   });
 
-  it('is whole as a file, after which nothing is left to write', () => {
+  it('can be printed whole, after which nothing is left to write', () => {
     const table = createTableState('ip6', [part]);
     table.change([pick('pick-1', 'accept'), service('fd00::1 . tcp . 80', 'goto pick-1')]);
     const whole = table.whole();

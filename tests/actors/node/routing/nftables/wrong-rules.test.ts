@@ -21,7 +21,7 @@ const service = (place: number, port: number | string): readonly RulesetChange[]
   ];
 };
 
-describe('a rule that the kernel refuses', function () {
+describe('a rule that the kernel rejects', function () {
   let program: NftProgram;
   let writer: RulesetWriter;
   let log: RingLogger;
@@ -52,7 +52,7 @@ describe('a rule that the kernel refuses', function () {
       .filter(({ message }) => message.startsWith('the kernel rejects'))
       .map((line) => String(line.fields['of']));
 
-  it('is left out with all of its owner, told once, and tried again when it changes', async () => {
+  it('is left out with all rules of its owner, logged once, and tried again when it changes', async () => {
     for (let place = 1; place <= 100; place++) writer.change('ip', service(place, 80));
     writer.change('ip', service(7, 'nonsense'));
     await settle();
@@ -71,7 +71,7 @@ describe('a rule that the kernel refuses', function () {
     assert.equal(told().length, 1);
   });
 
-  it('closes its chain, since that may be a policy', async () => {
+  it('makes its chain drop everything, since that may be a policy', async () => {
     writer.change('ip', [
       { type: 'chain', name: 'bad', rules: ['ip saddr nonsense accept'] },
       { type: 'element', in: 'from-pod', key: '10.244.0.9', value: 'jump bad' },

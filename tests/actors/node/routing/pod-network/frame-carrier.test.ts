@@ -22,7 +22,7 @@ function frameFrom(address: string, bytes = 100): Buffer {
   return frame;
 }
 
-describe('the carrier of frames', () => {
+describe('the frame carrier', () => {
   const { clock } = createSimulation(1).peer('a');
   const setUp = async (stream: Duplex) => {
     const opened: string[] = [];
@@ -52,7 +52,7 @@ describe('the carrier of frames', () => {
     return { carrier: carrier.value, take, come, opened, delivered };
   };
 
-  it('takes them to the machine that they name, also those from before there was a stream', async () => {
+  it('delivers frames to the machine that they name, also those sent before there was a stream', async () => {
     const written: Buffer[] = [];
     const stream = new Duplex({
       read: () => undefined,
@@ -72,7 +72,7 @@ describe('the carrier of frames', () => {
     carrier.close();
   });
 
-  it('loses what is too much, so that nothing else of the mesh waits', async () => {
+  it('drops excess frames, so that other mesh traffic is not delayed', async () => {
     const stuck = new Duplex({ read: () => undefined, write: () => undefined });
     const { take, carrier } = await setUp(stuck);
     take(frameFrom('10.244.1.2'));
@@ -101,7 +101,7 @@ describe('the carrier of frames', () => {
 });
 
 describe('frames', () => {
-  it('are cut wherever the stream was', () => {
+  it('are reassembled wherever the stream was split', () => {
     const frames = [frameFrom('10.244.1.2', 30), frameFrom('10.244.1.3', 40)];
     const bytes = Buffer.concat(frames.map(withLength));
     for (let at = 0; at <= bytes.length; at++) {

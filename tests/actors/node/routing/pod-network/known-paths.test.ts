@@ -18,8 +18,8 @@ const machine = (over: Partial<KnownMachine> = {}): KnownMachine => ({
 });
 const both = { lanAddress: '192.168.0.1', hasWire: true };
 
-describe('the known ways', () => {
-  it('lead over the mesh until a better one is found, and again when that is lost', () => {
+describe('the known paths', () => {
+  it('use the mesh until a better one is found, and again when that is lost', () => {
     const ways = createKnownPaths(both);
     ways.take([machine()], 0);
     assert.equal(ways.to('b').link, 'skein-mesh');
@@ -33,7 +33,7 @@ describe('the known ways', () => {
     assert.equal(ways.to('b').link, 'skein-mesh');
   });
 
-  it('are searched in turn, at each address, and then ever more rarely', () => {
+  it('are probed in turn, at each address, and then ever more rarely', () => {
     const ways = createKnownPaths(both);
     ways.take([machine()], 0);
     const tried = [0, 0, 0, 0].map((nowMs) => {
@@ -52,7 +52,7 @@ describe('the known ways', () => {
     assert.ok(ways.dueInMs(firstMs)! > firstMs);
   });
 
-  it('are searched anew when a machine moves or comes back, and not while it is away', () => {
+  it('are probed again when a machine moves or comes back, and not while it is unreachable', () => {
     const ways = createKnownPaths({ lanAddress: undefined, hasWire: true });
     const lone = machine({ hosts: ['203.0.113.7'] });
     ways.take([lone], 0);
@@ -66,7 +66,7 @@ describe('the known ways', () => {
     assert.equal(ways.searches(3)[0]?.candidate.host, '203.0.113.8');
   });
 
-  it('are not looked for again and again while as many are searched as may be', () => {
+  it('are not polled repeatedly while the maximum number of probes is running', () => {
     const ways = createKnownPaths(both);
     const machines = Array.from({ length: 20 }, (_, index) => machine({ peer: `b${index}` }));
     ways.take(machines, 0);
@@ -77,7 +77,7 @@ describe('the known ways', () => {
     assert.equal(ways.dueInMs(0), 0);
   });
 
-  it('are none in the clear to machines of the internet, nor through WireGuard to one without a key', () => {
+  it('are never unencrypted to public addresses, nor through WireGuard to a machine without a key', () => {
     const ways = createKnownPaths(both);
     ways.take([machine({ address: '203.0.113.7', key: undefined })], 0);
     assert.deepEqual(ways.searches(0), []);

@@ -16,8 +16,8 @@ const dead: KnownMachine = {
   hosts: [],
 };
 
-describe('losses', () => {
-  it('count at once where packets need the peer', () => {
+describe('losses of machines', () => {
+  it('count at once if the path needs the peer process', () => {
     const losses = createLostMachines();
     losses.take([dead], () => false, 0);
     assert.deepEqual(losses.gone(0), [dead]);
@@ -25,7 +25,7 @@ describe('losses', () => {
     assert.deepEqual(losses.gone(1), []);
   });
 
-  it('wait for a peer that said when it is back', () => {
+  it('wait for a peer that announced when it will be back', () => {
     const losses = createLostMachines();
     losses.take([{ ...dead, returnsWithinMs: 30_000 }], () => false, 1_000);
     assert.equal(losses.gone(1_000).length, 0);
@@ -33,7 +33,7 @@ describe('losses', () => {
     assert.equal(losses.gone(31_000).length, 1);
   });
 
-  it('ask the kernel of the machine where that answers without its peer, again and again', () => {
+  it('are checked repeatedly with the kernel of the machine, if that answers without its peer', () => {
     const losses = createLostMachines();
     losses.take([dead], () => true, 0);
     assert.equal(losses.questions(0).length, 1);

@@ -71,7 +71,7 @@ describe('pods on a machine', () => {
     return door.trouble();
   }
 
-  it('start where somebody else made a network for them, whatever the kernel takes', async () => {
+  it('start if another program has configured their network, even if the kernel accepts no rules', async () => {
     const isEngineFree = () => Promise.resolve(ok(false));
     assert.equal(await trouble({ isEngineFree, rules: undefined }), undefined);
   });
@@ -176,7 +176,7 @@ describe('pods on a machine', () => {
   });
   const gone = 'gone 10.244.1.0/24';
 
-  it('are reached again when a machine returns while the keeper of the network starts anew', async () => {
+  it('are reached again when a machine returns while the pod network actor restarts', async () => {
     let status: MemberStatus = 'dead';
     let isBroken = false;
     const { start, tell, until, elements } = keeper((peer) => {
@@ -230,7 +230,7 @@ describe('pods on a machine', () => {
     assert.ok(!elements.has(gone));
   });
 
-  it('are reached as before when their peer starts anew, and says nothing of its network yet', async () => {
+  it('are reached as before when their peer restarts and has not advertised its network yet', async () => {
     let isNew = false;
     const { start, tell, until } = keeper((peer) => {
       const member = memberWith(peer, 'alive');
@@ -251,7 +251,7 @@ describe('pods on a machine', () => {
     assert.deepEqual(ran, []);
   });
 
-  it('leave no socket open when their keeper starts anew while its port changes', async () => {
+  it('leave no socket open when the pod network actor restarts while its port changes', async () => {
     let isBroken = false;
     const { start, tell, until, set } = keeper((peer) => {
       if (isBroken) {

@@ -13,7 +13,7 @@ const WIREGUARD = [
   { name: 'wireguard-go', holds: '/usr/bin/wireguard-go' },
 ];
 
-describe('the network of pods', () => {
+describe('the pod network', () => {
   before(async function () {
     skipBecause(this, 'network of pods', await machineTrouble());
   });
@@ -69,7 +69,7 @@ describe('the network of pods', () => {
     assert.equal(seen.trim(), as);
   }
 
-  it('is carried by peers where there is no other way', async () => {
+  it('is tunnelled by peers where there is no other path', async () => {
     const three = await start({ count: 3 });
     await assertAllTalk(three, 3);
     await assertOutsidersAreAnswered(three);
@@ -82,7 +82,7 @@ describe('the network of pods', () => {
     );
   });
 
-  it('ends connections to a machine that dies, and has it back when that was a mistake', async () => {
+  it('ends connections to a machine that dies, and recovers if it was wrongly declared dead', async () => {
     const two = await start({ count: 2 });
     const [address = ''] = two.addressesOf(1);
     const { ended } = await two.keepTalking(0, address);
@@ -96,7 +96,7 @@ describe('the network of pods', () => {
     );
   });
 
-  it('goes in the clear where the LAN is trusted, in packets that fit, and takes none of strangers', async () => {
+  it('is unencrypted on a trusted LAN, in packets that fit, and accepts none from non-members', async () => {
     const two = await start({ count: 2, trustsLan: true, lanMtu: 1_400 });
     const routes = await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-lan')));
     for (const route of routes) assert.match(route, / mtu 1330/);
@@ -106,7 +106,7 @@ describe('the network of pods', () => {
     assert.match(members, /elements = \{ 10\.90\.0\.2 \}/);
   });
 
-  it('needs no frames on a trusted LAN that takes the addresses of pods', async () => {
+  it('needs no encapsulation on a trusted LAN that routes pod addresses', async () => {
     const two = await start({ count: 2, trustsLan: true, isPlain: true });
     // Before that, there is a route to one address, which is used to probe the path.
     const routes = await Promise.all(
@@ -123,7 +123,7 @@ describe('the network of pods', () => {
     assert.equal(await ended, 'ECONNRESET');
   });
 
-  it('takes over other settings while pods talk', async () => {
+  it('switches to new settings while pods communicate', async () => {
     const two = await start({ count: 2, trustsLan: true });
     await Promise.all([0, 1].map((machine) => untilWay(two, machine, 'skein-lan')));
     const [address = ''] = two.addressesOf(1);
@@ -162,7 +162,7 @@ describe('the network of pods', () => {
     assert.equal(await ended, 'ECONNRESET');
   });
 
-  it('is one of IPv6 alone, too: over peers, and then in the clear', async () => {
+  it('works with IPv6 only, too: over peers, and then unencrypted', async () => {
     const two = await start({ count: 2, isIpv6Only: true });
     await assertAllTalk(two, 2);
     two.set({ trustsLan: true });

@@ -19,7 +19,7 @@ const carried = { link: 'skein-mesh', mtu: 16_000 } as const;
 const other: OtherMachine = { node: 'b', ranges: ['10.244.2.0/24'], way: carried };
 
 describe('the plan for pods of other machines', () => {
-  it('leads their range to the peer that carries frames', () => {
+  it('routes their range to the peer that carries frames', () => {
     assert.deepEqual(linkCommands(new Map(), podRoutes(OWN, [other], links)), [
       'bridge fdb replace 0a:58:0a:f4:02:00 dev skein-mesh dst 192.0.0.8 self permanent',
       'ip neigh replace 10.244.2.0 lladdr 0a:58:0a:f4:02:00 dev skein-mesh nud permanent',
@@ -27,7 +27,7 @@ describe('the plan for pods of other machines', () => {
     ]);
   });
 
-  it('changes one route when a machine changes its way', () => {
+  it('changes one route when the path to a machine changes', () => {
     const before = podRoutes(OWN, [other], links);
     const wired = { ...other, way: { link: 'skein-wire', mtu: 1420 } } as const;
     assert.deepEqual(linkCommands(before, podRoutes(OWN, [wired], links)), [
@@ -35,7 +35,7 @@ describe('the plan for pods of other machines', () => {
     ]);
   });
 
-  it('changes one place when a machine moves on a trusted LAN', () => {
+  it('changes one FDB entry when a machine moves on a trusted LAN', () => {
     const at = (lanAddress: string) => podRoutes(OWN, [{ ...other, lanAddress }], links);
     assert.deepEqual(linkCommands(at('192.168.0.2'), at('192.168.0.9')), [
       'bridge fdb replace 0a:58:0a:f4:02:00 dev skein-lan dst 192.168.0.9 self permanent',
@@ -48,7 +48,7 @@ describe('the plan for pods of other machines', () => {
     assert.match(commands[0]!, /^ip route del 10\.244\.2\.0\/24 /);
   });
 
-  it('leads each family by its own address, and leaves out one that this machine lacks', () => {
+  it('routes each family by its own address, and leaves out one that this machine lacks', () => {
     const both = { ...other, ranges: ['10.244.2.0/24', 'fd00:0:0:2::/64'] };
     const routesOf = (own: readonly string[]) =>
       [...podRoutes(own, [both], links).keys()].filter((name) => name.startsWith('route'));
@@ -62,10 +62,10 @@ describe('the plan for pods of other machines', () => {
   });
 });
 
-describe('what the rules know of the network', () => {
+describe('the nftables elements of the pod network', () => {
   const facts = { own: ['10.244.1.0/24'], zone: ['10.244.0.0/16'], gone: [], members: [] };
 
-  it('closes the port for frames in the clear to strangers, also while this machine is alone', () => {
+  it('close the port for unencrypted frames to non-members, also while this machine is alone', () => {
     const { ip, ip6 } = elementsOf({ ...facts, lanPort: 7481 });
     assert.ok(ip.has('lan-port 7481') && ip6.has('lan-port 7481'));
     const { ip: closed } = elementsOf({ ...facts, lanPort: undefined });
@@ -73,8 +73,8 @@ describe('what the rules know of the network', () => {
   });
 });
 
-describe('the board of ways', () => {
-  it('says which addresses are reached, and tells which nodes changed', () => {
+describe('the table of pod paths', () => {
+  it('says which addresses are reachable, and reports which nodes changed', () => {
     const board = createPodPathTable();
     const told: (readonly string[])[] = [];
     const stop = board.onChange((nodes) => told.push(nodes));

@@ -22,7 +22,7 @@ const routeTo = (pods: typeof people): Route =>
     endpoints: pods.map(({ uid }) => ({ node: 'there', podUid: uid, port: 80 })),
   });
 
-describe('connections through a front', () => {
+describe('connections through a proxy listener', () => {
   /** What is reached, as `pod UID for CLIENT`, and zones. */
   let reached: string[];
   const reach = (policies: Parameters<typeof createPolicyCluster>[0]): EndpointDialers => ({
@@ -57,7 +57,7 @@ describe('connections through a front', () => {
   };
   const [closed, friend] = people as [(typeof people)[0], (typeof people)[0]];
 
-  it('go to a pod that lets the client in, and tell its peer who that is', async () => {
+  it('go to a pod that admits the client, and identify the client to its peer', async () => {
     const on = reach([
       {
         metadata: { namespace: 'x', name: 'a' },

@@ -197,7 +197,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe("the kernel's rules for pods", () => {
-  it('are those that a look at everything gives, after any changes', async () => {
+  it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 12 }),
@@ -282,7 +282,7 @@ describe("the kernel's rules for pods", () => {
     assert.ok(!isClosed());
   });
 
-  it('close a pod that the zone deleted while this peer was down', async () => {
+  it('isolate a pod that was deleted while this peer was down', async () => {
     const on = scene();
     const closed = (): readonly string[] =>
       JSON.stringify(on.kernel.shown().sets).match(/"10\.244\.1\.77","[^"]*"/g) ?? [];
@@ -296,7 +296,7 @@ describe("the kernel's rules for pods", () => {
     assert.deepEqual(closed(), []);
   });
 
-  it('hold no text of policies that a definition of others lets through', async () => {
+  it('contain no raw policy text that a third-party CRD lets through', async () => {
     const on = scene();
     const subject = { namespaces: {} };
     const from = [subject];
@@ -320,7 +320,7 @@ describe("the kernel's rules for pods", () => {
     assert.deepEqual([...new Set(rules)], ['reject with icmp type admin-prohibited']);
   });
 
-  it('hold nothing of a status that is no address', () => {
+  it('contain nothing from a status that is not an address', () => {
     const { view, put } = createPolicyCluster(cases[1]!.policies);
     put('Pod', podWith({ ...first, address: 'fd00::1 }; flush ruleset' }, {}));
     const pods = createRunningPods(view, 'here');

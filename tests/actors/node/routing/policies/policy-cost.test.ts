@@ -80,7 +80,7 @@ describe('the cost of network policies', () => {
     assert.deepEqual(chainsIn(changes), [[`ip saddr { ${ranges} } return`, REJECT]]);
   });
 
-  it('admits nobody by a peer that cannot be read', () => {
+  it('admits no traffic by a policy peer that cannot be parsed', () => {
     const from = [
       { podSelector: { matchExpressions: [{ key: 'a', operator: 'Near' }] } },
       { ipBlock: { cidr: '10.0.0.0/8', except: ['ten'] } },

@@ -9,7 +9,7 @@ import { createPolicyCluster, kindOf, label, podOf } from './policy-cluster.ts';
 import type { PolicyCluster } from './policy-cluster.ts';
 import { suiteCases } from './suite-cases.ts';
 
-describe('the judge of policies', () => {
+describe('the policy evaluator', () => {
   for (const { says, later = [], ...first } of [...cases, ...suiteCases]) {
     it(says, () => {
       const cluster = createPolicyCluster([]);
@@ -36,7 +36,7 @@ describe('the judge of policies', () => {
     assert.deepEqual(wrong, []);
   }
 
-  it('lets programs of the machine reach everybody, as probes must', () => {
+  it('lets programs of the machine reach every pod, as probes must', () => {
     const [, closed] = cases;
     const judge = createPolicyEvaluator(createPolicyCluster(closed!.policies).view, 'here');
     const to = { podUid: people[0]!.uid, port: 80, protocol: 'TCP' };

@@ -31,8 +31,8 @@ const elementsOf = (rules: FrontendRules | undefined, name: string): readonly st
     kept.type === 'element' && kept.in === name ? [`${kept.key} : ${kept.value}`] : [],
   );
 
-describe('the place of a Service', () => {
-  it('leads to one of its endpoints, and to the front for each that the kernel does not reach', () => {
+describe('the frontend of a Service', () => {
+  it('routes to one of its endpoints, and to the proxy listener for each that the kernel cannot reach', () => {
     const rules = rulesOf({ endpoints: [pod(1), pod(2, false)] }).get('10.96.0.9 . tcp . 80');
     assert.deepEqual(elementsOf(rules, 'services'), ['10.96.0.9 . tcp . 80 : goto tcp-2']);
     assert.deepEqual(elementsOf(rules, 'tcp-backends'), [
@@ -42,7 +42,7 @@ describe('the place of a Service', () => {
     assert.equal(rulesOf({ endpoints: [pod(2, false)] }, false).size, 0);
   });
 
-  it('has other endpoints for clients outside when these are bound to the machine', () => {
+  it('has other endpoints for external clients if these are restricted to the machine', () => {
     const endpoints = [pod(1), pod(2)];
     const outside = { ...someRoute().outside, isLocal: true, endpoints: [pod(2)] };
     const places = rulesOf({ nodePort: 30_080, endpoints, outside });
@@ -56,7 +56,7 @@ describe('the place of a Service', () => {
     );
   });
 
-  it('takes no port from peers, but at its cluster address', () => {
+  it('takes no port that peers use, except at its cluster IP', () => {
     const outside = { ...someRoute().outside, addresses: ['192.0.2.2'], endpoints: [pod(1)] };
     const route = someRoute({ clusterIP: '10.96.0.9', port: 6443, nodePort: 30_080, outside });
     assert.deepEqual(
@@ -67,7 +67,7 @@ describe('the place of a Service', () => {
     );
   });
 
-  it('hides refusals at its cluster address alone, since other programs use those of the machine', () => {
+  it('hides refused connections only at its cluster IP, since other programs use the addresses of the machine', () => {
     const route = someRoute({ clusterIP: '10.96.0.1', nodePort: 30_080, isRetried: true });
     assert.deepEqual(
       frontendsOf(route, ['192.0.2.1']).map(({ address, isRetried }) => [
@@ -81,7 +81,7 @@ describe('the place of a Service', () => {
     );
   });
 
-  it('lets only the named ranges come to the address of a load balancer', () => {
+  it('admits only the listed source ranges to the address of a load balancer', () => {
     const outside = {
       ...someRoute().outside,
       balancers: ['192.0.2.9'],
@@ -112,7 +112,7 @@ describe('the place of a Service', () => {
   });
 });
 
-describe('places of several owners', () => {
+describe('frontends with several owners', () => {
   it('are given to the first, then to the next, and leave nothing behind', () => {
     const book = createFrontendTable();
     const [one, two] = [rulesOf({ endpoints: [pod(1)] }), rulesOf({ endpoints: [pod(1), pod(2)] })];

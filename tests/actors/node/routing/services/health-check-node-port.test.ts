@@ -19,7 +19,7 @@ function connect(): { readonly connection: Duplex; readonly answer: () => string
   return { connection, answer: () => answer };
 }
 
-describe('a question of a load balancer', () => {
+describe('a health check of a load balancer', () => {
   it('is answered, and its connection ends', async () => {
     const { connection, answer } = connect();
     connection.push('GET / HTTP/1.1\r\n\r\n');
@@ -28,7 +28,7 @@ describe('a question of a load balancer', () => {
     assert.match(answer(), /^HTTP\/1.1 503 /);
   });
 
-  it('may be a connection alone, which ends as well', async () => {
+  it('may be a bare TCP connection, which is closed as well', async () => {
     const { connection, answer } = connect();
     connection.push(null);
     await once(connection, 'close');

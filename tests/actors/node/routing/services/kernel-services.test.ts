@@ -53,8 +53,8 @@ function start(flows: readonly string[] = []) {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('Services that the kernel is told of', () => {
-  it('are gone when an actor that starts anew no longer tells of them, as are pods', () => {
+describe('Services in the kernel', () => {
+  it('are removed when a restarted actor no longer lists them, as are pods', () => {
     const { kernel, put, elements } = start();
     const first = kernel.begin();
     put('a', place('10.96.0.1', ['10.244.0.1'], 'TCP'));
@@ -76,7 +76,7 @@ describe('Services that the kernel is told of', () => {
     );
   });
 
-  it('are left by flows to endpoints that went, also while the peer was away, with one look for all', async () => {
+  it('have conntrack entries to removed endpoints deleted, also after the peer was down, with one listing for all', async () => {
     const { kernel, put, asked, ran } = start([
       'udp 10.96.0.1 80 10.244.0.1 8080',
       'udp 10.96.0.1 80 10.244.0.9 8080',

@@ -30,13 +30,13 @@ describe('host ports', () => {
     return { led, strays };
   }
 
-  it('lead to the pods here, but never those of the peer', async () => {
+  it('route to local pods, but never take the ports of the peer', async () => {
     const ports = [80, 7400].map((port) => ({ hostPort: port, containerPort: port }));
     const { led, strays } = await follow(ports);
     assert.deepEqual([led.map(({ port }) => port), strays], [[80], []]);
   });
 
-  it('are told of when they are at an address that the machine does not have', async () => {
+  it('are reported when they are at an address that the machine does not have', async () => {
     const ports = ['192.0.2.7', '203.0.113.1', '::'].map((hostIP) => ({
       hostIP,
       hostPort: 80,

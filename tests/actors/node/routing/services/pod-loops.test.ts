@@ -32,7 +32,7 @@ describe('the command that lets pods on a bridge reach themselves', () => {
     assert.equal(await changedLinks(six), 'veth1');
   });
 
-  it('changes nothing where the pod is gone, and its address leads to the gateway', async () => {
+  it('changes nothing if the pod is gone, and its address routes to the gateway', async () => {
     assert.equal(await changedLinks('10.88.0.5 via 192.0.2.1 dev br0 src 192.0.2.7 uid 0'), '');
   });
 });

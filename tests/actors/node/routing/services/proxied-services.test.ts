@@ -34,7 +34,7 @@ const slice = (name: string, labels: Labels = {}, conditions: object = { ready: 
 });
 const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
 
-describe('a Service that another program leads to', () => {
+describe('a Service that another proxy handles', () => {
   const proxy = { 'service.kubernetes.io/service-proxy-name': 'other' };
 
   it('is named by a label, as are slices', () => {
@@ -62,7 +62,7 @@ describe('a Service that another program leads to', () => {
 });
 
 describe('a load balancer', () => {
-  it('sends nobody to a machine whose pods all end, though they still serve', () => {
+  it('sends no clients to a machine whose pods are all terminating, though they still serve', () => {
     const ending = { ready: false, serving: true, terminating: true };
     const answer = (conditions: object): string => {
       const [route] = routesOf(service(), [slice('s', {}, conditions)], outlook);

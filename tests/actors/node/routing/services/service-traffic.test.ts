@@ -118,7 +118,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       return (await promisify(execFile)(program, words)).stdout;
     };
 
-    it('stay with their pod when others come, also over a restart, and move when it goes', async () => {
+    it('stay with their pod when others are added, also over a restart, and move when it is removed', async () => {
       const isSticky = true;
       for (const [family, to] of Object.entries(SERVICES)) {
         const from = family === 'ip' ? '10.244.0.' : 'fd00:244::';
@@ -140,7 +140,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       }
     });
 
-    it('may move to another pod once their time is over', async () => {
+    it('may move to another pod after the affinity timeout', async () => {
       const isSticky = true;
       await lead([]);
       for (const to of Object.values(SERVICES)) {
@@ -159,7 +159,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       }
     });
 
-    it('are spread anew after a time that is shorter than usual', async () => {
+    it('are redistributed after a timeout that is shorter than the default', async () => {
       await lead([]);
       const question = { protocol: 'tcp', to: SERVICES.ip, port: 80 } as const;
       const found = new Set<string>();
@@ -171,7 +171,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       }
     });
 
-    it('come only from where they may to a load balancer', async () => {
+    it('reach a load balancer only from the allowed source ranges', async () => {
       await lead(places([2], { sources: ['192.0.2.2/32', '2001:db8::/64'] }));
       const question = { protocol: 'udp', to: SERVICES.ip, port: 80 } as const;
       const [, answer] = await networks.ask([
@@ -184,7 +184,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
 
     // A client with session affinity is not routed to another pod.
     if (choosing !== 'clients') {
-      it('are led to another endpoint when one refuses them, where that is wanted', async () => {
+      it('are routed to another endpoint when one refuses them, if that is enabled', async () => {
         const closed = [
           { ...endpoint(3), port: 8081 },
           { address: '192.0.2.1', port: 8081 },
@@ -199,7 +199,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       });
     }
 
-    it('lead to a host port only at an address that the machine has', async () => {
+    it('reach a host port only at an address that the machine has', async () => {
       const own = { isNamed: true, port: 8080, endpoints: [endpoint(4)] } as const;
       const addresses = ['192.0.2.1', '10.244.0.3'];
       await lead(addresses.map((address) => ({ ...places([])[0]!, ...own, address })));
@@ -213,7 +213,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
       assert.deepEqual(await Promise.all(addresses.map(kernel.isOwnAddress)), [true, false]);
     });
 
-    it('lead SCTP to a pod as well', async () => {
+    it('reach a pod by SCTP as well', async () => {
       await lead(places([4]).map((place) => ({ ...place, protocol: 'SCTP' })));
       assert.equal(await sendInit(networks.inside, SERVICES.ip, 80), '10.244.0.4 8080');
     });

@@ -25,8 +25,8 @@ const routeOf = (service: object, slice: object = { endpoints: [] }) => {
   return route!;
 };
 
-describe('texts of users in rules for the kernel', () => {
-  it('give each address of a Service one spelling, and no range twice', () => {
+describe('user input in nftables rules', () => {
+  it('gives each address of a Service one spelling, and no range twice', () => {
     const { clusterIPs, outside } = routeOf({
       spec: {
         clusterIPs: ['FD00:0::9'],
@@ -42,7 +42,7 @@ describe('texts of users in rules for the kernel', () => {
     assert.deepEqual(outside.balancers, ['fd00::7']);
   });
 
-  it('leave names of hosts to the front, as they are', () => {
+  it('leaves hostnames to the userspace proxy, unchanged', () => {
     const targetRef = { uid: 'p' };
     const { endpoints } = routeOf(
       {},
@@ -61,7 +61,7 @@ describe('texts of users in rules for the kernel', () => {
     );
   });
 
-  it('take no host port where its address or that of the pod is none', () => {
+  it('claims no host port if its address or that of the pod is invalid', () => {
     const addressesOf = (hostIP: string, podIP = '10.244.0.1'): readonly string[] => {
       const containers = [{ name: 'a', ports: [{ hostPort: 80, hostIP, containerPort: 80 }] }];
       const pod = { metadata: { uid: 'p' }, spec: { containers }, status: { podIP } };

@@ -8,8 +8,8 @@ import type { KindName, ObjectTypes } from '../../../../../actors/kinds/kinds.ts
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 
-describe('the storage drivers that a node tells of', () => {
-  it('are told again after somebody has deleted the Node of a living peer', async () => {
+describe('the CSI drivers that a node publishes', () => {
+  it('are published again after the Node of a running peer was deleted', async () => {
     const objects = createObjects(createMemoryStore());
     const { view } = objects;
     const write = async (type: 'create' | 'delete', kind: KindName, object: object) =>

@@ -248,7 +248,7 @@ describe('volumes of storage drivers', () => {
     assert.deepEqual(driver.calls, ['NodeUnpublishVolume volume-1', 'NodeUnstageVolume volume-1']);
   });
 
-  it('wait for a lost node until somebody says that its machine is off', async () => {
+  it('wait for a lost node until a user declares its machine off', async () => {
     await describeDriver({ attachRequired: false });
     await claimed();
     await registered();
@@ -317,7 +317,7 @@ describe('volumes of storage drivers', () => {
     assert.equal(image.subarray(0, 3).toString(), 'raw');
   });
 
-  it('come and go with a single pod, and their driver learns whose they are', async () => {
+  it('can be ephemeral for a single pod, and their driver gets the pod’s information', async () => {
     const source = { csi: { driver: DRIVER, volumeAttributes: { size: 's' } } };
     assert.match(await refusal(podOf('a', source)), /does not support ephemeral inline volumes/);
     await describeDriver({

@@ -12,8 +12,8 @@ srcversion: 059B1B470318F053F5077D5
     ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:204756
 `;
 
-describe('copies/device', () => {
-  it('is read with or without a connection; one that is not set up is none', () => {
+describe('the state of a DRBD device', () => {
+  it('is read with or without a connection; an unconfigured device counts as absent', () => {
     const lonely = { otherRole: 'Unknown', otherDisk: 'DUnknown' };
     const [writer, other] = [...parseDevices(SAID)];
     const waits = { connection: 'WFConnection', role: 'Primary', disk: 'UpToDate', isFrozen: true };

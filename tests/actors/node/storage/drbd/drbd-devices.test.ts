@@ -97,7 +97,7 @@ function openMachine(network: KernelNetwork, directory: string, number: number):
   };
 }
 
-describe('copies on kernels of their own', function () {
+describe('volume replicas on separate kernels', function () {
   // Kernels that are processes are slow, and those of a busy machine even more so.
   this.timeout(15 * 60_000);
   const directory = mkdtempSync(join(tmpdir(), 'skein-kernels-'));
@@ -179,7 +179,7 @@ describe('copies on kernels of their own', function () {
     await until(ada, 3, ({ otherDisk }) => otherDisk === 'UpToDate');
   });
 
-  it('are copied at one moment, and the second copy catches up', async () => {
+  it('are cloned at one point in time, and the second replica catches up', async () => {
     const copy = { ...place, volume: 'copy', number: 4, sizeBytes: 128 * MEBIBYTE };
     assert.equal(await ada.ask('canClone'), true);
     await ada.act(copy, { type: 'clone', id: 'b', from: 'data' });
@@ -197,7 +197,7 @@ describe('copies on kernels of their own', function () {
     assert.equal(await bob.run('cat', '/run/skein/replicated/copy/data/file'), 'kept\n');
   });
 
-  it('begin where they were if the machine goes off before they have grown', async () => {
+  it('resume where they were if the machine goes off before they have grown', async () => {
     await ada.act(place, { type: 'unmount' });
     await ada.act(place, { type: 'demote' });
     await both(async (own) => own.act(place, { type: 'break-off' }));

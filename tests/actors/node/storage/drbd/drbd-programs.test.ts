@@ -12,8 +12,8 @@ import { HANG_MS } from '../../../../timeouts.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { needsMounts } from '../../containers/volumes/disk-harness.ts';
 
-describe('programs for copies', () => {
-  it('that hang or refuse hold up nobody, and are named with their last words', async () => {
+describe('helper programs for volume replicas', () => {
+  it('that hang or fail block nothing, and are reported with their last output', async () => {
     const why = async (limitMs: number, ...words: readonly [string, ...string[]]) => {
       const done = await runLimited(words[0], words.slice(1), limitMs);
       return done.ok ? done.value : done.error.message;
@@ -24,7 +24,7 @@ describe('programs for copies', () => {
     assert.equal(await why(HANG_MS, 'echo', 'done'), 'done\n');
   });
 
-  it('make one loop device for a file, also where it has no direct access', async function () {
+  it('create one loop device for a file, also without direct I/O', async function () {
     needsMounts(this);
     const directory = mkdtempSync('/dev/shm/skein-copies-');
     const file = join(directory, 'disk');
@@ -45,7 +45,7 @@ describe('programs for copies', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('let the kernel go on with one copy only while the log allows it', () => {
+  it('let the kernel continue with one replica only while the Raft log allows it', () => {
     const directory = mkdtempSync(join(tmpdir(), 'skein-copies-'));
     const program = join(directory, 'fence-peer');
     writeFileSync(program, FENCE_PROGRAM);

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { resizeFile } from '../../../../../actors/node/storage/drbd/replica-files.ts';
 
-describe('copies/copy-files', () => {
-  it('take nothing of a disk that has not enough', async () => {
+describe('the files of volume replicas', () => {
+  it('use no space on a disk that has too little', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'skein-copy-files-'));
     try {
       const file = join(directory, 'copy');

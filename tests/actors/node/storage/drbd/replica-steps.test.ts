@@ -24,15 +24,15 @@ function live(seed: number, isAsked = true): void {
   world.judge();
 }
 
-describe('copies/copy-steps', () => {
+describe('volume replicas under random failures', () => {
   const first = askedSeed ?? 1;
   const seeds = Array.from({ length: SEEDS }, (_, index) => first + index);
 
-  it('lose nothing that was acknowledged, and go on wherever the pod is once all is well', () => {
+  it('lose nothing that was acknowledged, and resume wherever the pod is once all has recovered', () => {
     for (const seed of seeds) live(seed);
   });
 
-  it('lose much if the log is not asked whether writes may go on', () => {
+  it('lose data if the Raft log is not asked whether writes may continue', () => {
     const lossy = Array.from({ length: 30 }, (_, index) => index + 1);
     assert.throws(
       () => lossy.forEach((seed) => live(seed, false)),

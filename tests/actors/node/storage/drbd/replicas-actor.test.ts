@@ -27,8 +27,8 @@ const systemOf = ({ clock, random, dispatcher }: SimulatedPeer): ActorSystem => 
   return createActorSystem({ peer: 'peer', clock, random, log, dispatcher, onFailure });
 };
 
-describe('the keeper of copies', () => {
-  it('removes data only if the zone has forgotten its volume, and not if it cannot read the record', async () => {
+describe('the volume replica actor', () => {
+  it('removes data only if its volume is gone from the store, and not if it cannot read the record', async () => {
     const simulation = createSimulation('copies');
     const peer = simulation.peer('peer');
     const objects = createStoredObjects();

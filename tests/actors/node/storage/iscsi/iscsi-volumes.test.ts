@@ -21,7 +21,7 @@ const DISK = { targetPortal: '10.0.0.1', iqn: 'iqn.2026-01.test:disks', lun: 1 }
 
 const whyNot = (done: Result<unknown>): string => (done.ok ? 'it was done' : done.error.message);
 
-describe('containers/volumes/iscsi-volumes', () => {
+describe('iSCSI volumes', () => {
   let objects: StoredObjects;
   beforeEach(() => void (objects = createStoredObjects()));
   afterEach(() => objects.close());
@@ -103,7 +103,7 @@ describe('containers/volumes/iscsi-volumes', () => {
     assert.deepEqual(holders(), ['bob']);
   });
 
-  it('that pods name themselves are on one machine, unless all only read', async () => {
+  it('that pods declare inline are on one machine, unless all are read-only', async () => {
     await inline('ada', { readOnly: true });
     const bob = machine('bob', 'ext4');
     assert.match(whyNot(await bob.bring(await inline('bob'))), /a pod on node ada uses the same/);
@@ -112,7 +112,7 @@ describe('containers/volumes/iscsi-volumes', () => {
     valueOf(await bob.bring(await inline('bob', { readOnly: true })));
   });
 
-  it('for several machines are only read, but for devices', async () => {
+  it('for several machines are read-only, except for block devices', async () => {
     const ada = machine('ada', 'xfs');
     const shared = await claimed({}, { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'] });
     assert.match(whyNot(await ada.bring(shared)), /writing would corrupt.*only ReadWriteOnce/);
@@ -127,7 +127,7 @@ describe('containers/volumes/iscsi-volumes', () => {
     assert.deepEqual([bob.state.calls, bob.state.disk?.isReadOnly], [['connect'], false]);
   });
 
-  it('keep a file system of another type than they should have', async () => {
+  it('are not reformatted if their file system has another type than requested', async () => {
     const refused = await machine('ada', 'ext4').bring(await claimed({ fsType: 'xfs' }));
     assert.match(whyNot(refused), /holds ext4, but fsType is xfs/);
   });
@@ -140,7 +140,7 @@ describe('containers/volumes/iscsi-volumes', () => {
     assert.deepEqual(ada.state.disk?.portals, all);
   });
 
-  it('have no names that would be paths, options or lines', async () => {
+  it('have no names that could be read as paths, options or extra lines', async () => {
     const ada = machine('ada');
     for (const wrong of [
       { iqn: 'iqn.2026-01.test:../../etc' },
@@ -157,7 +157,7 @@ describe('containers/volumes/iscsi-volumes', () => {
     assert.deepEqual(ada.state.calls, []);
   });
 
-  it('get passwords from a Secret, which is not written down, and in a pod is of its namespace', async () => {
+  it('get passwords from a Secret, which is not recorded, and for an inline volume is in the pod’s namespace', async () => {
     const put = (texts: Readonly<Record<string, string>>) =>
       objects.put('Secret', {
         metadata: { name: 'chap' },

@@ -7,7 +7,7 @@ import type { MountedSource } from '../../../../../actors/node/containers/volume
 import { ok } from '../../../../../runtime/index.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 
-describe('containers/volumes/nfs-volumes', () => {
+describe('NFS volumes', () => {
   const pod = { metadata: { name: 'web', uid: 'uid-web' } };
   const mounted: MountedSource[] = [];
   const nfs = createNfsVolumes({
@@ -43,7 +43,7 @@ describe('containers/volumes/nfs-volumes', () => {
     assert.equal(address, '[fd00::7]:/');
   });
 
-  it('are mounted before the pod starts, even if their options would leave that for later', async () => {
+  it('are mounted before the pod starts, even if their options ask for a background mount', async () => {
     const mountOptions = ['bg,soft', 'bg'];
     const [, , options] = await bring({ nfs: { server: 'a', path: '/b' }, mountOptions });
     assert.equal(options, 'soft');

@@ -72,7 +72,7 @@ describe('the routes of Gateways', () => {
     });
   }
 
-  it('come in the order of their precision', () => {
+  it('are ordered by specificity', () => {
     const match = (value: string, more = {}) => ({ path: { type: 'PathPrefix', value }, ...more });
     const rules = [
       { matches: [match('/')], ...to('web') },
@@ -116,7 +116,7 @@ describe('the routes of Gateways', () => {
     assert.deepEqual(linesOf(open, route(rules, 'other')), ['* / far']);
   });
 
-  it('have no port that machines are reached by', () => {
+  it('cannot use the SSH port of machines', () => {
     const view = viewOf([...base, gateway({ port: 22 }), route({ rules: [to('web')] })]);
     assert.deepEqual(httpRoutes(view).doors, []);
     assert.deepEqual(lines(view), []);

@@ -16,7 +16,7 @@ import { createAuthority } from '../../../api/certificates.ts';
 import type { TestAuthority } from '../../../api/certificates.ts';
 import { createMemoryStore } from '../../memory-store.ts';
 
-describe('a question to a Service', () => {
+describe('a request to a Service', () => {
   const objects = createObjects(createMemoryStore());
   let authority: TestAuthority;
   let server: Server;
@@ -89,7 +89,7 @@ describe('a question to a Service', () => {
     return `${answer.error.code}: ${answer.error.message}`;
   };
 
-  it('is answered by a pod, whatever the answer says', async () => {
+  it('is answered by a pod, whatever the response is', async () => {
     const answer = await ask(question());
     assert.ok(answer.ok);
     assert.deepEqual([answer.value.status, String(answer.value.body)], [200, 'ü']);
@@ -97,7 +97,7 @@ describe('a question to a Service', () => {
     assert.ok(moved.ok && moved.value.status === 302);
   });
 
-  it('reaches nobody who has another name, or whom nobody knows', async () => {
+  it('rejects a server whose certificate has another name, or is not trusted', async () => {
     const ca = authority.certificate;
     const other = await ask(question({ tls: { servername: 'other.default.svc', ca } }));
     assert.match(refused(other), /^unavailable: .*altnames/);
@@ -107,7 +107,7 @@ describe('a question to a Service', () => {
     assert.ok((await ask(question({ tls }))).ok);
   });
 
-  it('ends with the reason: no such port, silence, too long an answer', async () => {
+  it('fails with the reason: no such port, a timeout, too long a response', async () => {
     const noPort = await ask(question({ service: { ...place, port: 80 } }));
     assert.match(refused(noPort), /service\/hook in "default" is not listening on port 80/);
     assert.match(refused(await ask(question({ path: '/long' }))), /^too-large: .*1000 bytes/);
