@@ -192,7 +192,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
     case 'events-written':
       state.isWritingEvents = false;
       if (!message.outcome.ok) {
-        ctx.log.debug('events not written', { why: message.outcome.error.message });
+        ctx.log.debug('failed to write Events', { why: message.outcome.error.message });
       }
       if (state.news.length > 0) flushSoon(ctx);
       return;
@@ -375,8 +375,8 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
 
 /** The pod fails here but stays in the store, and its controller replaces it. */
 function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: Doing): void {
-  const news = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
-  queueEvent(state, uid, news, ctx);
+  const event = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
+  queueEvent(state, uid, event, ctx);
   const failure = { reason: EVICTED, message };
   state.pods.get(uid)?.ref.tell({ type: 'happened', event: { type: 'end', graceMs, failure } });
 }

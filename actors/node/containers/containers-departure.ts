@@ -81,7 +81,10 @@ export function handlePodLeft(
   if (entry === undefined) return;
   entry.isLeaving = false;
   if (!outcome.ok && outcome.error.code !== 'not-found') {
-    ctx.log.debug('a pod that ended stays for now', { pod: uid, why: outcome.error.message });
+    ctx.log.debug('failed to release a terminated pod; retrying', {
+      pod: uid,
+      why: outcome.error.message,
+    });
     return ctx.after(`leave ${uid}`, retryMs(state), { type: 'leave', uid });
   }
   state.pods.delete(uid);
@@ -96,7 +99,7 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
   for (const [uid, found] of state.found) {
     if (isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
     if (isStaticUid(uid) && !state.statics.isRead) continue;
-    ctx.log.info('a pod that the zone has deleted or moved ends here', { pod: uid });
+    ctx.log.info('stopping a pod that was deleted or moved to another node', { pod: uid });
     endOrphan(state, uid, found, ctx);
   }
   ctx.run(
@@ -108,20 +111,20 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
 /** The drivers of orphaned volumes and devices may themselves be pods, which start after this peer. */
 export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
   if (outcome.ok) return;
-  ctx.log.debug('what is left of earlier pods stays for now', { why: outcome.error.message });
+  ctx.log.debug('failed to clean up after earlier pods; retrying', { why: outcome.error.message });
   ctx.after('strays', ORPHAN_RETRY_MS, { type: 'seek-orphans' });
 }
 
 /** Releases the volumes and devices of pods that have no sandbox. Returns one of the failures. */
 async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   let outcome: Result<void> = ok(undefined);
-  for (const kept of [state.devices, state.volumes]) {
-    const handlePodLeft = await kept?.pods();
+  for (const resources of [state.devices, state.volumes]) {
+    const handlePodLeft = await resources?.pods();
     for (const uid of handlePodLeft?.ok === true ? handlePodLeft.value : []) {
       if (isStaticUid(uid) && !state.statics.isRead) continue;
       const isKnown = state.pods.has(uid) || state.found.has(uid);
       if (isKnown || isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
-      const released = await kept?.release(uid);
+      const released = await resources?.release(uid);
       if (released?.ok === false) outcome = released;
     }
   }
@@ -152,7 +155,7 @@ export function orphanEnded(
     if (isStaticUid(uid)) ctx.self.tell({ type: 'read-statics' });
     return;
   }
-  ctx.log.error("a pod that is not the zone's any more cannot be ended", {
+  ctx.log.error('failed to stop an orphaned pod', {
     pod: uid,
     why: outcome.error.message,
   });

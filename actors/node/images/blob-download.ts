@@ -39,25 +39,25 @@ export function startDownload(
   let hereBytes = 0;
   let sizeBytes: number | undefined;
   let phase: ReturnType<BlobDownload['phase']> = 'arriving';
-  let failure = new SkeinError('not-found', `nobody has ${digest}`);
+  let failure = new SkeinError('not-found', `no source has ${digest}`);
   /** Incremented when the received bytes turn out to be corrupt. Readers must then discard what they have read. */
   let attempt = 0;
   let asked: BlobSource | undefined;
   let waiting: (() => void)[] = [];
-  const tell = (): void => {
-    const told = waiting;
+  const notify = (): void => {
+    const waiters = waiting;
     waiting = [];
-    for (const go of told) go();
+    for (const go of waiters) go();
   };
   const change = (): Promise<void> => new Promise((resolve) => waiting.push(resolve));
 
   const readAgain = async (): Promise<void> => {
     while (hereBytes < file.firstBytes) {
       const most = Math.min(CHUNK_BYTES, file.firstBytes - hereBytes);
-      const piece = await file.read(hereBytes, most);
-      if (piece.length === 0) return;
-      hash.update(piece);
-      hereBytes += piece.length;
+      const chunk = await file.read(hereBytes, most);
+      if (chunk.length === 0) return;
+      hash.update(chunk);
+      hereBytes += chunk.length;
     }
   };
   const startOver = async (): Promise<void> => {
@@ -70,15 +70,15 @@ export function startDownload(
   const take = async (blob: OpenBlob): Promise<void> => {
     if (hereBytes > blob.sizeBytes) await startOver();
     sizeBytes = blob.sizeBytes;
-    tell();
+    notify();
     for await (const bytes of blob.bytes) {
       if (hereBytes + bytes.length > blob.sizeBytes) {
-        throw new SkeinError('corrupt', 'it sends more than it said');
+        throw new SkeinError('corrupt', 'the source sent more bytes than it announced');
       }
       await file.write(bytes, hereBytes);
       hash.update(bytes);
       hereBytes += bytes.length;
-      tell();
+      notify();
     }
   };
   /** Returns whether the blob is now complete. Continues as long as the source makes progress. */
@@ -99,7 +99,10 @@ export function startDownload(
       }
       if (hereBytes === sizeBytes) {
         if (isRight()) return true;
-        failure = new SkeinError('corrupt', `${source.name} sent other bytes than ${digest}`);
+        failure = new SkeinError(
+          'corrupt',
+          `${source.name} sent data that does not match ${digest}`,
+        );
         await startOver();
       } else if (hereBytes > before) continue;
       else if (hereBytes === before) return false;
@@ -131,14 +134,14 @@ export function startDownload(
       failure = asSkeinError(error);
       phase = 'failed';
     })
-    .finally(tell);
+    .finally(notify);
 
   const read = async function* (offset: number): AsyncGenerator<Uint8Array> {
     const begun = attempt;
     for (let at = offset; ;) {
       // The bytes already read are corrupt, whatever the sources have returned since.
       if (attempt !== begun) {
-        throw new SkeinError('corrupt', `other bytes than ${digest} had come`);
+        throw new SkeinError('corrupt', `the data already read does not match ${digest}`);
       }
       const isWhole = phase === 'whole';
       const readyBytes = isWhole ? sizeBytes! : Math.min(hereBytes, sizeBytes! - HELD_BYTES);
@@ -146,10 +149,10 @@ export function startDownload(
       // Many small reads would cost much more than their lower latency is worth.
       const leastBytes = isWhole ? 1 : CHUNK_BYTES;
       if (readyBytes - at >= leastBytes) {
-        const piece = await file.read(at, Math.min(CHUNK_BYTES, readyBytes - at));
+        const chunk = await file.read(at, Math.min(CHUNK_BYTES, readyBytes - at));
         if (attempt !== begun) continue;
-        at += piece.length;
-        yield piece;
+        at += chunk.length;
+        yield chunk;
       } else if (isWhole) {
         return;
       } else {

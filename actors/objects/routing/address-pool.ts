@@ -31,7 +31,7 @@ export const poolRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === LOAD_BALANCER_DUTY
       ? undefined
-      : `the duty ${LOAD_BALANCER_DUTY} alone gives addresses of the pool to Services`,
+      : `only the duty ${LOAD_BALANCER_DUTY} assigns pool addresses to Services`,
 };
 
 /** Services by their addresses. */
@@ -58,7 +58,7 @@ function blockOf(text: string): Block | undefined {
     const bits = range.address.toByteArray().length * 8;
     return { first: firstAddress(range), count: 2 ** (bits - range.bits) };
   }
-  const [first, last, ...more] = text.split('-').map((word) => parseAddress(word.trim()));
+  const [first, last, ...more] = text.split('-').map((part) => parseAddress(part.trim()));
   if (first === undefined || more.length > 0) return undefined;
   if (!text.includes('-')) return { first, count: 1 };
   if (last?.kind() !== first.kind()) return undefined;
@@ -66,15 +66,15 @@ function blockOf(text: string): Block | undefined {
   return count < 1 ? undefined : { first, count };
 }
 
-const addressIn = ({ first }: Block, place: number): string =>
-  formatAddress(addressAt({ address: first, bits: first.toByteArray().length * 8 }, place));
+const addressIn = ({ first }: Block, index: number): string =>
+  formatAddress(addressAt({ address: first, bits: first.toByteArray().length * 8 }, index));
 
 /** Returns what is wrong with the pool, as a sentence that says what to do. */
 export function poolProblem({ pool, services, pods }: ZoneNetwork): string | undefined {
   for (const text of pool) {
     const block = blockOf(text);
     if (block === undefined) {
-      return `${text} is no address, range or FIRST-LAST, such as 192.0.2.50-192.0.2.60`;
+      return `${text} is not an address, a CIDR range or FIRST-LAST, such as 192.0.2.50-192.0.2.60`;
     }
     if (block.count > BLOCK_LIMIT) {
       return `${text} has more than ${BLOCK_LIMIT} addresses: name a smaller part of your network`;
@@ -82,7 +82,7 @@ export function poolProblem({ pool, services, pods }: ZoneNetwork): string | und
     const ends = [addressIn(block, 0), addressIn(block, block.count - 1)];
     const met = [...services, ...pods].find((range) => ends.some((end) => isInside(range, end)));
     if (met !== undefined) {
-      return `${text} is in ${met}, a range inside the cluster: name addresses of your own network that nobody uses`;
+      return `${text} is in ${met}, a range inside the cluster: choose unused addresses of your own network`;
     }
   }
   return undefined;
@@ -96,8 +96,8 @@ export function isInPool(pool: readonly string[], address: string): boolean {
   return pool.some((text) => {
     const block = blockOf(text);
     if (block === undefined || asked?.kind() !== block.first.kind()) return false;
-    const place = numberOf(asked) - numberOf(block.first);
-    return place >= 0n && place < BigInt(block.count);
+    const index = numberOf(asked) - numberOf(block.first);
+    return index >= 0n && index < BigInt(block.count);
   });
 }
 
@@ -110,8 +110,8 @@ export function firstFreePoolAddress(
   for (const text of pool) {
     const block = blockOf(text);
     if (block === undefined || familyOf(formatAddress(block.first)) !== family) continue;
-    for (let place = 0; place < block.count; place++) {
-      const address = addressIn(block, place);
+    for (let index = 0; index < block.count; index++) {
+      const address = addressIn(block, index);
       if (!isTaken(address)) return address;
     }
   }

@@ -59,7 +59,7 @@ export function podRangeConflict(
   const others = used.filter(({ at }) => !isPodLink(at));
   for (const range of ranges) {
     const met = networkInRange(range, others);
-    if (met !== undefined) return `${usedText(met)} is a part of ${range}, the range of pods`;
+    if (met !== undefined) return `${usedText(met)} overlaps the pod range ${range}`;
   }
   return undefined;
 }
@@ -90,35 +90,35 @@ const FLAGS = { services: '--service-range', pods: '--pod-range' } as const;
  * which would become unreachable.
  */
 export function chooseRanges(
-  wish: RangeRequest,
+  request: RangeRequest,
   used: readonly UsedNetwork[],
   random: Random,
 ): Ranges {
-  const named = wish.services ?? wish.pods;
-  const families = wish.families ?? named?.map(familyOf) ?? ['IPv4'];
+  const named = request.services ?? request.pods;
+  const families = request.families ?? named?.map(familyOf) ?? ['IPv4'];
   const unique = uniqueRanges(random);
   const all = [...used];
   const chosen = (of: keyof Ranges): readonly string[] =>
-    wish[of] ??
+    request[of] ??
     families.map((family) => {
       if (family === 'IPv6') return unique[of];
       const range = freeRange(of, all);
       if (range !== undefined) return range;
       throw new SkeinError(
         'conflict',
-        `this machine uses every usual range for ${of}: name one that it can spare with ${FLAGS[of]} RANGE`,
+        `this machine uses every default range for ${of}: choose an unused one with ${FLAGS[of]} RANGE`,
       );
     });
   const taken = (of: keyof Ranges): void =>
-    (wish[of] ?? []).forEach((network) => all.push({ network, at: FLAGS[of] }));
+    (request[of] ?? []).forEach((network) => all.push({ network, at: FLAGS[of] }));
   taken('services');
   taken('pods');
   const services = chosen('services');
   const ranges = { services, pods: chosen('pods') };
-  const problem = rangeProblem(ranges, wish.families);
+  const problem = rangeProblem(ranges, request.families);
   if (problem !== undefined) throw new SkeinError('invalid', problem);
   for (const of of ['services', 'pods'] as const) {
-    for (const range of wish[of] ?? []) refuseUsed(of, range, used);
+    for (const range of request[of] ?? []) refuseUsed(of, range, used);
   }
   return ranges;
 }

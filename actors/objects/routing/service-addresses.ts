@@ -44,7 +44,7 @@ export const addressRules: readonly RecordRule[] = [
 ].map((prefix) => ({
   prefix,
   refuse: ({ before, value, isPinned }, among) => {
-    if (!isPinned) return 'it would be written whatever it is by then';
+    if (!isPinned) return 'the write has no precondition on its current value';
     const holder = before?.value;
     const isTakenOver = value !== undefined && holder !== undefined && holder !== value;
     if (isTakenOver && among.view.getByUid('Service', holder) !== undefined) {
@@ -52,7 +52,7 @@ export const addressRules: readonly RecordRule[] = [
     }
     return writesUid(among, 'Service', value ?? holder ?? '')
       ? undefined
-      : 'its Service is not written with it';
+      : 'its Service is not written in the same transaction';
   },
 }));
 
@@ -222,7 +222,7 @@ function allocatePort(
   taken: ReadonlySet<string>,
 ): { readonly port: number; readonly key: string; readonly allocation: Allocation } {
   if ((asked ?? 0) === 0) {
-    const keyOf = (place: number): string => nodePortKey(FIRST_NODE_PORT + place);
+    const keyOf = (offset: number): string => nodePortKey(FIRST_NODE_PORT + offset);
     const found = search(context, NODE_PORT_COUNT, NODE_PORT_COUNT, keyOf, taken);
     if (found === undefined) throw refuse(field, 'no node port is free');
     const { index, allocation } = found;
@@ -287,10 +287,10 @@ const keysOf = (spec: ServiceSpec | undefined): ReadonlySet<string> => {
 /** Releases what the old spec has and the new one lacks; `kept` is undefined for a deleted Service. */
 export function releaseAddresses(
   old: ServiceSpec | undefined,
-  kept: ServiceSpec | undefined,
+  previous: ServiceSpec | undefined,
   context: Pick<AllocationContext, 'view' | 'uid'>,
 ): Allocation {
-  const still = keysOf(kept);
+  const still = keysOf(previous);
   const freed = [...keysOf(old)].filter((key) => !still.has(key));
   const mine = freed.filter((key) => context.view.get(key)?.value === context.uid);
   return {

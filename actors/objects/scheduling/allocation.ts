@@ -42,7 +42,7 @@ export function readAllocation(record: KeyValue | undefined): NodeAllocation {
     readBefore.set(record, allocation);
     return allocation;
   } catch (error) {
-    const message = `${record.key} is no allocation record: delete it while no pod is bound there`;
+    const message = `${record.key} is not a valid allocation record: delete it while no pod is bound to that node`;
     throw new SkeinError('corrupt', message, { key: record.key }, error);
   }
 }
@@ -82,21 +82,24 @@ export function insufficientResources(
   allocation: NodeAllocation,
   wanted: readonly PodAllocation[],
 ): readonly string[] {
-  const room = nodeAllocatable(node);
+  const allocatable = nodeAllocatable(node);
   const all = total([...Object.values(allocation), ...wanted]);
   const reasons: string[] = [];
-  if (all.pods > room.pods) reasons.push('Too many pods');
-  if (all.cpuMillis > room.cpuMillis && wanted.some(({ cpuMillis }) => cpuMillis > 0)) {
+  if (all.pods > allocatable.pods) reasons.push('Too many pods');
+  if (all.cpuMillis > allocatable.cpuMillis && wanted.some(({ cpuMillis }) => cpuMillis > 0)) {
     reasons.push('Insufficient cpu');
   }
-  if (all.memoryBytes > room.memoryBytes && wanted.some(({ memoryBytes }) => memoryBytes > 0)) {
+  if (
+    all.memoryBytes > allocatable.memoryBytes &&
+    wanted.some(({ memoryBytes }) => memoryBytes > 0)
+  ) {
     reasons.push('Insufficient memory');
   }
-  if (all.storageBytes > room.storageBytes && wanted.some((pod) => pod.storageBytes)) {
+  if (all.storageBytes > allocatable.storageBytes && wanted.some((pod) => pod.storageBytes)) {
     reasons.push('Insufficient ephemeral-storage');
   }
   for (const name of new Set(wanted.flatMap(({ others = {} }) => Object.keys(others)))) {
-    if (all.others[name]! > (room.others[name] ?? 0)) reasons.push(`Insufficient ${name}`);
+    if (all.others[name]! > (allocatable.others[name] ?? 0)) reasons.push(`Insufficient ${name}`);
   }
   if (lacksPorts(Object.values(allocation), wanted)) reasons.push(PORTS_TAKEN);
   return reasons;
@@ -132,7 +135,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
       (spec?.nodeName ?? '') !== '' || metadata?.deletionTimestamp !== undefined,
   );
   if (taken !== undefined) {
-    const message = `Pod ${qualifiedName(taken)} is bound already or about to end: leave it`;
+    const message = `Pod ${qualifiedName(taken)} is already bound or is terminating`;
     return failed(new SkeinError('conflict', message));
   }
   const gated = pods.find(({ spec }) => (spec?.schedulingGates ?? []).length > 0);
@@ -148,7 +151,7 @@ export function bindTransaction({ pods, node, record, now }: Bind): Result<Objec
     wanted.map(([, held]) => held),
   );
   if (reasons.length > 0) {
-    const message = `node ${name} has no room: ${reasons.join(', ')}`;
+    const message = `node ${name} lacks the capacity: ${reasons.join(', ')}`;
     return failed(new SkeinError('overloaded', message, { node: name }));
   }
   const nodeExists: Compare = {
@@ -238,8 +241,8 @@ export function releaseTransaction({ pod, record, status }: Release): ObjectTran
 
 /** Only the node itself maintains the mirror pods of its static pods. */
 function endOf(pod: Stored<'Pod'>): ObjectWrite {
-  const isKept = isEnding(pod) && finalizersOf(pod).length > 0 && !isMirror(pod);
-  if (!isKept) return { type: 'delete', kind: 'Pod', object: pod };
+  const isRetained = isEnding(pod) && finalizersOf(pod).length > 0 && !isMirror(pod);
+  if (!isRetained) return { type: 'delete', kind: 'Pod', object: pod };
   const metadata = { ...pod.metadata, deletionGracePeriodSeconds: 0 };
   return { type: 'update', kind: 'Pod', object: { ...pod, metadata } };
 }

@@ -32,7 +32,7 @@ export const holdersOf = (volume: StorageVolume): readonly string[] => namesIn(v
 export function withHolders(volume: StorageVolume, nodes: readonly string[]): StorageVolume {
   const {
     [MOUNTED_ON]: _before,
-    [MACHINE_OFF]: _said,
+    [MACHINE_OFF]: _dropped,
     ...others
   } = volume.metadata?.annotations ?? {};
   const annotations = nodes.length === 0 ? others : { ...others, [MOUNTED_ON]: nodes.join() };
@@ -91,6 +91,6 @@ export function heldElsewhere(
   const what = `volume "${name}" is still mounted on node ${other}`;
   const node = view.get('Node', '', other);
   return node !== undefined && isNodeReady(node)
-    ? `${what}: it is free once the last pod there has ended`
-    : `${what}, which does not answer and may still write. Make sure that the machine is off, then run: ${declareOffInstruction(name, other, node !== undefined)}`;
+    ? `${what}: it is released once the last pod there has terminated`
+    : `${what}, which is unreachable and may still write. Make sure that the machine is off, then run: ${declareOffInstruction(name, other, node !== undefined)}`;
 }

@@ -10,12 +10,12 @@ interface VolumePackage {
 
 export const VOLUME_PACKAGES: Readonly<Record<string, VolumePackage>> = {
   nfs: {
-    name: 'nfs-common (nfs-utils on Fedora and its likes)',
+    name: 'nfs-common (nfs-utils on Fedora and similar)',
     program: 'mount.nfs',
     module: 'nfs',
   },
   iscsi: {
-    name: 'open-iscsi (iscsi-initiator-utils on Fedora and its likes)',
+    name: 'open-iscsi (iscsi-initiator-utils on Fedora and similar)',
     program: 'iscsiadm',
     module: 'iscsi_tcp',
   },
@@ -26,5 +26,5 @@ const PROGRAM_DIRECTORIES = ['/sbin', '/usr/sbin', '/usr/bin'];
 /** The types whose program is missing. */
 export const unmountableTypes = (isThere: (path: string) => boolean): string[] =>
   Object.entries(VOLUME_PACKAGES).flatMap(([type, { program }]) =>
-    PROGRAM_DIRECTORIES.some((place) => isThere(`${place}/${program}`)) ? [] : [type],
+    PROGRAM_DIRECTORIES.some((directory) => isThere(`${directory}/${program}`)) ? [] : [type],
   );

@@ -26,8 +26,8 @@ const STAYING_LIMIT = 100;
 export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
   const object = (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
-    const room = freeCapacity(view, store.view, ties);
-    const loss = lossOf(view, store.view, zone, room);
+    const capacity = freeCapacity(view, store.view, ties);
+    const loss = lossOf(view, store.view, zone, capacity);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
     return {
       kind: 'Evacuation',
@@ -46,7 +46,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       },
     };
   };
-  const answer = (zone: string) => {
+  const respond = (zone: string) => {
     const entry = charterOf(store.view)?.zones[zone];
     return entry === undefined ? refuse('not-found', nobody(zone)) : reply(object(zone, entry));
   };
@@ -56,7 +56,7 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
       const changed = await charter.change((now) => withDrained(now, zone, isDrained));
       if (!changed.ok) return changed;
     }
-    return answer(zone);
+    return respond(zone);
   };
   return {
     plural: 'evacuations',
@@ -64,12 +64,12 @@ export function evacuations({ store, objects, ties, charter }: EvacuationParts):
     kind: 'Evacuation',
     verbs: ['get', 'create', 'delete'],
     handler: ({ verb, name, body }) => {
-      if (verb === 'get') return answer(name);
+      if (verb === 'get') return respond(name);
       if (verb === 'delete') return set(name, false);
       const zone = (body['metadata'] as { readonly name?: unknown } | undefined)?.name;
       return typeof zone === 'string'
         ? set(zone, true)
-        : refuse('invalid', 'metadata.name is the zone that is to be emptied');
+        : refuse('invalid', 'metadata.name must be the name of the zone to evacuate');
     },
   };
 }
@@ -84,7 +84,7 @@ export function withDrained(charter: Charter, zone: string, isDrained: boolean):
   const zones = { ...charter.zones, [zone]: isDrained ? { ...rest, isDrained } : rest };
   const isOpen = (one: ZoneEntry): boolean => one.isDrained !== true && one.isWitness !== true;
   if (!Object.values(zones).some(isOpen)) {
-    const why = `no other zone could run the copies of ${zone}: open one first, with skein zones open ZONE`;
+    const why = `no other zone could run the replicas of ${zone}: open one first, with skein zones open ZONE`;
     return failed(new SkeinError('invalid', why));
   }
   return ok({ ...charter, zones });

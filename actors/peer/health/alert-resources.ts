@@ -40,10 +40,10 @@ export interface AlertParts {
   readonly place: () => NotificationSource;
 }
 
-export const alertResources = (parts: AlertParts): ExtraResources => [
-  alerts(parts),
-  silences(parts),
-  tests(parts),
+export const alertResources = (deps: AlertParts): ExtraResources => [
+  alerts(deps),
+  silences(deps),
+  tests(deps),
 ];
 
 type Json = Readonly<Record<string, unknown>>;
@@ -108,7 +108,9 @@ function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
       const items = listed(namespace);
       if (name === '') return reply({ kind: 'AlertList', apiVersion, metadata: {}, items });
       const found = items.find(({ metadata }) => metadata.name === name);
-      return found === undefined ? refuse('not-found', `no alert "${name}" fires`) : reply(found);
+      return found === undefined
+        ? refuse('not-found', `no alert "${name}" is firing`)
+        : reply(found);
     },
   };
 }
@@ -166,24 +168,24 @@ function silences({ store, clock }: AlertParts): ExtraResource {
     const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
     if (!written.ok) return written;
     if (written.value.succeeded) return undefined;
-    return failed(new SkeinError('overloaded', 'somebody else changed it meanwhile: ask again'));
+    return failed(new SkeinError('overloaded', 'the silence was changed concurrently: try again'));
   };
 
   const set = async (request: ExtraRequest) => {
     if (!speaks(store.view, 'alerts')) {
       const why =
-        'some peers may still run an earlier release, which knows no alerts: finish the upgrade first, skein upgrade';
+        'some peers may still run an earlier release, which does not support alerts: finish the upgrade first, see skein upgrade';
       return refuse('invalid', why);
     }
-    const wish = silenceRequest.safeParse(request.body['spec']);
-    if (!wish.success) {
-      const [issue] = wish.error.issues;
+    const parsed = silenceRequest.safeParse(request.body['spec']);
+    if (!parsed.success) {
+      const [issue] = parsed.error.issues;
       return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
     }
     if (all().length >= SILENCES_LIMIT) {
       return refuse('invalid', `there are ${SILENCES_LIMIT} silences already: end some of them`);
     }
-    const { seconds, ...meant } = wish.data;
+    const { seconds, ...meant } = parsed.data;
     const setAtMs = clock.wallMs();
     const untilMs = setAtMs + seconds * 1_000;
     const silence: Silence = { ...meant, untilMs, setAtMs, by: request.user.name };
@@ -244,7 +246,7 @@ function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
       const told = await tell(receiver.value, notice, new AbortController().signal);
       if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
       // A receiver's error is not a server error of this API.
-      return refuse('invalid', `${name} was not told: ${told.error.message}`);
+      return refuse('invalid', `failed to notify ${name}: ${told.error.message}`);
     },
   };
 }

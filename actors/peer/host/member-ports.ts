@@ -69,17 +69,17 @@ export function memberPorts(
         isAgeing: admission.isAgeing,
       },
       certificates: { subjectOf, signClient: admission.signClient },
-      backups: (parts) => {
-        const source = { ...backupSource(prepared, admission, parts), parts };
+      backups: (deps) => {
+        const source = { ...backupSource(prepared, admission, deps), parts: deps };
         const own = { name: kept.current().name, random: prepared.random };
         return scheduledBackups({ ...source, ...own, work: () => peer()?.work });
       },
       ...machineApi(prepared),
-      extras: (parts) =>
-        resourcesOf(prepared, admission, parts, () => end.leave(parts, peer()!.gateway)),
+      extras: (deps) =>
+        resourcesOf(prepared, admission, deps, () => end.leave(deps, peer()!.gateway)),
     },
     onFailure: (path, error) => {
-      options.log.error('a part of this peer failed for good', { path, why: error.message });
+      options.log.error('an actor of this peer failed permanently', { path, why: error.message });
       if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
       end.fail(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
       // The start may wait for something that can never happen now.

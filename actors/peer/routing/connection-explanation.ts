@@ -45,14 +45,14 @@ export function explainConnection(
     const why =
       port === null
         ? `pod ${name} declares no port: name one with --port`
-        : `"${port}" is no port: say 80 or 53/UDP`;
+        : `"${port}" is not a port: use a form such as 80 or 53/UDP`;
     return { code: 'invalid', why };
   }
   const target = `pod ${namespace}/${name}`;
   const to = partyOfPod(view, pod);
-  const lines = doors.map((door) => {
-    const refusal = refusalIn(view, { from: caller, to, ...door });
-    const at = `${door.port}/${door.protocol}`;
+  const lines = doors.map((portSpec) => {
+    const refusal = refusalIn(view, { from: caller, to, ...portSpec });
+    const at = `${portSpec.port}/${portSpec.protocol}`;
     if (refusal === undefined) {
       return `Network policies let ${caller.called} connect to ${target} at ${at}.`;
     }
@@ -69,8 +69,8 @@ function refusalText(
 ): string {
   const names = policies.join(', ');
   return direction === 'out'
-    ? `${caller} may not connect to ${target} at ${at}, by ${names}`
-    : `${target} accepts nothing from ${caller} at ${at}, by ${names}`;
+    ? `${caller} may not connect to ${target} at ${at}: egress denied by ${names}`
+    : `${target} accepts nothing from ${caller} at ${at}: ingress denied by ${names}`;
 }
 
 function callerNamed(
@@ -85,13 +85,13 @@ function callerNamed(
   if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
   const called = at?.[0] ?? from.replace(/^pods?\//, '');
   const [name = '', namespace = home] = called.split('/').toReversed();
-  const deed = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
-  if (!may(deed)) {
+  const action = { group: '', resource: 'pods', subresource: '', name, verb: 'get', namespace };
+  if (!may(action)) {
     return { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
   }
   const pod = view.get('Pod', namespace, name);
   if (pod !== undefined) return { called: `pod ${namespace}/${name}`, ...partyOfPod(view, pod) };
-  const why = `there is no pod "${name}" in namespace ${namespace}: say POD, NAMESPACE/POD or an address`;
+  const why = `there is no pod "${name}" in namespace ${namespace}: use POD, NAMESPACE/POD or an address`;
   return { code: 'not-found', why };
 }
 

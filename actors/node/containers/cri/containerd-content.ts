@@ -39,7 +39,7 @@ export async function untilKnownToCri(
     if (digests !== undefined && isWanted(digests)) return ok(undefined);
     await delay(POLL_INTERVAL_MS);
   }
-  const why = `the container engine does not find ${name}, although it has the image`;
+  const why = `the container engine has stored ${name}, but does not find it through CRI`;
   return failed(new SkeinError('unavailable', why));
 }
 
@@ -49,9 +49,9 @@ export function createContainerdContent(
 ): EngineContent {
   return {
     open: async (digest, offset) => {
-      const told = await containerd.call('info', { digest });
-      if (!told.ok) return told;
-      const { info } = told.value as { readonly info: { readonly size: number } };
+      const response = await containerd.call('info', { digest });
+      if (!response.ok) return response;
+      const { info } = response.value as { readonly info: { readonly size: number } };
       const isLeft = offset < info.size;
       return ok({
         sizeBytes: info.size,

@@ -31,7 +31,7 @@ export async function findEngine(sockets: readonly string[]): Promise<Result<Fou
     const why =
       sockets.length === 1
         ? `${sockets[0]}: there is no such socket`
-        : 'neither containerd nor CRI-O runs';
+        : 'neither containerd nor CRI-O is running';
     return failed(new SkeinError('unavailable', why));
   }
   const reasons: string[] = [];
@@ -51,9 +51,9 @@ async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
       const isDisabled = version.error.code === 'unsupported';
       return isDisabled ? failed(new SkeinError('unsupported', CRI_DISABLED)) : version;
     }
-    const answer = await client.call('Status', {}, CALL_TIMEOUT_MS);
-    if (!answer.ok) return answer;
-    const conditions = answer.value.status?.conditions ?? [];
+    const response = await client.call('Status', {}, CALL_TIMEOUT_MS);
+    if (!response.ok) return response;
+    const conditions = response.value.status?.conditions ?? [];
     for (const type of REQUIRED) {
       const condition = conditions.find((one) => one.type === type);
       if (condition?.status === true) continue;
@@ -61,7 +61,7 @@ async function examineEngine(socket: string): Promise<Result<FoundEngine>> {
       const lack = type === 'NetworkReady' ? await missingForNetwork(client) : '';
       if (lack === undefined) continue;
       const remedy = lack === '' ? '' : `; ${lack}`;
-      const why = `it says that it is not ready (${type}: ${condition?.message ?? 'not told'})${remedy}`;
+      const why = `it is not ready (${type}: ${condition?.message ?? 'not reported'})${remedy}`;
       return failed(new SkeinError('unavailable', why));
     }
     const { runtimeName, runtimeVersion } = version.value;

@@ -54,12 +54,12 @@ export const writerLeaseRules: readonly RecordRule[] = [fenceKey, extensionKey].
     const isOwnNode = behalf === undefined && key === keyOf(node ?? '');
     const isHolder = holderOf(before?.value)?.peer === peer;
     if (value === undefined) {
-      return isOwnNode && isHolder ? undefined : 'a peer releases its own leases only';
+      return isOwnNode && isHolder ? undefined : 'a peer may release only its own leases';
     }
     const isFree = isPinned && (before === undefined || (keyOf === extensionKey && isHolder));
     return isOwnNode && isFree && holderOf(value)?.peer === peer
       ? undefined
-      : 'a peer takes the free lease of its own node only';
+      : 'a peer may acquire only the lease of its own node, and only while it is free';
   },
 }));
 
@@ -81,12 +81,12 @@ export async function takeLease(source: LeaseSource, ttlMs: number): Promise<Res
   const { store, node } = source;
   const id = ownLeaseId(source, fenceKey(node));
   if (id !== undefined) {
-    const kept = await store.keepLease(id, renewalTimeoutMs(ttlMs));
-    if (kept.ok) {
+    const renewed = await store.keepLease(id, renewalTimeoutMs(ttlMs));
+    if (renewed.ok) {
       const current = await store.barrier(renewalTimeoutMs(ttlMs));
-      return current.ok ? kept : current;
+      return current.ok ? renewed : current;
     }
-    if (kept.error.code !== 'not-found') return kept;
+    if (renewed.error.code !== 'not-found') return renewed;
   }
   return putLease(source, fenceKey(node), ttlMs, 0);
 }
@@ -129,7 +129,7 @@ export async function awaitFormerHolder(
   const isHeldByOther = (): boolean =>
     leaseKeys(node).some((key) => (holderOf(view.get(key)?.value)?.peer ?? peer) !== peer);
   if (isHeldByOther())
-    log.info('waiting for the lease of an earlier machine with this name to end');
+    log.info('waiting for the lease of an earlier machine with this name to expire');
   while (isHeldByOther() && !signal.aborted) await wait(clock, RENEW_INTERVAL_MS);
 }
 

@@ -30,7 +30,8 @@ export const UNKNOWN_ENDING: Ending = {
   exitCode: 137,
   signal: 9,
   reason: 'ContainerStatusUnknown',
-  message: 'its keeper or its machine stopped while it ran, so how it ended is not known',
+  message:
+    'the keeper or the machine stopped while the container ran, so its exit status is unknown',
 };
 
 export interface FirstProcess {
@@ -67,7 +68,7 @@ export function startFirstProcess(
   try {
     return withNewPipes(directory, config, config.rights?.user ?? keeper.user, start);
   } catch (error) {
-    const why = `no pipes for its output can be made in ${directory}: ${(error as Error).message}`;
+    const why = `cannot create the output pipes in ${directory}: ${(error as Error).message}`;
     return { startedAtMs, running: undefined, ended: Promise.resolve(startError(why)) };
   }
 }
@@ -80,11 +81,11 @@ export function leftFirstProcess(directory: string): FirstProcess | undefined {
   const started = startRecordIn(directory);
   if (started === undefined || !isAlive(started.process) || !hasPipes(directory)) return undefined;
   const ended = new Promise<Ending>((resolve) => {
-    const look = (): void => {
-      if (isAlive(started.process)) setTimeout(look, POLL_INTERVAL_MS);
+    const poll = (): void => {
+      if (isAlive(started.process)) setTimeout(poll, POLL_INTERVAL_MS);
       else resolve(UNKNOWN_ENDING);
     };
-    look();
+    poll();
   });
   const running = { pid: started.process.pid, pipes: openPipes(directory) };
   return { startedAtMs: started.startedAtMs, running, ended };

@@ -17,11 +17,15 @@ const invalid = (message: string): Result<never> => failed(new SkeinError('inval
 export type SubPathOf = (mount: VolumeMount) => Result<string>;
 
 /** The variables are built once for all mounts of the container. */
-export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodContext): SubPathOf {
+export function subPathsOf(
+  pod: Stored<'Pod'>,
+  container: Container,
+  context: PodContext,
+): SubPathOf {
   let variables: ReturnType<typeof containerVariables> | undefined;
   return ({ subPath = '', subPathExpr: expression = '' }) => {
     if (expression === '') return ok(subPath);
-    variables ??= containerVariables(pod, container, place);
+    variables ??= containerVariables(pod, container, context);
     if (!variables.ok) return variables;
     const unknown: string[] = [];
     const path = expandVariables(expression, variables.value, PATH_LIMIT, (one) =>
@@ -29,14 +33,14 @@ export function subPathsOf(pod: Stored<'Pod'>, container: Container, place: PodC
     );
     if (unknown.length > 0) {
       return invalid(
-        `subPathExpr "${expression}" uses ${unknown[0]}, which is no variable of container "${container.name}"`,
+        `subPathExpr "${expression}" uses ${unknown[0]}, which is not a variable of container "${container.name}"`,
       );
     }
     if (path === undefined) {
-      return invalid(`subPathExpr "${expression}" gives more than ${PATH_LIMIT} characters`);
+      return invalid(`subPathExpr "${expression}" expands to more than ${PATH_LIMIT} characters`);
     }
     return path.startsWith('/') || path.split('/').includes('..')
-      ? invalid(`subPath "${path}" leads out of its volume`)
+      ? invalid(`subPath "${path}" points outside its volume`)
       : ok(path);
   };
 }

@@ -48,11 +48,15 @@ export async function allocateNodeAddresses(
   options: RegistrationOptions,
   self: Pick<NodeSelf, 'name' | 'peerId'>,
 ): Promise<NodeAddresses | undefined> {
-  const placeIn = (loopbackRange: string | undefined): NodeAddresses => {
-    const frontAddress = loopbackRange === undefined ? '127.0.0.1' : nodeAddressIn(loopbackRange);
-    return { nodeAddress: options.machineAddress ?? frontAddress, frontAddress, loopbackRange };
+  const addressesIn = (loopbackRange: string | undefined): NodeAddresses => {
+    const proxyAddress = loopbackRange === undefined ? '127.0.0.1' : nodeAddressIn(loopbackRange);
+    return {
+      nodeAddress: options.machineAddress ?? proxyAddress,
+      frontAddress: proxyAddress,
+      loopbackRange,
+    };
   };
-  if (!options.hasLoopbackRange) return placeIn(undefined);
+  if (!options.hasLoopbackRange) return addressesIn(undefined);
   const { store, objects, clock } = options;
   const takenHere = new Set<string>();
   while (!options.signal.aborted) {
@@ -60,13 +64,13 @@ export async function allocateNodeAddresses(
     const own = known?.metadata?.annotations?.[LOOPBACK_RANGE_KEY];
     if (own !== undefined && known?.metadata?.annotations?.['skein.dev/peer-id'] === self.peerId) {
       if (!(await options.claim(nodeAddressIn(own)))) {
-        const remedy = 'stop the other peer, or remove this data directory and join anew';
-        options.log.warn('another peer of this machine uses the addresses of this one', {
+        const remedy = 'stop the other peer, or remove this data directory and join again';
+        options.log.warn("another peer on this machine uses this peer's addresses", {
           range: own,
           remedy,
         });
       }
-      return placeIn(own);
+      return addressesIn(own);
     }
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     const range = current.ok
@@ -80,7 +84,7 @@ export async function allocateNodeAddresses(
       takenHere.add(range);
       continue;
     }
-    if (await take(store, range, self.peerId)) return placeIn(range);
+    if (await take(store, range, self.peerId)) return addressesIn(range);
   }
   return undefined;
 }
@@ -110,7 +114,7 @@ export function maintainNode(options: RegistrationOptions, self: NodeSelf): Node
   let writing = registerNode(options, self);
   const stop = objects.view.watch(['Node'], ({ key, object }) => {
     if (key.name !== self.name || object !== undefined || ending.aborted) return;
-    log.warn('the Node of this peer was deleted: it is made anew, since the peer lives');
+    log.warn('the Node of this running peer was deleted; recreating it');
     writing = writing.then(() => registerNode({ ...options, signal: ending }, self));
   });
   ending.addEventListener('abort', stop, { once: true });
@@ -146,7 +150,7 @@ export async function registerNode(options: RegistrationOptions, self: NodeSelf)
           : ({ type: 'update', kind: 'Node', object: node } as const);
       const written = await objects.write([write]);
       if (written.ok) return true;
-      log.debug('the node is not registered yet', { why: written.error.message });
+      log.debug('failed to register the node; retrying', { why: written.error.message });
     }
     await wait(clock, RETRY_MS);
   }

@@ -19,8 +19,8 @@ export function attachThroughKeeper(
   if (!reached.ok) return Promise.resolve(reached);
   const socket = reached.value;
   const [stdout, stderr] = [new PassThrough(), new PassThrough()];
-  const say = (said: AttachedInput, done?: () => void): void => {
-    if (socket.writable) socket.write(`${JSON.stringify(said)}\n`, () => done?.());
+  const say = (message: AttachedInput, done?: () => void): void => {
+    if (socket.writable) socket.write(`${JSON.stringify(message)}\n`, () => done?.());
     else done?.();
   };
   const input = new Writable({
@@ -39,7 +39,7 @@ export function attachThroughKeeper(
 
   return new Promise((resolve) => {
     let end: Result<number> = failed(
-      new SkeinError('unavailable', "the pod's keeper let go of its attached client"),
+      new SkeinError('unavailable', "the pod's keeper closed the attached connection"),
     );
     const exited = new Promise<Result<number>>((settle) => {
       socket.once('close', () => {

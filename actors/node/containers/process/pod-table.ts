@@ -95,8 +95,8 @@ export function createPodTable(
       return failed(asSkeinError(error));
     }
     const { pod } = enter(directory.record()!, directory);
-    const kept = await pod.keep();
-    return kept.ok ? ok(pod.sandbox()) : kept;
+    const supervised = await pod.keep();
+    return supervised.ok ? ok(pod.sandbox()) : supervised;
   };
   const stop = async (uid: string): Promise<Result<void>> => {
     const entry = entries.get(uid);
@@ -136,8 +136,8 @@ export function createPodTable(
           }
           return make(config);
         }
-        const kept = await entry.pod.keep();
-        return kept.ok ? ok(entry.pod.sandbox()) : kept;
+        const supervised = await entry.pod.keep();
+        return supervised.ok ? ok(entry.pod.sandbox()) : supervised;
       }),
     stop,
     remove: async (uid) => {
@@ -160,7 +160,7 @@ export function createPodTable(
   /** The pod's record is damaged, so nothing of it may continue. If the pod is still wanted, it is created again. */
   async function discard(uid: string, directory: PodDirectory, error: unknown): Promise<void> {
     const why = asSkeinError(error).message;
-    options.log.error('a pod of an earlier life is damaged: it ends, and starts anew', {
+    options.log.error('the files of a pod from an earlier run are corrupt; restarting the pod', {
       uid,
       why,
     });
@@ -173,7 +173,10 @@ export function createPodTable(
       killStrays(`${uid}/`);
       directory.remove();
     } catch (failure) {
-      options.log.error('what is left of it cannot be removed', { uid, why: String(failure) });
+      options.log.error('failed to remove the files of a corrupt pod', {
+        uid,
+        why: String(failure),
+      });
     }
   }
 
@@ -190,11 +193,11 @@ export function createPodTable(
       ({ record, pod }) => record.state === 'ready' && pod.needsKeeper(),
     );
     for (const { pod } of waiting) {
-      const kept = await pod.keep();
-      if (!kept.ok) {
-        options.log.error('a pod of an earlier life cannot be taken over', {
+      const supervised = await pod.keep();
+      if (!supervised.ok) {
+        options.log.error('failed to adopt a pod from an earlier run', {
           pod: pod.uid,
-          why: kept.error.message,
+          why: supervised.error.message,
         });
       }
     }
@@ -211,7 +214,7 @@ function prepare({ directory, workDirectory, users, log }: PodTableOptions): voi
   if (workDirectory.startsWith(directory)) chmodSync(directory, 0o711);
   for (let path = resolve(workDirectory); path !== '/'; path = dirname(path)) {
     if ((statSync(path).mode & 0o001) !== 0) continue;
-    log.warn('pods run as other users, who cannot pass through this directory to their own', {
+    log.warn('pods run as other users, which cannot traverse this parent of their directories', {
       path,
       remedy: `chmod o+x ${path}, or choose another work directory`,
     });

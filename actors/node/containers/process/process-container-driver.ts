@@ -84,7 +84,9 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     open: () => pods.open(),
     runPod: async (config): Promise<Result<PodSandbox>> => {
       if (!isPodUid(config.uid)) {
-        return failed(new SkeinError('invalid', `"${config.uid}" cannot name a pod's directory`));
+        return failed(
+          new SkeinError('invalid', `"${config.uid}" is not a valid name for a pod directory`),
+        );
       }
       return pods.run(config);
     },
@@ -149,8 +151,8 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
     usage: () => meter(pods.all()),
     diskUsage: async (uid) => {
       const path = pods.get(uid)?.path;
-      const places = path === undefined ? [] : [join(path, 'logs'), join(workDirectory, uid)];
-      const used = await Promise.all(places.map(directoryUsage));
+      const directories = path === undefined ? [] : [join(path, 'logs'), join(workDirectory, uid)];
+      const used = await Promise.all(directories.map(directoryUsage));
       return used.reduce((sum, { bytes }) => sum + bytes, 0);
     },
     wildcardListeners: () => findWildcardListeners(pods.all()),
@@ -163,5 +165,5 @@ export function createProcessContainerDriver(options: ProcessDriverOptions): Con
 }
 
 function notFound(what: string): Result<never> {
-  return failed(new SkeinError('not-found', `${what} is not here`));
+  return failed(new SkeinError('not-found', `${what} not found on this node`));
 }

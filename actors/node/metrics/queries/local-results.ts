@@ -22,7 +22,7 @@ const FOLDED_LIMIT = 30_000_000;
 export interface LocalQueryEngine {
   /** Yields a few series at a time. Throws a `QueryError` if there are too many. */
   readonly answer: (
-    question: LeafQuery,
+    query: LeafQuery,
     budget?: QueryBudget,
   ) => AsyncGenerator<readonly LeafSeries[]>;
   readonly find: (
@@ -50,12 +50,12 @@ export interface LocalQueryDependencies {
 
 export const tooManySeries = (): QueryError =>
   new QueryError(
-    `more than ${SERIES_LIMIT} series answer this: name more labels, such as a namespace`,
+    `the query matches more than ${SERIES_LIMIT} series: add label matchers, such as a namespace`,
   );
 
 export const tooManyValues = (limit = VALUES_LIMIT): QueryError =>
   new QueryError(
-    `more than ${limit} values answer this: ask for a shorter time, longer steps or fewer series`,
+    `the query returns more than ${limit} values: use a shorter time range, a longer step or fewer series`,
   );
 
 function requireWithinLimits(series: number, values: number): void {

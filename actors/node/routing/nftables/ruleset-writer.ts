@@ -57,11 +57,11 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
 
   const later = (delayMs: number): void => {
     timer?.cancel();
-    timer = clock.setTimer(delayMs, () => void look());
+    timer = clock.setTimer(delayMs, () => void poll());
   };
 
   const areThere = async (): Promise<boolean> =>
-    (await program.write(all.map(({ look }) => look).join('; '))).ok;
+    (await program.write(all.map(({ look: poll }) => poll).join('; '))).ok;
 
   /** Changes made before the first write are included in it. */
   const begin = (): void => void (first ??= firstWrite.due(areThere).then(write));
@@ -76,10 +76,10 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
     }
     for (const { name, why } of found.slice(0, LOGGED_LIMIT)) {
       const remedy = 'it is left out until it changes';
-      log.warn('the kernel refuses a rule for packets', { of: name, why, remedy });
+      log.warn('the kernel rejects an nftables rule', { of: name, why, remedy });
     }
     if (found.length > LOGGED_LIMIT)
-      log.warn('the kernel refuses more rules', { all: found.length });
+      log.warn('the kernel rejects more nftables rules', { all: found.length });
     return found.length > 0;
   };
 
@@ -88,7 +88,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
    * more.
    */
   const writeWhole = async (): Promise<Result<void>> => {
-    const said = await Promise.all(
+    const outputs = await Promise.all(
       all.map(async (table) => {
         const command = table.recall();
         return command === undefined || ask === undefined ? '' : ask(command);
@@ -96,8 +96,8 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
     );
     // A write after closing would start nft again.
     if (isClosed) return ok(undefined);
-    const written = await program.write(all.map((table, i) => table.whole(said[i])).join(''));
-    if (written.ok || said.every((text) => text === '')) return written;
+    const written = await program.write(all.map((table, i) => table.whole(outputs[i])).join(''));
+    if (written.ok || outputs.every((text) => text === '')) return written;
     return program.write(all.map((table) => table.whole()).join(''));
   };
 
@@ -114,25 +114,25 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
       const written = await (isWhole ? writeWhole() : program.write(commands));
       isLoaded = written.ok;
       if (written.ok) {
-        if (hasFailed) log.info('the rules for packets are in the kernel again');
+        if (hasFailed) log.info('the nftables rules are in sync again');
         hasFailed = false;
         continue;
       }
       const why = written.error.message;
       if (!isWhole) {
-        log.info('rules for packets are written anew, because a change failed', { why });
+        log.info('an incremental nftables update failed; rewriting the table', { why });
         continue;
       }
       if (await leaveOutRefused()) continue;
-      if (!hasFailed) log.warn('the kernel does not take the rules for packets yet', { why });
+      if (!hasFailed) log.warn('failed to write the nftables rules; retrying', { why });
       hasFailed = true;
       outcome = written;
       break;
     }
     isWriting = false;
-    const told = waiting;
+    const waiters = waiting;
     waiting = [];
-    for (const tell of told) tell(outcome);
+    for (const notify of waiters) notify(outcome);
     if (!isClosed) later(CHECK_INTERVAL_MS);
   };
 
@@ -160,7 +160,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
   };
 
   /** Checks that the table still exists, removes unreferenced chains and sets, and retries what failed. */
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (isClosed || isWriting) return;
     onLook?.();
     if (isLoaded) {
@@ -171,7 +171,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
         if (commands.length > 0 && (await program.write(commands.join('; '))).ok) table.swept();
       }
       isLoaded = await areThere();
-      if (!isLoaded) log.warn('another program has removed the rules for packets: written anew');
+      if (!isLoaded) log.warn('another program has removed the nftables rules; restoring them');
       isWriting = false;
     }
     await write();

@@ -61,21 +61,21 @@ describe('a diagnosis', () => {
     });
   });
 
-  it('warns when the loss of a zone would not fit elsewhere', () => {
+  it('warns when other zones lack the capacity to absorb the loss of a zone', () => {
     const losses = [{ zone: 'paris', other: 'aws', missingMillis: 2_500 }];
     deepEqual(sentences(examination([peer('a')], { losses })), [
-      'note: if zone paris is lost, aws has too little room for its copies: 2.5 CPUs are missing -> add machines in aws, or run fewer copies; skein evacuate paris --plan shows which ones',
+      'note: if zone paris is lost, aws lacks the capacity for its replicas: 2.5 CPUs are missing -> add machines in aws, or run fewer replicas; skein evacuate paris --plan shows which ones',
     ]);
   });
 
-  it('names receivers that are not told of alerts', () => {
+  it('names receivers that alerts cannot be sent to', () => {
     const unreached = [{ receiver: 'phone', why: 'no answer' }];
     deepEqual(sentences(examination([peer('a')], { unreached })), [
-      'fault: receiver phone was not told of alerts: no answer -> mend that, and try it: skein alerts test phone',
+      'fault: failed to send alerts to receiver phone: no answer -> fix the cause, then test it: skein alerts test phone',
     ]);
   });
 
-  it('names members that nobody met, a lost quorum, and living peers without a Node', () => {
+  it('names members that were never seen, a lost quorum, and live peers without a Node', () => {
     const zone: ZoneExamination = {
       unseen: ['c'],
       voters: ['a', 'b', 'c'],
@@ -88,16 +88,19 @@ describe('a diagnosis', () => {
         ({ severity, sentence }) => `${severity}: ${sentence}`,
       );
     const usual = [
-      'fault: name-c is a member that was not met since this peer started',
+      'fault: member name-c has not been seen since this peer started',
       'fault: name-b is alive and has no Node: it gets no pods',
     ];
     const lost = 'fault: the zone has no quorum, and nothing can be changed:';
     deepEqual(found({}), usual);
     const margin =
-      'fault: if one more voter is lost, nothing can be changed any more: 2 of 3 are here';
+      'fault: if one more voter is lost, the zone loses its quorum: 2 of 3 are reachable';
     deepEqual(found({ missingVoters: ['c'] }), [usual[0], margin, usual[1]]);
-    deepEqual(found({ missingVoters: ['b', 'c'] }), [`${lost} 1 of 3 voters are here`, ...usual]);
-    deepEqual(found({ hasLeader: false }), [`${lost} 3 of 3 voters are here`, ...usual]);
+    deepEqual(found({ missingVoters: ['b', 'c'] }), [
+      `${lost} 1 of 3 voters are reachable`,
+      ...usual,
+    ]);
+    deepEqual(found({ hasLeader: false }), [`${lost} 3 of 3 voters are reachable`, ...usual]);
     deepEqual(found({ unseen: [], nodeless: [] }), []);
   });
 
@@ -111,9 +114,9 @@ describe('a diagnosis', () => {
       peer('c', { crooked: link('a', `192.0.2.1:7460: ${DIAL_REASON.noRoute}`) }),
     ]);
     deepEqual(sentences(found), [
-      'fault: name-a and name-c are relayed via name-b, and so slower ' +
+      'fault: name-a and name-c are relayed via name-b, which is slower ' +
         `(name-a to name-c: 192.0.2.3:7460: ${DIAL_REASON.silent}; ` +
-        `name-c to name-a: 192.0.2.1:7460: ${DIAL_REASON.noRoute}) -> let TCP in at 192.0.2.3:7460`,
+        `name-c to name-a: 192.0.2.1:7460: ${DIAL_REASON.noRoute}) -> allow inbound TCP at 192.0.2.3:7460`,
     ]);
     deepEqual(diagnose(found).findings[0]!.peers, ['name-a', 'name-c']);
   });
@@ -137,7 +140,7 @@ describe('a diagnosis', () => {
     ok(fault?.remedy?.includes('h:1') && fault.remedy.includes('--mesh-listen'));
   });
 
-  it('names the silent, the dead, wrong clocks, and versions that differ', () => {
+  it('names unreachable and dead peers, wrong clocks, and versions that differ', () => {
     const found = examination(
       [peer('a'), peer('b', { aheadMs: -5_250, inexactMs: 100 }), peer('c', { version: '1.1.0' })],
       { silent: [{ peer: 'd', reason: 'no answer' }], dead: ['e'] },
@@ -183,7 +186,7 @@ describe('a diagnosis', () => {
   });
 });
 
-describe('the account of a peer', () => {
+describe('the report of a peer', () => {
   const nowMs = 100_000;
   const member = (id: string, status: Member['status'] = 'alive'): Member => ({
     peer: id,
@@ -215,7 +218,7 @@ describe('the account of a peer', () => {
       nowMs,
     );
 
-  it('tells only links to the living that are not direct, and survives the way', () => {
+  it('lists only indirect links to live peers, and survives serialisation', () => {
     const told = account(
       [
         link('b', { roundTripMs: 7 }),
@@ -248,17 +251,17 @@ describe('the account of a peer', () => {
     ok(JSON.stringify(told).length < 80_000);
   });
 
-  it('of another shape is none', () => {
+  it('is rejected if it has another shape', () => {
     equal(readPeerReport({ peer: 'a' }), undefined);
     equal(readPeerReport({ ...account([]), name: 5 }), undefined);
   });
 
-  it('names the machines that cannot mount what the zone has', () => {
+  it('names the machines that cannot mount the volume types in use', () => {
     const machine = { engines: ['process'], sockets: [], unmountable: ['nfs'] };
     const peers = [peer('a', { machine }), peer('b')];
     deepEqual(sentences(examination(peers)), []);
     deepEqual(sentences(examination(peers, { volumeTypes: ['nfs'] })), [
-      'fault: name-a cannot mount volumes of type nfs, which the zone has -> install the package nfs-common (nfs-utils on Fedora and its likes) there',
+      'fault: name-a cannot mount volumes of type nfs, which the zone uses -> install the package nfs-common (nfs-utils on Fedora and similar) there',
     ]);
   });
 
@@ -266,14 +269,14 @@ describe('the account of a peer', () => {
     const lacks = { unmountable: ['iscsi'], withoutModule: ['iscsi', 'nfs'] };
     const peers = [peer('a', { machine: { engines: ['process'], sockets: [], ...lacks } })];
     deepEqual(sentences(examination([...peers, peer('b')], { volumeTypes: ['iscsi'] })), [
-      'fault: name-a cannot mount volumes of type iscsi, which the zone has -> install the package open-iscsi (iscsi-initiator-utils on Fedora and its likes) there, and give it a kernel with the module iscsi_tcp',
+      'fault: name-a cannot mount volumes of type iscsi, which the zone uses -> install the package open-iscsi (iscsi-initiator-utils on Fedora and similar) there, and give it a kernel with the module iscsi_tcp',
     ]);
   });
 
-  it('says which machine a volume waits for, and how that ends', () => {
+  it('says which machine a volume waits for, and how to release it', () => {
     const heldVolumes = [{ volume: 'data', node: 'n1', hasNode: true }];
     deepEqual(sentences(examination([peer('a')], { heldVolumes })), [
-      'fault: volume data is still mounted on n1, which does not answer: other pods wait for it -> make sure that the machine is off, then kubectl taint nodes n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
+      'fault: volume data is still mounted on n1, which is unreachable: other pods wait for it -> make sure that the machine is off, then kubectl taint nodes n1 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
     ]);
   });
 });

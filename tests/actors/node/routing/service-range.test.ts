@@ -29,7 +29,7 @@ describe('the sockets of a Service', () => {
     assert.deepEqual(at(true), ['127.70.0.1:80', '192.0.2.1:30080', '10.96.7.7:80']);
   });
 
-  it('are tried again where another peer has them, and that is said once', async () => {
+  it('are retried if another peer has them, and that is logged once', async () => {
     const simulation = createSimulation(1);
     const { clock, random, dispatcher } = simulation.peer('a');
     const log = createRingLogger(clock, 10);
@@ -77,7 +77,9 @@ describe('the sockets of a Service', () => {
       fronts,
     });
     await simulation.run({ until: () => attempts === 4, limitMs: 60_000 });
-    const told = log.lines().filter(({ message }) => message.includes('cannot be opened'));
+    const told = log
+      .lines()
+      .filter(({ message }) => message.includes('failed to open a proxy listener'));
     assert.equal(told.length, 1);
     isTaken = false;
     await simulation.run({ until: () => fronts.fronts.length === 2, limitMs: 60_000 });

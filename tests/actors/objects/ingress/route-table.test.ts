@@ -128,7 +128,7 @@ describe('the routes of Ingresses', () => {
     });
   }
 
-  it('join where Ingresses share a host, and the older one keeps what both want', () => {
+  it('are merged where Ingresses share a host, and the older one wins conflicts', () => {
     const routes = routesOf(
       ingress('z', rules('x.org /foo Prefix a')),
       ingress('b', rules('x.org /foo Prefix b', 'x.org /bar Prefix b')),
@@ -192,14 +192,14 @@ describe('the routes of Ingresses', () => {
       routes.problems.map(({ message }) => message),
       [
         'there is no Service nobody',
-        'Service outside is a name outside the cluster: it needs pods',
+        'Service outside is of type ExternalName: a backend needs pods',
         'Service a has no port 81',
-        'a backend of kind Bucket is not served: name a Service',
+        'a backend of kind Bucket is not supported: name a Service',
       ],
     );
   });
 
-  it('say which path no request can have', () => {
+  it('report a path that no request can have', () => {
     const routes = routesOf(ingress('one', rules(`x.org /${'a'.repeat(20_000)} Prefix a`)));
     assert.deepEqual(routes.hosts, []);
     assert.deepEqual(

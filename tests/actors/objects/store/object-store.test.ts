@@ -45,11 +45,7 @@ describe('writing objects', () => {
     const seen = objects.view.get('Pod', 'default', 'a')!;
     const update = { type: 'update', kind: 'Pod', object: seen } as const;
     assert.ok((await objects.write([update])).ok);
-    refused(
-      await objects.write([update]),
-      'conflict',
-      /Pod default\/a .*revision 2, decided from 1/,
-    );
+    refused(await objects.write([update]), 'conflict', /Pod default\/a .*revision 2, expected 1/);
   });
 
   it('refuses to update or delete what is gone', async () => {
@@ -87,7 +83,7 @@ describe('writing objects', () => {
     assert.ok((await objects.write([{ type: 'create', kind: 'Pod', object: pod('a') }], also)).ok);
     assert.equal(store.view.get('/skein/x')?.modRevision, 1);
     const second = await objects.write([{ type: 'create', kind: 'Pod', object: pod('b') }], also);
-    refused(second, 'conflict', /\/skein\/x changed meanwhile/);
+    refused(second, 'conflict', /\/skein\/x changed concurrently/);
   });
 
   it('refuses an update without a revision, a nameless object, one object twice, and too many', async () => {

@@ -21,13 +21,13 @@ const peer = (name: string, level: number | undefined) => ({
 });
 
 describe('the end of an upgrade', () => {
-  it('waits for peers that speak too little, and for those that nobody has heard of', () => {
+  it('waits for peers that support too low a format level, and for those whose level is unknown', () => {
     assert.equal(missingFor(2, [peer('ada', 2), peer('bob', 3)]), undefined);
     const missing = missingFor(2, [peer('ada', 1), peer('bob', 2), peer('eve', undefined)]);
     assert.match(missing!, /install the new version on ada; start eve, .*skein peers remove/);
   });
 
-  it('takes a peer of the first release, and one that says nothing, for level 1', () => {
+  it('assumes level 1 for a peer of the first release, and for one that reports no level', () => {
     assert.equal(supportedLevel({ name: 'ada', protocol: 2 }), 1);
     assert.equal(supportedLevel({ name: 'ada' }), 1);
     assert.equal(supportedLevel({ name: 'ada', protocol: protocolAt(NEWEST_LEVEL) }), NEWEST_LEVEL);
@@ -61,11 +61,11 @@ describe('the end of an upgrade', () => {
     };
     const finish = asked('create', 'upgrades');
     assert.equal(refuse(finish, '2'), undefined);
-    assert.match(refuse(finish, '1', '2')!, /never falls/);
-    assert.match(refuse(finish, undefined, '2')!, /never falls/);
-    assert.match(refuse(finish, String(NEWEST_LEVEL + 1))!, /does not speak/);
-    assert.match(refuse(asked('create', 'leaves'), '2')!, /only the end of an upgrade/);
-    assert.match(refuse(undefined, '2')!, /only the end of an upgrade/);
+    assert.match(refuse(finish, '1', '2')!, /can only increase/);
+    assert.match(refuse(finish, undefined, '2')!, /can only increase/);
+    assert.match(refuse(finish, String(NEWEST_LEVEL + 1))!, /does not support/);
+    assert.match(refuse(asked('create', 'leaves'), '2')!, /only by finishing an upgrade/);
+    assert.match(refuse(undefined, '2')!, /only by finishing an upgrade/);
   });
 });
 

@@ -24,7 +24,7 @@ export type FileWorker = (task: FileTask) => Promise<string>;
 /** `home` is where this peer has its own files. If that disk hangs, nothing here helps. */
 export function createFileWorker(
   home: string,
-  patienceMs: number,
+  timeoutMs: number,
   run: typeof runWithin = runWithin,
 ): FileWorker {
   /** How many abandoned helper processes are still blocked at each mount; some cannot be killed while they wait. */
@@ -41,12 +41,12 @@ export function createFileWorker(
     // Another process would only block as well.
     if (left.has(mount)) throw timeoutError(mount);
     let [hasEnded, isLeft] = [false, false];
-    const words = [packageProgram(PROGRAM), JSON.stringify(task)];
+    const args = [packageProgram(PROGRAM), JSON.stringify(task)];
     const onExit = (): void => {
       hasEnded = true;
       if (isLeft) count(mount, -1);
     };
-    const done = await run(patienceMs, process.execPath, words, { onExit });
+    const done = await run(timeoutMs, process.execPath, args, { onExit });
     if (done.ok) return done.value;
     if (done.error.code !== 'timeout') throw failureIn(done.error);
     if (!hasEnded) {
@@ -58,7 +58,7 @@ export function createFileWorker(
 }
 
 const timeoutError = (mount: string): SkeinError =>
-  new SkeinError('timeout', `the disk or server behind ${mount} does not answer`);
+  new SkeinError('timeout', `timed out waiting for the disk or server behind ${mount}`);
 
 function failureIn(error: SkeinError): SkeinError {
   try {

@@ -25,7 +25,7 @@ const DISK_COLUMNS: readonly (readonly [number, string, string, number])[] = [
   [5, 'read_bytes_total', 'Bytes read.', SECTOR_BYTES],
   [7, 'writes_completed_total', 'Writes.', 1],
   [9, 'written_bytes_total', 'Bytes written.', SECTOR_BYTES],
-  [12, 'io_time_seconds_total', 'Time with work to do.', 0.001],
+  [12, 'io_time_seconds_total', 'Time spent doing I/O.', 0.001],
 ];
 const NETWORK_COLUMNS: readonly (readonly [number, string])[] = [
   [0, 'receive_bytes_total'],
@@ -107,10 +107,12 @@ export function claimsOnLocalDisks(
   mounts: string,
   claims: readonly UsedClaim[],
 ): readonly UsedClaim[] {
-  const places = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
+  const mountPoints = wordsOf(mounts).map(([, path = '', type = '']) => ({ path, type }));
   return claims.flatMap((claim) => {
     const { path } = claim;
-    const above = places.filter((one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/');
+    const above = mountPoints.filter(
+      (one) => `${path}/`.startsWith(`${one.path}/`) || one.path === '/',
+    );
     const nearest = above.reduce((a, b) => (b.path.length >= a.path.length ? b : a), above[0]!);
     const isNear = nearest !== undefined && !NETWORK_FILE_SYSTEMS.test(nearest.type);
     return isNear ? [{ ...claim, path: nearest.path }] : [];
@@ -119,12 +121,12 @@ export function claimsOnLocalDisks(
 
 export interface ClaimSpace extends UsedClaim, Omit<DiskSpace, keyof MountedDisk> {}
 
-const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (room: ClaimSpace) => number])[] = [
+const CLAIM_SPACE_METRICS: readonly (readonly [string, string, (space: ClaimSpace) => number])[] = [
   ['capacity_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
-  ['available_bytes', 'What is free.', ({ availableBytes }) => availableBytes],
-  ['used_bytes', 'What is used.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
-  ['inodes', 'Files that it can have.', ({ files }) => files],
-  ['inodes_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+  ['available_bytes', 'Free bytes.', ({ availableBytes }) => availableBytes],
+  ['used_bytes', 'Used bytes.', ({ sizeBytes, freeBytes }) => sizeBytes - freeBytes],
+  ['inodes', 'Total inodes.', ({ files }) => files],
+  ['inodes_free', 'Free inodes.', ({ filesFree }) => filesFree],
 ];
 
 /** Under the kubelet's metric names. */
@@ -133,9 +135,9 @@ export const claimSeries = (rooms: readonly ClaimSpace[]): readonly MetricFamily
     name: `kubelet_volume_stats_${name}`,
     help,
     type: 'gauge',
-    samples: rooms.map((room) => ({
-      labels: { namespace: room.namespace, persistentvolumeclaim: room.claim },
-      value: valueOf(room),
+    samples: rooms.map((space) => ({
+      labels: { namespace: space.namespace, persistentvolumeclaim: space.claim },
+      value: valueOf(space),
     })),
   }));
 
@@ -149,10 +151,10 @@ export interface DiskSpace extends MountedDisk {
 
 const DISK_SPACE_METRICS: readonly (readonly [string, string, (disk: DiskSpace) => number])[] = [
   ['size_bytes', 'Size of the file system.', ({ sizeBytes }) => sizeBytes],
-  ['free_bytes', 'What is free.', ({ freeBytes }) => freeBytes],
-  ['avail_bytes', 'What is free for users other than root.', (disk) => disk.availableBytes],
-  ['files', 'Files that it can have.', ({ files }) => files],
-  ['files_free', 'Files that can still be made.', ({ filesFree }) => filesFree],
+  ['free_bytes', 'Free bytes.', ({ freeBytes }) => freeBytes],
+  ['avail_bytes', 'Bytes available to users other than root.', (disk) => disk.availableBytes],
+  ['files', 'Total inodes.', ({ files }) => files],
+  ['files_free', 'Free inodes.', ({ filesFree }) => filesFree],
 ];
 
 export const diskSeries = (disks: readonly DiskSpace[]): readonly MetricFamily[] =>
@@ -174,7 +176,7 @@ const single = (value: number | undefined, times = 1): readonly Sample[] =>
 export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
   const cpus = wordsOf(texts.stat).filter(([name]) => /^cpu\d+$/.test(name!));
   const disks = wordsOf(texts.diskstats)
-    .filter((words) => DISK.test(words[2] ?? ''))
+    .filter((fields) => DISK.test(fields[2] ?? ''))
     .slice(0, DEVICES_LIMIT);
   const interfaces = texts.netDev
     .split('\n')
@@ -189,7 +191,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
     family(
       'counter',
       'cpu_seconds_total',
-      'CPU time of each processor by what it did.',
+      'CPU time of each processor, by mode.',
       cpus.flatMap(([cpu = '', ...ticks]) =>
         MODES.map((mode, at) => ({
           labels: { cpu: cpu.slice(3), mode },
@@ -201,7 +203,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
       family(
         'gauge',
         `memory_${name}_bytes`,
-        `${name} as /proc/meminfo tells it.`,
+        `${name} from /proc/meminfo.`,
         single(valueIn(texts.meminfo, name), 1_024),
       ),
     ),
@@ -213,9 +215,9 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
         'counter',
         `disk_${name}`,
         help,
-        disks.map((words) => ({
-          labels: { device: words[2]! },
-          value: Number(words[column]) * unit,
+        disks.map((fields) => ({
+          labels: { device: fields[2]! },
+          value: Number(fields[column]) * unit,
         })),
       ),
     ),
@@ -223,7 +225,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
       family(
         'counter',
         `network_${name}`,
-        'What went over the interface.',
+        'Network interface statistic from /proc/net/dev.',
         interfaces.map(({ device, counts }) => ({
           labels: { device },
           value: counts[column] ?? 0,
@@ -233,7 +235,7 @@ export function machineSeries(texts: MachineTexts): readonly MetricFamily[] {
     family(
       'counter',
       'vmstat_oom_kill',
-      'Processes that were killed because memory was short.',
+      'Processes killed by the OOM killer.',
       single(valueIn(texts.vmstat, 'oom_kill')),
     ),
     family(

@@ -35,7 +35,7 @@ import { skipBecause } from '../../../../skip-because.ts';
 
 const log = createRingLogger(createSystemClock());
 
-describe('containers/volumes/volume-mounts', () => {
+describe('volume mounts', () => {
   let directory: string;
   let mounts: VolumeMounts;
 
@@ -51,7 +51,7 @@ describe('containers/volumes/volume-mounts', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  it('are there once, and gone without a trace', async () => {
+  it('are mounted once, and unmounted without a trace', async () => {
     const wanted = { id: 'a', type: 'tmpfs', source: 'none', options: ['size=1m', 'mode=0700'] };
     const path = valueOf(await mounts.mount(wanted));
     writeFileSync(join(path, 'file'), 'x');
@@ -69,7 +69,7 @@ describe('containers/volumes/volume-mounts', () => {
     valueOf(await mounts.unmount('a'));
   });
 
-  it('say what the machine says, and which package is missing', async () => {
+  it('report the error of the machine, and which package is missing', async () => {
     const wrong = await mounts.mount({
       id: 'a',
       type: 'no-such',
@@ -94,7 +94,7 @@ describe('containers/volumes/volume-mounts', () => {
     assert.match(valueOf(await done), /^\/.*:\/usr\/bin:/);
   });
 
-  it('let other files be read while a disk or server does not answer, and go although it never does', async function () {
+  it('let other files be read while a disk or server hangs, and are unmounted although it never recovers', async function () {
     const path = join(directory, 'mounts', 'hung');
     const hangUp = await mountHung(path);
     if (hangUp === undefined) return skipBecause(this, 'file system that hangs', 'no FUSE');
@@ -111,7 +111,7 @@ describe('containers/volumes/volume-mounts', () => {
         disk.checkHostPath(inner, 'DirectoryOrCreate'),
         disk.checkHostPath(join(directory, 'link'), 'Directory'),
       ]);
-      const why = `the disk or server behind ${path} does not answer`;
+      const why = `timed out waiting for the disk or server behind ${path}`;
       assert.deepEqual(
         tried.map((one) => (one.ok ? 'done' : one.error.message)),
         tried.map(() => why),
@@ -125,7 +125,7 @@ describe('containers/volumes/volume-mounts', () => {
     await disk.close();
   });
 
-  it('are not looked into where a pod has mounted them in its own volume', async function () {
+  it('are not traversed where a pod has mounted them in its own volume', async function () {
     const disk = createNodeVolumeDisk({ directory, isMounted: true, log });
     const plan = { type: 'empty', isMemory: false, sizeLimitBytes: undefined } as const;
     const place = { podUid: 'pod-1', volume: 'shared' };
@@ -146,7 +146,7 @@ describe('containers/volumes/volume-mounts', () => {
     await disk.close();
   });
 
-  it('have no second process beside one that cannot be killed', async () => {
+  it('get no second helper process beside one that cannot be killed', async () => {
     const source = join(directory, 'source');
     mkdirSync(source);
     const wanted = { id: 'a', type: 'none', source, options: ['bind'] };
@@ -157,16 +157,16 @@ describe('containers/volumes/volume-mounts', () => {
       return Promise.resolve(failed(new SkeinError('timeout', 'nothing came')));
     });
     const look = () => workIn({ type: 'host-path', path, wanted: 'Directory' });
-    await assert.rejects(look, /behind .*a does not answer/);
-    await assert.rejects(look, /behind .*a does not answer/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 1);
     ends[0]!();
-    await assert.rejects(look, /behind .*a does not answer/);
+    await assert.rejects(look, /timed out waiting for the disk or server behind .*a$/);
     assert.equal(ends.length, 2);
     valueOf(await mounts.unmount('a'));
   });
 
-  it('are worked in by another process, which says what is wrong', async () => {
+  it('are accessed by a helper process, which reports errors', async () => {
     const source = join(directory, 'source');
     mkdirSync(source);
     const wanted = { id: 'a', type: 'none', source, options: ['bind'] };
@@ -181,7 +181,7 @@ describe('containers/volumes/volume-mounts', () => {
     valueOf(await disk.openClaim('pod-1', claim, access));
     assert.equal(statSync(join(path, 'file')).gid, 4_242);
     const outside = await disk.subPath(root, '../a', mount);
-    assert.match(outside.ok ? '' : outside.error.message, /^subPath .* leads out of its volume/);
+    assert.match(outside.ok ? '' : outside.error.message, /^subPath .* points outside its volume/);
     const gone = await disk.openClaim('pod-1', { ...claim, path: join(root, 'gone') }, access);
     assert.equal(gone.ok ? '' : gone.error.code, 'not-found');
     valueOf(await disk.remove('pod-1'));
