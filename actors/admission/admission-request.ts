@@ -51,8 +51,8 @@ export interface Refusal {
   readonly details?: object;
 }
 
-export const isRefusal = (answer: object): answer is Refusal =>
-  'code' in answer && 'message' in answer;
+export const isRefusal = (result: object): result is Refusal =>
+  'code' in result && 'message' in result;
 
 const about = ({ served, name }: AdmissionRequest) => ({
   ...(name === '' ? {} : { name }),

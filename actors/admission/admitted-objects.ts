@@ -101,7 +101,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
     const found = requestsOf(writes);
     if (found.every((one) => one === undefined)) return objects.write(writes, also, behalf);
     const decidedAt = admissionRevision(store.view);
-    const answersTo = (
+    const admitAll = (
       all: readonly ObjectWrite[],
       requests: ReturnType<typeof requestsOf>,
       known: KnownAnswer = () => undefined,
@@ -114,17 +114,17 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
         }),
       );
     let proposed: ProposedWrite = { writes, ...(also !== undefined && { also }) };
-    let answers = withoutExcess(view, writes, await answersTo(writes, found));
-    const refusals = refusedOf(writes, answers);
+    let results = withoutExcess(view, writes, await admitAll(writes, found));
+    const refusals = refusedOf(writes, results);
     const rest = refusals.length === 0 ? undefined : without?.(refusals);
     if (rest !== undefined) {
       const isNothing = rest.writes.length === 0 && (rest.also?.success ?? []).length === 0;
       if (isNothing) return ok({ revision: view.revision() });
-      answers = await answersTo(rest.writes, requestsOf(rest.writes), answersFor(writes, answers));
+      results = await admitAll(rest.writes, requestsOf(rest.writes), answersFor(writes, results));
       proposed = rest;
     }
     const next: ObjectWrite[] = [];
-    for (const one of answers) {
+    for (const one of results) {
       if (one instanceof SkeinError) return failed(one);
       next.push(one);
     }
@@ -142,20 +142,20 @@ type KnownAnswer = (write: ObjectWrite) => AdmissionResult | undefined;
 
 const refusedOf = (
   writes: readonly ObjectWrite[],
-  answers: readonly AdmissionResult[],
+  results: readonly AdmissionResult[],
 ): readonly RefusedWrite[] =>
-  answers.flatMap((answer, i) =>
-    answer instanceof SkeinError ? [{ write: writes[i]!, why: answer.message }] : [],
+  results.flatMap((result, i) =>
+    result instanceof SkeinError ? [{ write: writes[i]!, why: result.message }] : [],
   );
 
 /** Admission is not repeated for a new object that is unchanged. */
 function answersFor(
   writes: readonly ObjectWrite[],
-  answers: readonly AdmissionResult[],
+  results: readonly AdmissionResult[],
 ): KnownAnswer {
   const known = new Map(writes.map((write, i) => [write.object.metadata?.uid, i]));
   return ({ type, object }) => {
     const at = type === 'create' ? known.get(object.metadata?.uid) : undefined;
-    return at !== undefined && sameValue(writes[at]!.object, object) ? answers[at] : undefined;
+    return at !== undefined && sameValue(writes[at]!.object, object) ? results[at] : undefined;
   };
 }

@@ -28,9 +28,9 @@ export function recomputeCharges(
 export function withoutExcess(
   view: ObjectView,
   writes: readonly ObjectWrite[],
-  answers: readonly AdmissionResult[],
+  results: readonly AdmissionResult[],
 ): readonly AdmissionResult[] {
-  const next = [...answers];
+  const next = [...results];
   for (let i = next.length - 1; i >= 0; i--) {
     const write = next[i]!;
     if (write instanceof SkeinError || write.type !== 'create' || write.kind !== 'Pod') continue;

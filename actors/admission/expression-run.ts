@@ -23,7 +23,7 @@ export const CONDITIONS_COST_LIMIT = 2_500_000;
 export const POLICY_COST_LIMIT = 10_000_000;
 
 /** Whether a user may do something. */
-export type AnswerAccess = (user: Requester, question: AccessQuestion) => AccessAnswer;
+export type AnswerAccess = (user: Requester, query: AccessQuestion) => AccessAnswer;
 
 export interface ExpressionPorts {
   readonly view: Pick<ObjectView, 'get' | 'kinds'>;
@@ -46,7 +46,7 @@ export function valuesOf(
   params: KubernetesObject | null = null,
 ): Values {
   const { user, served, namespace, name, subresource } = request;
-  const ask = (question: AccessQuestion): AccessAnswer => answerAccess(user, question);
+  const ask = (query: AccessQuestion): AccessAnswer => answerAccess(user, query);
   const { group, plural: resource } = served.names;
   const inNamespace = served.names.namespaced ? view.get('Namespace', '', namespace) : undefined;
   return {

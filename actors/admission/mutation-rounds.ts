@@ -20,7 +20,7 @@ export interface Mutator {
    */
   readonly mutate: (
     request: AdmissionRequest,
-    place: string,
+    position: string,
   ) => Promise<KubernetesObject | Refusal | undefined>;
 }
 

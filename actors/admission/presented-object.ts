@@ -28,7 +28,7 @@ export function taken(
   changed: unknown,
 ): KubernetesObject {
   if (typeof changed !== 'object' || changed === null) {
-    throw new Error('the change leaves something that is no object');
+    throw new Error('the result of the mutation is not an object');
   }
   if (other !== undefined) return changed;
   const read = readServed(form, changed, 'Ignore', false);

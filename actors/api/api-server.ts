@@ -120,7 +120,7 @@ const standing = (entry: AuditEntry): Turn => ({ entry, leaveSeat: () => undefin
 export function createApiHandler(options: ApiOptions): ApiHandler {
   const { authorization } = options;
   const takeTurns = createTurns();
-  const keptItems = createEncodedCache(options.memoryBytes);
+  const encodedItems = createEncodedCache(options.memoryBytes);
   const count = createWatchCount();
   const servers = createExtensionServers(options.objects.view);
   const order = createFlowOrder(options.objects.view);
@@ -146,7 +146,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
   const audit = desk === undefined ? createAuditLog(options.clock, options.log) : undefined;
   const account = createRequestAccount(catalog);
   /** Called once for each request, when its answer begins. */
-  const tell = (entry: AuditEntry, code: number, beganMs: number): void => {
+  const record = (entry: AuditEntry, code: number, beganMs: number): void => {
     audit?.record(entry, code, beganMs);
     const seconds = (options.clock.monotonicMs() - beganMs) / 1_000;
     options.onAnswered({ ...account(entry.asked), code, seconds });
@@ -191,23 +191,32 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
   ): Promise<Exchange> => {
     const definition = await kindAt(route);
     if (definition.id === 'Secret' && options.canOpenSecrets?.() === false) throw closed();
-    const way = { gateway: options, request, route, definition, user, authorization };
+    const context = { gateway: options, request, route, definition, user, authorization };
     const { id, deprecation } = definition;
-    const told = deprecation === undefined ? [] : [deprecation];
-    const warnings = isCustom(id) ? told : [...deprecationOf(id)];
+    const extra = deprecation === undefined ? [] : [deprecation];
+    const warnings = isCustom(id) ? extra : [...deprecationOf(id)];
     const annotations = new Map<string, string>();
     entry.annotations = annotations;
     const admittedAt = admissionRevision(options.store.view);
-    return { ...way, admittedAt, takeTurns, keptItems, warnings, annotations, leaveSeat, pause };
+    return {
+      ...context,
+      admittedAt,
+      takeTurns,
+      keptItems: encodedItems,
+      warnings,
+      annotations,
+      leaveSeat,
+      pause,
+    };
   };
 
   /** Watches and logs use a seat only until they have started. */
-  const answer = async (request: ApiRequest, entry: AuditEntry): Promise<ApiResponse> => {
+  const respond = async (request: ApiRequest, entry: AuditEntry): Promise<ApiResponse> => {
     const { user, route, asked } = await admit(request, entry);
-    const place = order.placeOf(user, asked, request.query.get('limit') ?? '');
-    entry.headers = place.headers;
-    if (place.width === 0) return answerAdmitted(request, user, route, standing(entry));
-    const leaveSeat = await flow.enter(place);
+    const seat = order.placeOf(user, asked, request.query.get('limit') ?? '');
+    entry.headers = seat.headers;
+    if (seat.width === 0) return answerAdmitted(request, user, route, standing(entry));
+    const leaveSeat = await flow.enter(seat);
     return answerAdmitted(request, user, route, { entry, leaveSeat }).finally(leaveSeat);
   };
 
@@ -281,7 +290,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       if (error instanceof DefinitionChanged) {
         if (triesLeft > 0) return answerObjects(request, route, user, turn, triesLeft - 1);
         // Nothing was written, and clients repeat the request by themselves.
-        return refusal(tooManyRequests(`${error.message} too often meanwhile`).status);
+        return refusal(tooManyRequests(`${error.message} too often during the request`).status);
       }
       // On a peer that is cut off, even "not found" may be outdated, so the answer carries the warnings as well.
       if (error instanceof StatusError) return refusal(error.status, warningHeaders(exchange));
@@ -318,12 +327,12 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       const entry: AuditEntry = {};
       const beganMs = options.clock.monotonicMs();
       const trail = desk && followRequest(desk, options, request, entry);
-      const answered = await answer(trail?.request ?? request, entry).catch((error: unknown) =>
+      const answered = await respond(trail?.request ?? request, entry).catch((error: unknown) =>
         refuse(options, request, error),
       );
-      tell(entry, answered.status, beganMs);
-      const told = { ...answered.headers, ...entry.headers };
-      const headed = { ...answered, headers: told } as ApiResponse;
+      record(entry, answered.status, beganMs);
+      const extra = { ...answered.headers, ...entry.headers };
+      const headed = { ...answered, headers: extra } as ApiResponse;
       const response = inAskedForm(request.headers['accept'], trail?.answered(headed) ?? headed);
       const { query, headers } = request;
       const isJson = response.type === 'json' || response.type === 'list';
@@ -339,7 +348,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
         type: 'refused' as const,
         response: refuse(options, request, error),
       }));
-      tell(entry, outcome.type === 'refused' ? outcome.response.status : 101, beganMs);
+      record(entry, outcome.type === 'refused' ? outcome.response.status : 101, beganMs);
       if (trail === undefined) return outcome;
       return outcome.type === 'refused'
         ? { ...outcome, response: trail.answered(outcome.response) }

@@ -34,7 +34,7 @@ export function refuseForeignSite(request: Pick<ApiRequest, 'headers'>): void {
   const isForeign =
     site === undefined ? origin !== undefined && isForeignPage(origin, request) : !OWN.has(site);
   if (!isForeign) return;
-  const who = origin === undefined || origin === 'null' ? 'another site' : origin;
-  const remedy = 'type the address into the browser, or ask with a program';
-  throw new StatusError(403, 'Forbidden', `${who} began this request: ${remedy}`, {});
+  const initiator = origin === undefined || origin === 'null' ? 'another site' : origin;
+  const remedy = 'type the address into the browser, or use a client other than a browser';
+  throw new StatusError(403, 'Forbidden', `cross-site request from ${initiator}: ${remedy}`, {});
 }

@@ -44,8 +44,10 @@ function table(body: unknown, columns: readonly ExtraColumn[]): unknown {
 }
 
 const isAt = (extra: ExtraResource, { group, version, plural }: ResourceRoute): boolean => {
-  const place = extraGroupVersion(extra);
-  return extra.plural === plural && place.group === group && place.version === version;
+  const groupVersion = extraGroupVersion(extra);
+  return (
+    extra.plural === plural && groupVersion.group === group && groupVersion.version === version
+  );
 };
 
 /** Whether the route leads to such a resource, and not to a kind of the same group. */
@@ -66,7 +68,7 @@ function extraAt(extras: ExtraResources, route: ResourceRoute): ExtraResource {
 
 /** Sends the client to another peer with the same method and body. */
 function referral(location: string): ApiResponse {
-  const { status } = new StatusError(307, 'TemporaryRedirect', `ask ${location}`);
+  const { status } = new StatusError(307, 'TemporaryRedirect', `redirected to ${location}`);
   return json(status, 307, { location });
 }
 
@@ -87,11 +89,11 @@ export async function answerExtra(
   const hasBody = request.body.length > 0;
   const body = hasBody ? decodeObject(request.body, request.headers['content-type']) : {};
   const { group, verb, namespace, name } = route;
-  const deed = { group, resource: extra.plural, subresource: '', namespace, verb, name };
-  const behalf = { type: 'user', user, deed } as const;
+  const action = { group, resource: extra.plural, subresource: '', namespace, verb, name };
+  const behalf = { type: 'user', user, deed: action } as const;
   const { query } = request;
-  const may = (wish: UserAction): boolean =>
-    authorization.authorize(user, { type: 'resource', ...wish }).allowed;
+  const may = (requested: UserAction): boolean =>
+    authorization.authorize(user, { type: 'resource', ...requested }).allowed;
   const reply = await extra.handler({ verb, namespace, name, query, body, user, may, behalf });
   const named = { group, plural: extra.plural, kind: extra.kind };
   if (!reply.ok) {
@@ -106,6 +108,6 @@ export async function answerExtra(
   }
   if ('elsewhere' in reply.value) return referral(reply.value.elsewhere + request.path);
   const status = reply.value.status ?? (verb === 'create' ? 201 : 200);
-  const { body: said } = reply.value;
-  return json(shape === 'table' ? table(said, extra.columns ?? []) : said, status);
+  const { body: fields } = reply.value;
+  return json(shape === 'table' ? table(fields, extra.columns ?? []) : fields, status);
 }

@@ -22,7 +22,7 @@ export interface ExtraRequest {
   readonly body: JsonObject;
   readonly user: User;
   /** Whether the user may do this as well. */
-  readonly may: (deed: UserAction) => boolean;
+  readonly may: (action: UserAction) => boolean;
   /** On whose behalf the handler writes to the store. */
   readonly behalf: Behalf;
 }

@@ -74,7 +74,7 @@ async function answerSubresource(exchange: Exchange): Promise<ApiResponse> {
     case 'exec':
     case 'portforward':
       throw badRequest(
-        'Upgrade request required: ask with "Upgrade: websocket" or "Upgrade: SPDY/3.1"',
+        'Upgrade request required: send "Upgrade: websocket" or "Upgrade: SPDY/3.1"',
       );
     case 'binding':
       if (verb === 'create') return bind(exchange);

@@ -45,15 +45,15 @@ const shortened = (text: string): string =>
 
 /** The first causes, as many as fit into a Status. */
 function firstCauses(causes: readonly StatusCause[]): readonly StatusCause[] {
-  const kept: StatusCause[] = [];
+  const retained: StatusCause[] = [];
   let length = 0;
   for (const cause of causes) {
-    if (kept.length >= CAUSES_LIMIT || length >= TEXT_LIMIT) break;
+    if (retained.length >= CAUSES_LIMIT || length >= TEXT_LIMIT) break;
     const { message, field = '' } = cause;
-    kept.push(message === undefined ? cause : { ...cause, message: shortened(message) });
+    retained.push(message === undefined ? cause : { ...cause, message: shortened(message) });
     length += field.length + (message?.length ?? 0);
   }
-  return kept;
+  return retained;
 }
 
 /** An error for the client. Any stage of a request may throw it, and the API server turns it into the response. */
@@ -202,13 +202,13 @@ export function invalid(
   name: string,
   causes: readonly StatusCause[],
 ): StatusError {
-  const told = firstCauses(causes).map((cause) => `${cause.field ?? ''}: ${cause.message ?? ''}`);
-  if (told.length < causes.length) told.push(`and ${causes.length - told.length} more`);
-  const words = told.length === 1 ? told[0]! : `[${told.join(', ')}]`;
+  const texts = firstCauses(causes).map((cause) => `${cause.field ?? ''}: ${cause.message ?? ''}`);
+  if (texts.length < causes.length) texts.push(`and ${causes.length - texts.length} more`);
+  const detail = texts.length === 1 ? texts[0]! : `[${texts.join(', ')}]`;
   return new StatusError(
     422,
     'Invalid',
-    `${qualified(resource.kind, resource.group)} "${name}" is invalid: ${words}`,
+    `${qualified(resource.kind, resource.group)} "${name}" is invalid: ${detail}`,
     { ...about(resource, name), kind: resource.kind, causes },
   );
 }

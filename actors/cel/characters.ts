@@ -15,16 +15,16 @@ export function lengthOf(text: string): number {
 
 /** The UTF-16 index of the code point with this index; `undefined` beyond the end. */
 export function unitIndexOf(text: string, character: number): number | undefined {
-  let place = 0;
+  let position = 0;
   for (let i = 0; i < character; i++) {
-    if (place >= text.length) return undefined;
+    if (position >= text.length) return undefined;
     const isPair =
-      isHighSurrogate(text.charCodeAt(place)) &&
-      place + 1 < text.length &&
-      isLowSurrogate(text.charCodeAt(place + 1));
-    place += isPair ? 2 : 1;
+      isHighSurrogate(text.charCodeAt(position)) &&
+      position + 1 < text.length &&
+      isLowSurrogate(text.charCodeAt(position + 1));
+    position += isPair ? 2 : 1;
   }
-  return place;
+  return position;
 }
 
 /** Compares by code points, not by UTF-16 units. */

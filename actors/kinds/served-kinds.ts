@@ -52,21 +52,21 @@ const groupOf = (apiVersion: string): string => apiVersion.split('/').slice(0, -
 
 /** The table of these kinds. If two have the same path or name, the first wins. */
 export function servedKindsOf(forms: readonly ServedKind[]): ServedKinds {
-  const byPlace = new Map<string, ServedKind>();
+  const byPath = new Map<string, ServedKind>();
   const byName = new Map<string, KindId>();
   const byId = new Map<KindId, ServedKind>();
   for (const form of forms) {
     const { id, stored, isServed = true } = form;
     const { group, version, plural, kind } = form.names;
-    const place = apiPathOf(group, version, plural);
-    if (isServed && !byPlace.has(place)) byPlace.set(place, form);
+    const path = apiPathOf(group, version, plural);
+    if (isServed && !byPath.has(path)) byPath.set(path, form);
     if (!byName.has(`${group}/${kind}`)) byName.set(`${group}/${kind}`, id);
     if (!byId.has(id)) byId.set(id, stored);
   }
   return {
-    all: [...byPlace.values()],
+    all: [...byPath.values()],
     ids: [...byId.keys()],
-    at: (group, version, plural) => byPlace.get(apiPathOf(group, version, plural)),
+    at: (group, version, plural) => byPath.get(apiPathOf(group, version, plural)),
     stored: (id) => byId.get(id),
     ofReference: (apiVersion, kind) => byName.get(`${groupOf(apiVersion)}/${kind}`),
   };

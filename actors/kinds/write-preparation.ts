@@ -284,8 +284,8 @@ function withIdentityOf<K extends KindId>(
   object: ObjectTypes[K],
 ): ObjectTypes[K] {
   const { uid, resourceVersion, name, namespace, managedFields } = given.metadata ?? {};
-  const said = { uid, resourceVersion, name, namespace, managedFields };
-  for (const [field, value] of Object.entries(said)) {
+  const fields = { uid, resourceVersion, name, namespace, managedFields };
+  for (const [field, value] of Object.entries(fields)) {
     if (value !== undefined && value !== '') Object.assign(metadataOf(object), { [field]: value });
   }
   return object;

@@ -47,11 +47,11 @@ export const ofParts: Readonly<Record<Fold['by'], (values: Float64Array) => numb
 export function presentAt(
   all: readonly { readonly values: Float64Array }[],
   step: number,
-  room: Float64Array,
+  scratch: Float64Array,
 ): Float64Array {
   let size = 0;
-  for (const { values } of all) if (values[step] !== NO_VALUE) room[size++] = values[step]!;
-  return room.subarray(0, size);
+  for (const { values } of all) if (values[step] !== NO_VALUE) scratch[size++] = values[step]!;
+  return scratch.subarray(0, size);
 }
 
 const counted = ({ labels, values }: LeafSeries): LeafSeries => ({
@@ -73,9 +73,9 @@ export function foldInto(
   for (const [key, { labels, rows }] of groupsOf(parts, isKept)) {
     const before = results.get(key);
     const all = before === undefined ? rows : [before, ...rows];
-    const room = new Float64Array(all.length);
+    const scratch = new Float64Array(all.length);
     const values = all[0]!.values.map((_, step) => {
-      const present = presentAt(all, step, room);
+      const present = presentAt(all, step, scratch);
       return present.length === 0 ? NO_VALUE : ofParts[fold.by](present);
     });
     results.set(key, { labels, values });

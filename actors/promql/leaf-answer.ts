@@ -55,16 +55,16 @@ export function valuesAtSteps(
   rangeMs: number,
   work: (window: Window, step: number) => number,
 ): Float64Array {
-  const answers = new Float64Array(count);
+  const results = new Float64Array(count);
   const window: Window = { times, values, first: 0, end: 0, startMs: 0, endMs: 0 };
   for (let step = 0; step < count; step++) {
     window.endMs = endOf(step);
     window.startMs = window.endMs - rangeMs;
     while (window.end < times.length && times[window.end]! <= window.endMs) window.end++;
     while (window.first < window.end && times[window.first]! <= window.startMs) window.first++;
-    answers[step] = window.first === window.end ? NO_VALUE : work(window, step);
+    results[step] = window.first === window.end ? NO_VALUE : work(window, step);
   }
-  return answers;
+  return results;
 }
 
 function rawSamples(samples: Samples, afterMs: number, untilMs: number): Samples {
@@ -99,10 +99,10 @@ function answerOf(leaf: Leaf, steps: Steps, series: StoredSeries): LeafSeries {
  * them. A store with many may call this for some at a time. Series without any value are left out.
  */
 export function answerLeaf(leaf: Leaf, steps: Steps, stored: Iterable<StoredSeries>): LeafSeries[] {
-  const answers: LeafSeries[] = [];
+  const results: LeafSeries[] = [];
   for (const series of stored) {
-    const answer = answerOf(leaf, steps, series);
-    if (answer.values.some((value) => value !== NO_VALUE)) answers.push(answer);
+    const result = answerOf(leaf, steps, series);
+    if (result.values.some((value) => value !== NO_VALUE)) results.push(result);
   }
-  return answers;
+  return results;
 }

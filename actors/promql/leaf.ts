@@ -139,7 +139,7 @@ export interface LeafSource {
    * same series, for example when a pod has moved: each peer's result is returned, and the evaluator merges them.
    */
   readonly answer: (
-    questions: readonly LeafQuery[],
+    queries: readonly LeafQuery[],
     user?: string,
   ) => Promise<{
     readonly series: readonly (readonly LeafSeries[])[];

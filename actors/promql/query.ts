@@ -52,17 +52,17 @@ export interface QueryResult extends Notes {
 /** Rejects with a `QueryError` if the query is invalid or exceeds a limit. */
 export async function evaluateQuery(
   source: Pick<LeafSource, 'answer'>,
-  question: PromQuery,
+  query: PromQuery,
 ): Promise<QueryResult> {
   const defaults = { readable: [[]], lookbackMs: LOOKBACK_MS, budget: new QueryBudget() };
-  const evaluation = new Evaluation({ ...defaults, ...question });
-  const { text, steps } = question;
+  const evaluation = new Evaluation({ ...defaults, ...query });
+  const { text, steps } = query;
   evaluation.requireSteps(steps);
   const planner = plannerOf(evaluation, steps);
   const value = planValue(text, planner);
   // Parsing may have compiled regular expressions, which the peers compile again.
   await evaluation.budget.spend(100 * text.length);
-  const missing = await evaluation.answer(source, question.user);
+  const missing = await evaluation.answer(source, query.user);
   return { value: await value(), missing, ...evaluation.notes };
 }
 
@@ -71,7 +71,7 @@ function planValue(text: string, planner: Planner): Later<ResultValue> {
   const isInstant = planner.steps.stepMs === 0;
   if (!isInstant && (node.type === 'range' || node.type === 'string')) {
     throw new QueryError(
-      `a graph shows an instant vector or a scalar, and this is ${typeWords[node.type]}`,
+      `a range query needs an instant vector or a scalar, got ${typeWords[node.type]}`,
     );
   }
   if (node.kind === 'string') return async () => ({ type: 'string', value: node.value });

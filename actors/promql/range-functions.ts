@@ -104,14 +104,14 @@ function deviation(window: Window): number {
  * The area below the samples, in values times seconds. Between two samples counts the left one (0), the right one (1), or
  * what lies between them (2). NaN counts as nothing.
  */
-function area({ times, values, first, end }: Window, way: number): number {
+function area({ times, values, first, end }: Window, strategy: number): number {
   const sum = new ExactSum();
   const heightAt = (at: number): number => (Number.isNaN(values[at]!) ? 0 : values[at]!);
   for (let at = first + 1; at < end; at++) {
     const [left, right] = [heightAt(at - 1), heightAt(at)];
     const width = (times[at]! - times[at - 1]!) / 1000;
-    if (way !== 1) sum.add(way === 0 ? left * width : (left / 2) * width);
-    if (way !== 0) sum.add(way === 1 ? right * width : (right / 2) * width);
+    if (strategy !== 1) sum.add(strategy === 0 ? left * width : (left / 2) * width);
+    if (strategy !== 0) sum.add(strategy === 1 ? right * width : (right / 2) * width);
   }
   return sum.value;
 }
@@ -143,7 +143,7 @@ export const rangeFunctions: Readonly<
   present_over_time: () => 1,
   stddev_over_time: (window) => Math.sqrt(exactVariance(sizeOf(window), valueAt(window))),
   stdvar_over_time: (window) => exactVariance(sizeOf(window), valueAt(window)),
-  quantile_over_time: (window, [share]) => quantileOf(share!, valuesOf(window)),
+  quantile_over_time: (window, [quantile]) => quantileOf(quantile!, valuesOf(window)),
   mad_over_time: deviation,
   ts_of_min_over_time: (window) => seconds(window.times[bestIndexOf(window, (a, b) => a <= b)]!),
   ts_of_max_over_time: (window) => seconds(window.times[bestIndexOf(window, (a, b) => a >= b)]!),
@@ -160,5 +160,5 @@ export const rangeFunctions: Readonly<
   },
   double_exponential_smoothing: (window, [smoothing, trending]) =>
     smoothed(window, smoothing!, trending!),
-  integral: (window, [way = 2]) => area(window, way),
+  integral: (window, [strategy = 2]) => area(window, strategy),
 };

@@ -58,15 +58,15 @@ const TEXT_LENGTH = 256;
  * Returns a function that remembers its results. It must depend only on the text. Results are shared, so nobody may
  * change them.
  */
-export function memoized<V>(answer: (text: string) => V): (text: string) => V {
+export function memoized<V>(compute: (text: string) => V): (text: string) => V {
   const known = createBoundedCache<V>(TEXTS_LIMIT);
   return (text) => {
-    if (text.length > TEXT_LENGTH) return answer(text);
+    if (text.length > TEXT_LENGTH) return compute(text);
     const remembered = known.get(text);
     if (remembered !== undefined) return remembered;
     // A substring would keep the whole text alive that it was cut from, such as a body of 3 MiB.
     const copy = structuredClone(text);
-    const found = answer(copy);
+    const found = compute(copy);
     known.set(copy, found);
     return found;
   };

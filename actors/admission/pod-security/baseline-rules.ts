@@ -16,7 +16,7 @@ const SAFE_PROFILES: readonly (string | undefined)[] = ['RuntimeDefault', 'Local
 const APP_ARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 
 export const appArmorProfile: Rule = (pod) => {
-  const wrong = ({ appArmorProfile: profile }: SecuritySettings): readonly string[] =>
+  const violations = ({ appArmorProfile: profile }: SecuritySettings): readonly string[] =>
     profile === undefined || SAFE_PROFILES.includes(profile.type) ? [] : [profile.type ?? ''];
   const annotations = Object.entries(pod.annotations)
     .filter(
@@ -25,11 +25,13 @@ export const appArmorProfile: Rule = (pod) => {
     )
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`);
   const setters = [
-    ...[settersOf(pod, (settings) => wrong(settings).length > 0)].filter((text) => text !== ''),
+    ...[settersOf(pod, (settings) => violations(settings).length > 0)].filter(
+      (text) => text !== '',
+    ),
     ...(annotations.length === 0 ? [] : [plural('annotation', annotations.length)]),
   ];
   if (setters.length === 0) return undefined;
-  const values = [...valuesOf(pod, wrong), ...distinct(annotations)];
+  const values = [...valuesOf(pod, violations), ...distinct(annotations)];
   return {
     reason: plural('forbidden AppArmor profile', values.length),
     detail: `${setters.join(' and ')} must not set AppArmor profile type to ${quoted(values)}`,
@@ -37,11 +39,11 @@ export const appArmorProfile: Rule = (pod) => {
 };
 
 export const capabilities: Rule = (pod) => {
-  const wrong = ({ capabilities: given }: SecuritySettings): readonly string[] =>
+  const violations = ({ capabilities: given }: SecuritySettings): readonly string[] =>
     (given?.add ?? []).filter((name) => !DEFAULT_CAPABILITIES.has(name));
-  const names = namesWhere(pod, (settings) => wrong(settings).length > 0);
+  const names = namesWhere(pod, (settings) => violations(settings).length > 0);
   if (names.length === 0) return undefined;
-  const added = distinct(pod.containers.flatMap(({ settings }) => wrong(settings)));
+  const added = distinct(pod.containers.flatMap(({ settings }) => violations(settings)));
   const where = 'securityContext.capabilities.add';
   return {
     reason: 'non-default capabilities',
@@ -127,12 +129,12 @@ export const privileged: Rule = (pod) => {
 };
 
 export const procMount: Rule = (pod) => {
-  const isWrong = ({ procMount: mount = 'Default' }: SecuritySettings): boolean =>
+  const isViolation = ({ procMount: mount = 'Default' }: SecuritySettings): boolean =>
     mount !== 'Default';
-  const names = namesWhere(pod, isWrong);
+  const names = namesWhere(pod, isViolation);
   if (names.length === 0) return undefined;
   const mounts = pod.containers.flatMap(({ settings }) =>
-    isWrong(settings) ? [settings.procMount!] : [],
+    isViolation(settings) ? [settings.procMount!] : [],
   );
   const to = quoted(distinct(mounts));
   return {
@@ -165,11 +167,11 @@ export const seLinuxOptions = (...more: readonly string[]): Rule => {
       (settings) => types(settings).length > 0 || sets('user', settings) || sets('role', settings),
     );
     if (setters === '') return undefined;
-    const wrong = valuesOf(pod, types);
+    const violations = valuesOf(pod, types);
     const isSet = (field: 'role' | 'user'): boolean =>
       settersOf(pod, (settings) => sets(field, settings)) !== '';
     const what = [
-      ...(wrong.length === 0 ? [] : [counted('type', wrong)]),
+      ...(violations.length === 0 ? [] : [counted('type', violations)]),
       ...(isSet('user') ? ['user may not be set'] : []),
       ...(isSet('role') ? ['role may not be set'] : []),
     ];
@@ -184,18 +186,18 @@ const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
 /** The annotations that were used before there were seccomp fields. */
 export const seccompAnnotations: Rule = ({ annotations, containers }) => {
   const keys = [SECCOMP_POD, ...containers.map(({ name }) => `${SECCOMP_CONTAINER}${name}`)];
-  const wrong = distinct(
+  const violations = distinct(
     keys
       .filter(
         (key) => !/^(runtime|docker)\/default$|^localhost\//.test(annotations[key] ?? 'localhost/'),
       )
       .map((key) => `${key}=${JSON.stringify(annotations[key])}`),
   );
-  return wrong.length === 0
+  return violations.length === 0
     ? undefined
     : {
         reason: 'seccompProfile',
-        detail: `forbidden ${plural('annotation', wrong.length)} ${wrong.join(', ')}`,
+        detail: `forbidden ${plural('annotation', violations.length)} ${violations.join(', ')}`,
       };
 };
 
@@ -233,9 +235,9 @@ export const sysctls = (version: number): Rule => {
     names.split(' '),
   );
   return ({ settings }) => {
-    const wrong = (settings.sysctls ?? []).filter(({ name }) => !safe.includes(name));
-    const detail = wrong.map(({ name }) => name).join(', ');
-    return wrong.length === 0 ? undefined : { reason: 'forbidden sysctls', detail };
+    const violations = (settings.sysctls ?? []).filter(({ name }) => !safe.includes(name));
+    const detail = violations.map(({ name }) => name).join(', ');
+    return violations.length === 0 ? undefined : { reason: 'forbidden sysctls', detail };
   };
 };
 

@@ -81,18 +81,18 @@ export const counted = (what: string, names: readonly string[]): string =>
 
 export const namesWhere = (
   { containers }: CheckedPod,
-  isWrong: (settings: SecuritySettings, container: CheckedContainer) => boolean,
+  isViolation: (settings: SecuritySettings, container: CheckedContainer) => boolean,
 ): readonly string[] =>
-  containers.filter((one) => isWrong(one.settings, one)).map(({ name }) => name);
+  containers.filter((one) => isViolation(one.settings, one)).map(({ name }) => name);
 
 /** Names what sets a forbidden value: the pod, its containers, or both; '' if nothing does. */
 export function settersOf(
   pod: CheckedPod,
-  isWrong: (settings: SecuritySettings) => boolean,
+  isViolation: (settings: SecuritySettings) => boolean,
 ): string {
-  const containers = namesWhere(pod, isWrong);
+  const containers = namesWhere(pod, isViolation);
   return [
-    ...(isWrong(pod.settings) ? ['pod'] : []),
+    ...(isViolation(pod.settings) ? ['pod'] : []),
     ...(containers.length === 0 ? [] : [counted('container', containers)]),
   ].join(' and ');
 }
@@ -100,6 +100,6 @@ export function settersOf(
 /** The forbidden values that a pod and its containers set. */
 export const valuesOf = (
   { settings, containers }: CheckedPod,
-  wrong: (settings: SecuritySettings) => readonly string[],
+  violations: (settings: SecuritySettings) => readonly string[],
 ): readonly string[] =>
-  distinct([settings, ...containers.map((one) => one.settings)].flatMap(wrong));
+  distinct([settings, ...containers.map((one) => one.settings)].flatMap(violations));

@@ -12,14 +12,14 @@ export const allowPrivilegeEscalation: Rule = (pod) => {
 };
 
 export const fewCapabilities: Rule = (pod) => {
-  const wrong = ({ capabilities }: SecuritySettings): readonly string[] =>
+  const violations = ({ capabilities }: SecuritySettings): readonly string[] =>
     (capabilities?.add ?? []).filter((name) => name !== 'NET_BIND_SERVICE');
   const keeping = namesWhere(
     pod,
     ({ capabilities }) => capabilities?.drop?.includes('ALL') !== true,
   );
-  const adding = namesWhere(pod, (settings) => wrong(settings).length > 0);
-  const added = quoted(distinct(pod.containers.flatMap(({ settings }) => wrong(settings))));
+  const adding = namesWhere(pod, (settings) => violations(settings).length > 0);
+  const added = quoted(distinct(pod.containers.flatMap(({ settings }) => violations(settings))));
   const where = 'securityContext.capabilities';
   const details = [
     ...(keeping.length === 0
@@ -44,13 +44,13 @@ const sourceOf = (volume: Volume): string =>
   Object.keys(volume).find((field) => field !== 'name') ?? 'unknown';
 
 export const volumes: Rule = ({ spec }) => {
-  const wrong = (spec.volumes ?? []).filter((volume) => !SAFE_SOURCES.has(sourceOf(volume)));
-  if (wrong.length === 0) return undefined;
-  const use = wrong.length === 1 ? 'uses' : 'use';
-  const types = counted('restricted volume type', distinct(wrong.map(sourceOf)));
+  const violations = (spec.volumes ?? []).filter((volume) => !SAFE_SOURCES.has(sourceOf(volume)));
+  if (violations.length === 0) return undefined;
+  const use = violations.length === 1 ? 'uses' : 'use';
+  const types = counted('restricted volume type', distinct(violations.map(sourceOf)));
   const names = counted(
     'volume',
-    wrong.map(({ name }) => name),
+    violations.map(({ name }) => name),
   );
   return { reason: 'restricted volume types', detail: `${names} ${use} ${types}` };
 };
@@ -62,10 +62,10 @@ export const runAsNonRoot: Rule = (pod) => {
     return { reason, detail: `${setters} must not set securityContext.runAsNonRoot=false` };
   }
   if (pod.settings.runAsNonRoot === true) return undefined;
-  const silent = namesWhere(pod, (settings) => settings.runAsNonRoot === undefined);
-  const who = counted('container', silent);
-  const detail = `pod or ${who} must set securityContext.runAsNonRoot=true`;
-  return silent.length === 0 ? undefined : { reason, detail };
+  const unset = namesWhere(pod, (settings) => settings.runAsNonRoot === undefined);
+  const containers = counted('container', unset);
+  const detail = `pod or ${containers} must set securityContext.runAsNonRoot=true`;
+  return unset.length === 0 ? undefined : { reason, detail };
 };
 
 export const runAsUser: Rule = (pod) => {
@@ -76,10 +76,10 @@ export const runAsUser: Rule = (pod) => {
 };
 
 export const someSeccompProfile: Rule = (pod) => {
-  const wrong = seccompProfile(pod);
-  if (wrong !== undefined || pod.settings.seccompProfile !== undefined) return wrong;
-  const silent = namesWhere(pod, (settings) => settings.seccompProfile === undefined);
-  const who = counted('container', silent);
-  const detail = `pod or ${who} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`;
-  return silent.length === 0 ? undefined : { reason: 'seccompProfile', detail };
+  const violations = seccompProfile(pod);
+  if (violations !== undefined || pod.settings.seccompProfile !== undefined) return violations;
+  const unset = namesWhere(pod, (settings) => settings.seccompProfile === undefined);
+  const containers = counted('container', unset);
+  const detail = `pod or ${containers} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`;
+  return unset.length === 0 ? undefined : { reason: 'seccompProfile', detail };
 };

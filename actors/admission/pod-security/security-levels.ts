@@ -38,12 +38,12 @@ export function standardsOf(labels: Labels = {}): {
   readonly errors: readonly FieldError[];
 } {
   const errors: FieldError[] = [];
-  const said = (name: string): string | undefined => labels[`${PREFIX}${name}`];
+  const labelOf = (name: string): string | undefined => labels[`${PREFIX}${name}`];
   const refuse = (name: string, why: string): void => {
-    errors.push(invalid(`metadata.labels[${PREFIX}${name}]`, said(name), why));
+    errors.push(invalid(`metadata.labels[${PREFIX}${name}]`, labelOf(name), why));
   };
   const read = (mode: Mode): Standard => {
-    const [level, version] = [said(mode), said(`${mode}-version`)];
+    const [level, version] = [labelOf(mode), labelOf(`${mode}-version`)];
     const known = LEVELS.find((one) => one === level);
     if (level !== undefined && known === undefined) {
       refuse(mode, `must be one of ${LEVELS.join(', ')}`);
@@ -56,15 +56,15 @@ export function standardsOf(labels: Labels = {}): {
     return { level: known ?? otherwise, version: number === undefined ? Infinity : Number(number) };
   };
   const standards = { enforce: read('enforce'), audit: read('audit'), warn: read('warn') };
-  const isWarnSaid = said('warn') !== undefined;
-  const isEnforced = standards.enforce.level === said('enforce');
-  if (isWarnSaid || !isEnforced || !isStricter(standards.enforce.level, standards.warn.level)) {
+  const isWarnSet = labelOf('warn') !== undefined;
+  const isEnforced = standards.enforce.level === labelOf('enforce');
+  if (isWarnSet || !isEnforced || !isStricter(standards.enforce.level, standards.warn.level)) {
     return { standards, errors };
   }
   // A namespace that enforces a standard also warns about workloads whose pods would be refused.
   const { level, version } = standards.enforce;
-  const isVersionSaid = said('warn-version') !== undefined;
-  const warn = { level, version: isVersionSaid ? standards.warn.version : version };
+  const isVersionSet = labelOf('warn-version') !== undefined;
+  const warn = { level, version: isVersionSet ? standards.warn.version : version };
   return { standards: { ...standards, warn }, errors };
 }
 

@@ -89,10 +89,12 @@ function rulesOf({ level, version }: Standard): readonly Rule[] {
   if (level === 'privileged') return [];
   const stricter = level === 'baseline' ? [] : RESTRICTED;
   const held = stricter.filter((rule) => ruleAt(rule, version) !== undefined);
-  const kept = Object.entries(BASELINE).filter(([name]) =>
+  const retained = Object.entries(BASELINE).filter(([name]) =>
     held.every(({ replaces }) => replaces !== name),
   );
-  return [...kept.map(([, rule]) => rule), ...held].flatMap((rule) => ruleAt(rule, version) ?? []);
+  return [...retained.map(([, rule]) => rule), ...held].flatMap(
+    (rule) => ruleAt(rule, version) ?? [],
+  );
 }
 
 export const violationsOf = (standard: Standard, pod: CheckedPod): readonly Violation[] =>

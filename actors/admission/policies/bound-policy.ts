@@ -118,11 +118,11 @@ function paramsOf(
     return `paramKind kind \`${apiVersion}, Kind=${kind}\` not known`;
   }
   const { namespaced } = stored.names;
-  const { name = '', namespace: said = '', selector } = paramRef;
-  if (!namespaced && said !== '') {
+  const { name = '', namespace: given = '', selector } = paramRef;
+  if (!namespaced && given !== '') {
     return 'paramRef.namespace must not be provided for a cluster-scoped `paramKind`';
   }
-  const namespace = !namespaced ? '' : said === '' ? request.namespace : said;
+  const namespace = !namespaced ? '' : given === '' ? request.namespace : given;
   if (namespaced && namespace === '') {
     return 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources';
   }

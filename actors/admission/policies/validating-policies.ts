@@ -144,8 +144,8 @@ export async function evaluatePolicies(
           );
         }
         if (actions.includes('Audit')) {
-          const place = { policy: policy.name, binding, expressionIndex };
-          audited.push({ message, ...place, validationActions: actions });
+          const location = { policy: policy.name, binding, expressionIndex };
+          audited.push({ message, ...location, validationActions: actions });
         }
       }
     }

@@ -22,13 +22,13 @@ export function reviewOf(
   version: string,
   uid: string,
 ): string {
-  const { userInfo, ...told } = describeRequest(request, form);
+  const { userInfo, ...fields } = describeRequest(request, form);
   return JSON.stringify({
     kind: KIND,
     apiVersion: `${GROUP}/${version}`,
     request: {
       uid,
-      ...withoutEmpty({ ...told, userInfo: withoutEmpty(userInfo) }),
+      ...withoutEmpty({ ...fields, userInfo: withoutEmpty(userInfo) }),
       object: shown(request, form, request.object) ?? null,
       oldObject: shown(request, form, request.old) ?? null,
     },

@@ -17,19 +17,19 @@ export interface MutatingWebhookPorts extends WebhookPorts {
 export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator => ({
   id: hook.id,
   repeats: hook.webhook.reinvocationPolicy === 'IfNeeded',
-  mutate: async (request, place) => {
+  mutate: async (request, position) => {
     const concern = await matchOf(ports, hook, request);
     if (concern === undefined || isRefusal(concern)) return concern;
     const { configuration, webhook } = hook;
-    const answer = await callHook(ports, hook, concern, place, ({ patch }) =>
+    const result = await callHook(ports, hook, concern, position, ({ patch }) =>
       patchedBy(ports, webhook.name, concern, patch),
     );
-    const isRefused = answer !== undefined && isRefusal(answer);
-    const { object } = answer === undefined || isRefused ? concern.request : answer;
+    const isRefused = result !== undefined && isRefusal(result);
+    const { object } = result === undefined || isRefused ? concern.request : result;
     const mutated = !sameValue(object, concern.request.object);
     const note = JSON.stringify({ configuration, webhook: webhook.name, mutated });
-    request.hearing.annotate(`mutation.webhook.admission.k8s.io/${place}`, note);
-    if (isRefused) return answer;
+    request.hearing.annotate(`mutation.webhook.admission.k8s.io/${position}`, note);
+    if (isRefused) return result;
     return mutated ? convertedBack(ports.convert, request, object!) : request.object;
   },
 });

@@ -18,10 +18,10 @@ export async function callValidatingWebhooks(
     if (isRefusal(concern)) return concern;
     concerned.push([hook, concern]);
   }
-  const answers = await Promise.all(
+  const results = await Promise.all(
     concerned.map(([hook, concern], index) =>
-      callHook(ports, hook, concern, `round_0_index_${index}`, (answer) => answer),
+      callHook(ports, hook, concern, `round_0_index_${index}`, (result) => result),
     ),
   );
-  return answers.find((answer): answer is Refusal => answer !== undefined && isRefusal(answer));
+  return results.find((result): result is Refusal => result !== undefined && isRefusal(result));
 }

@@ -26,15 +26,15 @@ export interface WebhookRequest {
 }
 
 /** Errors: unavailable, timeout, too-large, overloaded. */
-export type CallWebhook = (question: WebhookRequest) => Promise<Result<ServiceResponse>>;
+export type CallWebhook = (request: WebhookRequest) => Promise<Result<ServiceResponse>>;
 
 /** The webhook's URL as error messages show it. */
 export function addressOf({ url, service }: WebhookClientConfig, timeoutMs: number): URL {
-  const place =
+  const target =
     service === undefined
       ? url!
       : `https://${serviceHost(service)}:${service.port ?? 443}${service.path ?? '/'}`;
-  const address = new URL(place);
+  const address = new URL(target);
   address.searchParams.set('timeout', `${Math.ceil(timeoutMs / 1_000)}s`);
   return address;
 }
@@ -63,16 +63,16 @@ export function createWebhookClient(askService: CallService, askUrl: CallUrl): C
     const { service, caBundle = '' } = client;
     const address = addressOf(client, timeoutMs);
     const ca = caBundle === '' ? undefined : Buffer.from(caBundle, 'base64').toString();
-    const question = {
+    const request = {
       headers: { accept: 'application/json', 'content-type': 'application/json' },
       body,
       timeoutMs,
       answerLimitBytes: RESPONSE_LIMIT_BYTES,
     };
-    if (service === undefined) return askUrl({ ...question, url: address, ca });
+    if (service === undefined) return askUrl({ ...request, url: address, ca });
     const { namespace, name, port = 443 } = service;
     return askService({
-      ...question,
+      ...request,
       service: { namespace, name, port },
       tls: { servername: serviceHost(service), ca },
       method: 'POST',
@@ -80,14 +80,19 @@ export function createWebhookClient(askService: CallService, askUrl: CallUrl): C
     });
   };
 
-  return async (question) => {
-    const { id } = question;
+  return async (request) => {
+    const { id } = request;
     const line = lines.get(id) ?? { asked: 0, waiting: [] };
     lines.set(id, line);
     if (line.waiting.length >= WAITING_LIMIT) {
-      return failed(new SkeinError('overloaded', `${WAITING_LIMIT} requests wait for it already`));
+      return failed(
+        new SkeinError(
+          'overloaded',
+          `${WAITING_LIMIT} requests are already waiting for the webhook`,
+        ),
+      );
     }
     await turn(line);
-    return dial(question).finally(() => leave(id, line));
+    return dial(request).finally(() => leave(id, line));
   };
 }

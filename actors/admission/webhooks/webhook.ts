@@ -67,38 +67,38 @@ export async function callHook<T extends object>(
   hook: Hook,
   { request, form }: WebhookMatch,
   index: string,
-  take: (answer: WebhookResponse) => T | Refusal,
+  take: (response: WebhookResponse) => T | Refusal,
 ): Promise<T | Refusal | undefined> {
   const { id, webhook, mayPatch } = hook;
   const { name, failurePolicy } = webhook;
   const isIgnored = failurePolicy === 'Ignore';
   const { operation, hearing } = request;
   const askedMs = ports.clock.monotonicMs();
-  const told = (outcome: CallOutcome): void => {
+  const report = (outcome: CallOutcome): void => {
     const seconds = (ports.clock.monotonicMs() - askedMs) / 1_000;
     ports.onCall?.({ id, name, mayPatch, isIgnored, operation, seconds, outcome });
   };
-  const answer = await responseOf(ports, hook, request, form);
-  if ('why' in answer) {
-    told({ type: 'failed', ...answer });
-    const why = `failed calling webhook ${JSON.stringify(name)}: ${answer.why}`;
-    ports.log.warn(isIgnored ? 'a webhook failed and is passed over' : 'a webhook failed', { why });
+  const response = await responseOf(ports, hook, request, form);
+  if ('why' in response) {
+    report({ type: 'failed', ...response });
+    const why = `failed calling webhook ${JSON.stringify(name)}: ${response.why}`;
+    ports.log.warn(isIgnored ? 'a webhook failed and is ignored' : 'a webhook failed', { why });
     if (!isIgnored) return internalError(why);
     const which = mayPatch ? 'mutation' : 'validating';
     hearing.annotate(`failed-open.${which}.webhook.admission.k8s.io/${index}`, name);
     return undefined;
   }
-  for (const [key, value] of Object.entries(answer.annotations)) {
+  for (const [key, value] of Object.entries(response.annotations)) {
     hearing.annotate(`${name}/${key}`, value);
   }
-  answer.warnings.forEach(hearing.warn);
-  if (!answer.isAllowed) {
-    const refusal = refusalOf(name, answer.result);
-    told({ type: 'denied', code: refusal.code });
+  response.warnings.forEach(hearing.warn);
+  if (!response.isAllowed) {
+    const refusal = refusalOf(name, response.result);
+    report({ type: 'denied', code: refusal.code });
     return refusal;
   }
-  const taken = take(answer);
-  told({ type: isRefusal(taken) ? 'unusable' : 'allowed' });
+  const taken = take(response);
+  report({ type: isRefusal(taken) ? 'unusable' : 'allowed' });
   return taken;
 }
 
@@ -128,11 +128,11 @@ async function responseOf(
   request.hearing.waits();
   const body = reviewOf(request, form, version, uid);
   const answered = await askWebhook({ id, client, body, timeoutMs });
-  const trouble = describeFailure(answered);
-  if (trouble !== undefined) {
+  const failure = describeFailure(answered);
+  if (failure !== undefined) {
     const post = `Post ${JSON.stringify(addressOf(client, timeoutMs).href)}`;
     const code = answered.ok ? answered.value.status : UNAVAILABLE;
-    return { code, why: `failed to call webhook: ${post}: ${trouble}` };
+    return { code, why: `failed to call webhook: ${post}: ${failure}` };
   }
   try {
     const { value } = answered as Extract<typeof answered, { ok: true }>;
@@ -154,6 +154,6 @@ function describeFailure(answered: Result<ServiceResponse>): string | undefined 
   }
   const { status, body } = answered.value;
   if (status >= 200 && status < 300) return undefined;
-  const told = JSON.stringify(body.toString().slice(0, QUOTED_LENGTH_LIMIT));
-  return `it answered with status ${status}: ${told}`;
+  const quoted = JSON.stringify(body.toString().slice(0, QUOTED_LENGTH_LIMIT));
+  return `the webhook responded with status ${status}: ${quoted}`;
 }

@@ -26,7 +26,7 @@ const PROOF = 'authentication.kubernetes.io';
 /** Identifies the token and the objects that it is bound to, in the extra fields that Kubernetes uses. */
 function proofOf(claims: AccountClaims): Readonly<Record<string, readonly string[]>> {
   const { pod, node } = claims[PRIVATE_CLAIMS];
-  const said = {
+  const fields = {
     'credential-id': `JTI=${claims.jti}`,
     'pod-name': pod?.name,
     'pod-uid': pod?.uid,
@@ -34,7 +34,7 @@ function proofOf(claims: AccountClaims): Readonly<Record<string, readonly string
     'node-uid': node?.uid,
   };
   return Object.fromEntries(
-    Object.entries(said).flatMap(([name, value]) =>
+    Object.entries(fields).flatMap(([name, value]) =>
       value === undefined ? [] : [[`${PROOF}/${name}`, [value]]],
     ),
   );

@@ -15,7 +15,7 @@ import { alreadyExists, methodNotAllowed } from '../status.ts';
 export async function answerApiServices(
   exchange: Exchange,
   catalog: PresentCatalog,
-  answer: (exchange: Exchange) => Promise<ApiResponse>,
+  handle: (exchange: Exchange) => Promise<ApiResponse>,
 ): Promise<ApiResponse> {
   const { route, request, gateway } = exchange;
   const { view } = gateway.objects;
@@ -24,15 +24,17 @@ export async function answerApiServices(
       catalog(),
       view.get('Namespace', '', 'kube-system')?.metadata?.creationTimestamp,
     );
-  if (route.verb === 'list') return listAll(exchange, local(), answer);
-  if (route.verb === 'watch' || route.verb === 'deletecollection') return answer(exchange);
+  if (route.verb === 'list') return listAll(exchange, local(), handle);
+  if (route.verb === 'watch' || route.verb === 'deletecollection') return handle(exchange);
   const name = route.verb === 'create' ? nameIn(request) : route.name;
   const found = local().find(({ metadata }) => metadata?.name === name);
   const isStored = view.get('APIService', '', name) !== undefined;
-  if (found === undefined || isStored) return answer(exchange);
+  if (found === undefined || isStored) return handle(exchange);
   if (route.verb === 'get') return answerObject(exchange, found);
   if (route.verb === 'create') throw alreadyExists(namesOf(exchange), name);
-  throw methodNotAllowed(`${name} follows from what this API serves, and cannot be changed`);
+  throw methodNotAllowed(
+    `${name} is derived from the APIs that this server serves, and cannot be changed`,
+  );
 }
 
 function nameIn({ body, headers }: ApiRequest): string {
@@ -45,14 +47,14 @@ function nameIn({ body, headers }: ApiRequest): string {
 async function listAll(
   asked: Exchange,
   local: readonly APIService[],
-  answer: (exchange: Exchange) => Promise<ApiResponse>,
+  handle: (exchange: Exchange) => Promise<ApiResponse>,
 ): Promise<ApiResponse> {
   const { request } = asked;
   const isProtobuf = presentationOf(asked).encoding === 'protobuf';
   // Clients that ask for protobuf read JSON as well.
   const headers = isProtobuf ? { ...request.headers, accept: 'application/json' } : request.headers;
   const exchange = { ...asked, request: { ...request, headers } };
-  const stored = await answer(exchange);
+  const stored = await handle(exchange);
   if (stored.type !== 'list') return stored;
   const metadata = stored.head['metadata'] as { readonly continue?: string };
   if (metadata.continue !== undefined) return stored;

@@ -48,7 +48,9 @@ export interface ExtensionEntry extends GroupVersion {
 const NOTHING: Offer = { resources: [], isStale: true };
 
 const nobody: CallService = () =>
-  Promise.resolve(failed(new SkeinError('unavailable', 'this peer asks nobody')));
+  Promise.resolve(
+    failed(new SkeinError('unavailable', 'this peer does not contact extension API servers')),
+  );
 
 /** Returns all groups and versions of such servers: the same value until something changes. */
 export function createExtensionCatalog(
@@ -61,16 +63,16 @@ export function createExtensionCatalog(
 
   /** The text of a successful answer. */
   const read = async (server: ExtensionServer, path: string): Promise<string | undefined> => {
-    const place = serviceOfServer(server)!;
-    const answer = await ask({
-      service: place,
-      tls: tlsOfServer(view, server, place),
+    const target = serviceOfServer(server)!;
+    const response = await ask({
+      service: target,
+      tls: tlsOfServer(view, server, target),
       path,
       headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
       timeoutMs: RESPONSE_TIMEOUT_MS,
       answerLimitBytes: RESPONSE_LIMIT_BYTES,
     });
-    return answer.ok && answer.value.status === 200 ? String(answer.value.body) : undefined;
+    return response.ok && response.value.status === 200 ? String(response.value.body) : undefined;
   };
 
   const offerOf = async (server: ExtensionServer, before: Offer): Promise<Offer> => {

@@ -75,12 +75,12 @@ export function targetOf(
 ): ProxyTarget {
   const refuse = (why: string) =>
     unavailable(`the API server of ${server.metadata?.name ?? ''} is not available: ${why}`);
-  const place = serviceOfServer(server)!;
-  const backend = chooseBackend(view, place, random);
+  const target = serviceOfServer(server)!;
+  const backend = chooseBackend(view, target, random);
   if ('reason' in backend) throw refuse(backend.message);
   const condition = findCondition(server.status?.conditions, AVAILABLE);
   // A client that gets a response may look for the condition next.
-  if (condition === undefined) throw refuse('it was not asked yet');
+  if (condition === undefined) throw refuse('it has not been probed yet');
   // The server's pods may have come back since, so only a failed discovery check refuses the request.
   if (condition?.status === 'False' && condition.reason === 'FailedDiscoveryCheck') {
     throw refuse(condition.message ?? '');
@@ -95,7 +95,7 @@ export function targetOf(
         .map((object) => object?.metadata?.resourceVersion)
         .concat(backend.target.uid, String(backend.port))
         .join(),
-      tls: tlsOfServer(view, server, place),
+      tls: tlsOfServer(view, server, target),
       identity: identityHeaders(user),
     },
   };

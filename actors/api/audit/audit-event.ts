@@ -45,8 +45,8 @@ const userInfo = ({ name, uid, groups, extra }: User) => ({
 
 /** All but the last may be invented by the client. */
 function sourcesOf({ headers, from }: ApiRequest): readonly string[] {
-  const said = (headers['x-forwarded-for'] ?? '').split(',').map((address) => address.trim());
-  return [...said, headers['x-real-ip'] ?? '', from ?? ''].filter(
+  const forwarded = (headers['x-forwarded-for'] ?? '').split(',').map((address) => address.trim());
+  return [...forwarded, headers['x-real-ip'] ?? '', from ?? ''].filter(
     (address, i, all) => address !== '' && all.indexOf(address) === i,
   );
 }
@@ -66,10 +66,10 @@ function sentObject(body: Uint8Array, contentType: string | undefined): unknown 
 function withoutManagers(value: unknown): unknown {
   if (!isObject(value)) return value;
   const { metadata, items } = value;
-  const { managedFields: _left, ...kept } = isObject(metadata) ? metadata : {};
+  const { managedFields: _left, ...retained } = isObject(metadata) ? metadata : {};
   return {
     ...value,
-    ...(isObject(metadata) ? { metadata: kept } : {}),
+    ...(isObject(metadata) ? { metadata: retained } : {}),
     ...(Array.isArray(items) ? { items: items.map(withoutManagers) } : {}),
   };
 }

@@ -42,17 +42,17 @@ function isLogged({ asked }: AuditEntry, code: number): boolean {
 }
 
 function fieldsOf({ user, impersonator, asked }: AuditEntry): Record<string, string> {
-  const who = {
+  const identity = {
     ...(user === undefined ? {} : { user: cut(user.name) }),
     ...(impersonator === undefined ? {} : { impersonator: cut(impersonator.name) }),
   };
-  if (asked === undefined) return who;
-  if (asked.type === 'path') return { ...who, verb: asked.verb, path: cut(asked.path) };
+  if (asked === undefined) return identity;
+  if (asked.type === 'path') return { ...identity, verb: asked.verb, path: cut(asked.path) };
   const { verb, group, resource, subresource, namespace, name } = asked;
   const what = subresource === '' ? resource : `${resource}/${subresource}`;
-  const told = { group, resource: what, namespace, name };
-  const given = Object.entries(told).filter(([, text]) => text !== '');
-  return { ...who, verb, ...Object.fromEntries(given.map(([key, text]) => [key, cut(text)])) };
+  const fields = { group, resource: what, namespace, name };
+  const given = Object.entries(fields).filter(([, text]) => text !== '');
+  return { ...identity, verb, ...Object.fromEntries(given.map(([key, text]) => [key, cut(text)])) };
 }
 
 export interface AuditLog {

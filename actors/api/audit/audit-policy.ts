@@ -89,11 +89,11 @@ function checkShape(path: string, object: JsonObject, shape: Shape): Errors {
     if (wanted === undefined) return [invalid(at, value, 'the policy has no such field')];
     if (value === null || name === 'metadata') return [];
     if (wanted === 'text')
-      return typeof value === 'string' ? [] : [invalid(at, value, 'must be a text')];
+      return typeof value === 'string' ? [] : [invalid(at, value, 'must be a string')];
     if (wanted === 'flag')
       return typeof value === 'boolean' ? [] : [invalid(at, value, 'must be true or false')];
     if (wanted === 'texts')
-      return isTexts(value) ? [] : [invalid(at, value, 'must be a list of texts')];
+      return isTexts(value) ? [] : [invalid(at, value, 'must be a list of strings')];
     if (!Array.isArray(value)) return [invalid(at, value, 'must be a list')];
     return value.flatMap((one, i) =>
       isObject(one)
@@ -174,12 +174,11 @@ function errorsOf(value: JsonObject): Errors {
 
 /** Reads YAML or JSON. */
 export function parseAuditPolicy(text: string): Result<AuditPolicy> {
-  const refuse = (why: string) =>
-    failed(new SkeinError('invalid', `this is no audit policy: ${why}`));
+  const refuse = (why: string) => failed(new SkeinError('invalid', `invalid audit policy: ${why}`));
   const documents = readYaml(text);
   if (!documents.ok) return refuse(documents.error.message);
   const [policy, ...more] = documents.value;
-  if (more.length > 0 || !isObject(policy)) return refuse('one YAML object is needed');
+  if (more.length > 0 || !isObject(policy)) return refuse('expected exactly one YAML object');
   const errors = errorsOf(policy);
   return errors.length === 0
     ? ok(policy as unknown as AuditPolicy)

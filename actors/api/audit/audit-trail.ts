@@ -30,10 +30,10 @@ export interface Trail {
 type Ports = { readonly clock: Clock; readonly random: Random };
 
 /** Calls `ended` once when the answer has been sent or the client is gone. */
-function followed(response: ApiResponse, tell: () => void): ApiResponse {
+function followed(response: ApiResponse, onDone: () => void): ApiResponse {
   let hasEnded = false;
   const ended = (): void => {
-    if (!hasEnded) tell();
+    if (!hasEnded) onDone();
     hasEnded = true;
   };
   switch (response.type) {
@@ -76,11 +76,11 @@ export function followRequest(
     entry.asked ?? { type: 'path', verb: arrived.method.toLowerCase(), path: arrived.path };
   const decided = (): Recording =>
     (recording ??= recordingOf(policy, entry.impersonator ?? entry.user, asked()));
-  const record = (stage: AuditStage, answer?: Occurrence['answer']): void => {
+  const record = (stage: AuditStage, responseInfo?: Occurrence['answer']): void => {
     const { level, omitStages } = decided();
     if (level === 'None' || omitStages.includes(stage)) return;
     const about = { auditID, request: arrived, body, entry, asked: asked(), recording: decided() };
-    write(auditEvent({ ...about, receivedMs, nowMs: clock.wallMs(), stage, answer }));
+    write(auditEvent({ ...about, receivedMs, nowMs: clock.wallMs(), stage, answer: responseInfo }));
   };
   entry.authenticated = () => record('RequestReceived');
   const { readBody } = arrived;
@@ -100,18 +100,18 @@ export function followRequest(
       }
       if (isLong(response)) {
         record('ResponseStarted', { status });
-        const told = followed(response, () => record('ResponseComplete', { status }));
-        return { ...told, headers };
+        const observed = followed(response, () => record('ResponseComplete', { status }));
+        return { ...observed, headers };
       }
       // The items of a list can be read only once, and only this audit level needs them.
       const isList = response.type === 'list' || response.type === 'pieces';
       const isWhole = isList && decided().level === 'RequestResponse';
-      const answer = isWhole ? rereadable(response) : response;
+      const responseInfo = isWhole ? rereadable(response) : response;
       // An unauthenticated request gets no further than this stage.
       const stage = entry.user === undefined ? 'ResponseStarted' : 'ResponseComplete';
-      const isShown = isWhole || answer.type === 'json';
-      record(stage, { status, body: isShown ? bodyOf(answer) : undefined });
-      return { ...answer, headers };
+      const isShown = isWhole || responseInfo.type === 'json';
+      record(stage, { status, body: isShown ? bodyOf(responseInfo) : undefined });
+      return { ...responseInfo, headers };
     },
     upgraded: () => {
       record('ResponseStarted', { status: 101 });

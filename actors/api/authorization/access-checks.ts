@@ -12,11 +12,11 @@ const accountUser = (namespace: string, name: string): Requester => ({
 export const answerAccess =
   (authorize: Authorizer): AnswerAccess =>
   (user, { verb, serviceAccount, path, ...resource }) => {
-    const who =
+    const subject =
       serviceAccount === undefined
         ? user
         : accountUser(serviceAccount.namespace, serviceAccount.name);
-    if (path !== undefined) return authorize(who, { type: 'path', verb, path });
+    if (path !== undefined) return authorize(subject, { type: 'path', verb, path });
     const {
       group = '',
       subresource = '',
@@ -24,7 +24,7 @@ export const answerAccess =
       name = '',
       fieldSelector = '',
     } = resource;
-    return authorize(who, {
+    return authorize(subject, {
       type: 'resource',
       verb,
       group,

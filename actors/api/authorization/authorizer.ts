@@ -30,7 +30,7 @@ const KEYS_TO_ALL: ReadonlySet<string> = new Set(['backups', 'backupschedules', 
 const isKeyToAll = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.group === SKEIN_GROUP && KEYS_TO_ALL.has(asked.resource);
 
-const ADMINISTRATORS_ONLY = 'only administrators may, who may do everything in the cluster';
+const ADMINISTRATORS_ONLY = 'this requires an administrator with full cluster rights';
 
 const ALL_RULES: readonly PolicyRule[] = [
   { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },

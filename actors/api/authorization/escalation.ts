@@ -138,8 +138,8 @@ function notHeld(
   const covering = uncovered(authorization.rulesOf(user, namespace), wanted);
   if (covering.type === 'too-many') {
     const why =
-      `its rules stand for ${covering.deeds} single permissions and at most ${covering.limit} are ` +
-      'compared with what you hold: split it into several roles';
+      `its rules expand to ${covering.deeds} individual permissions, and at most ${covering.limit} can be ` +
+      'checked against your own: split it into several roles';
     return { type: 'not-held', why };
   }
   if (covering.missing.length === 0) return undefined;

@@ -57,9 +57,10 @@ export function impersonated(
   const names = Object.keys(headers).filter((name) => name.startsWith(PREFIX));
   if (names.length === 0) return user;
   const name = headers[USER] ?? '';
-  if (name === '') throw badRequest(`${names.join(', ')} without Impersonate-User: name a user`);
+  if (name === '') throw badRequest(`${names.join(', ')} without Impersonate-User: specify a user`);
   const unknown = names.find((one) => ![USER, UID, GROUP].includes(one) && !one.startsWith(EXTRA));
-  if (unknown !== undefined) throw badRequest(`${unknown} says nothing of a user: leave it out`);
+  if (unknown !== undefined)
+    throw badRequest(`${unknown} is not a known impersonation header: omit it`);
   const extra = names
     .filter((one) => one.startsWith(EXTRA))
     .map((one) => [extraKey(one), listed(headers[one])] as const);

@@ -33,5 +33,5 @@ export function refuseMonitor(
   const pods = { group: '', resource: 'pods', subresource: '', namespace: '', name: '' };
   if (authorize(user, { type: 'resource', verb: 'list', ...pods }).allowed) return undefined;
   const chosen = reach === 'all' ? 'all namespaces' : `namespace ${JSON.stringify(other)}`;
-  return `spec.namespaceSelector chooses ${chosen}, which takes the right to list pods in the whole cluster, and user ${JSON.stringify(user.name)} lacks it: put the monitor into the namespace of its pods, or ask an administrator`;
+  return `spec.namespaceSelector selects ${chosen}, which requires permission to list pods in the whole cluster, and user ${JSON.stringify(user.name)} lacks it: put the monitor into the namespace of its pods, or ask an administrator`;
 }

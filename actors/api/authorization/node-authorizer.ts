@@ -52,7 +52,7 @@ export function authorizeNode(
         asked.namespace === LEASES_NAMESPACE &&
           asked.name === node &&
           [...CHANGES, 'get', 'delete'].includes(verb),
-        `a node may keep the lease of its own name in ${LEASES_NAMESPACE} only`,
+        `a node may access only its own lease in ${LEASES_NAMESPACE}`,
       );
     case '/events':
     case 'events.k8s.io/events':
@@ -73,14 +73,14 @@ export function authorizeNode(
     case '/persistentvolumes':
       return own(
         verb === 'get' && isClaimed(view, node, asked.name),
-        'no pod of the node has a claim on it',
+        'no pod of the node has a claim that is bound to it',
       );
     case 'skein.dev/leaves':
       // The peer that receives the request can remove only itself.
-      return own(verb === 'create', 'a node may only take itself out of the zone');
+      return own(verb === 'create', 'a node may remove only itself from the zone');
     case 'skein.dev/probes':
       // The peer that receives the request probes no other node for this user.
-      return own(verb === 'create', 'a node may only have itself probed');
+      return own(verb === 'create', 'a node may request probes only of itself');
     default:
       return undefined;
   }
@@ -92,7 +92,10 @@ function onPods(view: Pick<ObjectView, 'get'>, node: string, asked: ResourceAttr
   const { verb, name, fieldSelector = '' } = asked;
   if (name === '' && (verb === 'list' || verb === 'watch')) {
     const selects = fieldSelector.split(',').includes(`spec.nodeName=${node}`);
-    return own(selects, `a node may ask for its own pods only: select spec.nodeName=${node}`);
+    return own(
+      selects,
+      `a node may list and watch its own pods only: select spec.nodeName=${node}`,
+    );
   }
   return ownPod(view, node, asked, ['get', 'delete']);
 }
@@ -104,7 +107,7 @@ function ownPod(
   verbs: readonly string[],
 ): Decision {
   const isOwn = view.get('Pod', namespace, name)?.spec?.nodeName === node;
-  return own(isOwn && verbs.includes(verb), 'a node may do so to pods that are bound to it only');
+  return own(isOwn && verbs.includes(verb), 'a node may do this only to pods that are bound to it');
 }
 
 /** Whether a pod refers to this object in its spec. */

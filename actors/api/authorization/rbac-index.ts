@@ -29,8 +29,8 @@ const subjectKey = (kind: string, name: string): string => `${kind} ${name}`;
  */
 function keyOfSubject({ kind, name, namespace }: Subject, home: string): string | undefined {
   if (kind !== 'ServiceAccount') return subjectKey(kind, name);
-  const place = (namespace ?? '') === '' ? home : namespace!;
-  return place === '' ? undefined : subjectKey('User', `${ACCOUNT}${place}:${name}`);
+  const scope = (namespace ?? '') === '' ? home : namespace!;
+  return scope === '' ? undefined : subjectKey('User', `${ACCOUNT}${scope}:${name}`);
 }
 
 const keysOfUser = ({ name, groups }: User): readonly string[] => [
@@ -103,19 +103,19 @@ export function createRbacIndex(view: Pick<ObjectView, 'get' | 'list' | 'watch'>
   });
 
   const rulesOf: RbacIndex['rulesOf'] = ({ kind, name }, namespace) => {
-    const place = kind === 'ClusterRole' ? '' : namespace;
-    const key = roleKey(kind, place, name);
-    const found = known.get(key) ?? rules(view.get(kind as 'ClusterRole' | 'Role', place, name));
+    const scope = kind === 'ClusterRole' ? '' : namespace;
+    const key = roleKey(kind, scope, name);
+    const found = known.get(key) ?? rules(view.get(kind as 'ClusterRole' | 'Role', scope, name));
     if (found !== undefined) known.set(key, found);
     return found;
   };
 
   return {
     rolesOf: function* (user, namespace) {
-      const places = namespace === '' ? [''] : ['', namespace];
-      for (const place of places) {
+      const scopes = namespace === '' ? [''] : ['', namespace];
+      for (const scope of scopes) {
         for (const key of keysOfUser(user)) {
-          for (const { binding, subject } of held.get(placeKey(place, key))?.values() ?? []) {
+          for (const { binding, subject } of held.get(placeKey(scope, key))?.values() ?? []) {
             const found = rulesOf(binding.roleRef, binding.namespace);
             if (found !== undefined)
               yield { rules: found, because: () => because(binding, subject) };

@@ -6,23 +6,23 @@ import type { Attributes } from './attributes.ts';
 
 /** Describes a request, such as `User "bob" cannot create resource "pods" in API group "" in the namespace "default"`. */
 export function actionText(asked: Attributes, user: User): string {
-  const who = `User ${JSON.stringify(user.name)}`;
+  const subject = `User ${JSON.stringify(user.name)}`;
   if (asked.type === 'path')
-    return `${who} cannot ${asked.verb} path ${JSON.stringify(asked.path)}`;
+    return `${subject} cannot ${asked.verb} path ${JSON.stringify(asked.path)}`;
   const { resource, subresource, group, namespace, verb } = asked;
   const what = subresource === '' ? resource : `${resource}/${subresource}`;
   const where =
     namespace === '' ? 'at the cluster scope' : `in the namespace ${JSON.stringify(namespace)}`;
-  return `${who} cannot ${verb} resource ${JSON.stringify(what)} in API group "${group}" ${where}`;
+  return `${subject} cannot ${verb} resource ${JSON.stringify(what)} in API group "${group}" ${where}`;
 }
 
 /** The 403 error for this request; `reason` is the authorizer's explanation. */
 export function mayNot(user: User, asked: Attributes, reason = ''): StatusError {
-  const words = `${actionText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
-  if (asked.type === 'path') return new StatusError(403, 'Forbidden', `forbidden: ${words}`, {});
+  const message = `${actionText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
+  if (asked.type === 'path') return new StatusError(403, 'Forbidden', `forbidden: ${message}`, {});
   const { resource, group, name } = asked;
   const qualified = `${resource}${group === '' ? '' : `.${group}`}`;
   const which = name === '' ? qualified : `${qualified} ${JSON.stringify(name)}`;
   const details = { name, group, kind: resource };
-  return new StatusError(403, 'Forbidden', `${which} is forbidden: ${words}`, details);
+  return new StatusError(403, 'Forbidden', `${which} is forbidden: ${message}`, details);
 }

@@ -77,9 +77,9 @@ function* singleActions(rule: PolicyRule): Generator<PolicyRule> {
   for (const group of apiGroups) {
     for (const resource of resources) {
       for (const name of names) {
-        const place = { apiGroups: [group], resources: [resource] };
+        const target = { apiGroups: [group], resources: [resource] };
         const which = name === undefined ? {} : { resourceNames: [name] };
-        for (const verb of rule.verbs) yield { ...place, ...which, verbs: [verb] };
+        for (const verb of rule.verbs) yield { ...target, ...which, verbs: [verb] };
       }
     }
   }
@@ -90,13 +90,13 @@ export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRu
   const limit = Math.min(ACTIONS_LIMIT, Math.floor(COMPARISONS_LIMIT / held.length));
   if (wanted.length > limit) return { type: 'too-many', deeds: wanted.length, limit };
   const left = wanted.filter((rule) => !held.some((own) => covers(own, rule)));
-  const deeds = left.reduce((sum, rule) => sum + actionsOf(rule), 0);
-  if (deeds > limit) return { type: 'too-many', deeds, limit };
+  const actions = left.reduce((sum, rule) => sum + actionsOf(rule), 0);
+  if (actions > limit) return { type: 'too-many', deeds: actions, limit };
   const missing = new Map<string, { readonly what: object; readonly verbs: Set<string> }>();
   for (const rule of left) {
-    for (const deed of singleActions(rule)) {
-      if (held.some((own) => covers(own, deed))) continue;
-      const { verbs, ...what } = deed;
+    for (const action of singleActions(rule)) {
+      if (held.some((own) => covers(own, action))) continue;
+      const { verbs, ...what } = action;
       const key = JSON.stringify(what);
       if (!missing.has(key)) missing.set(key, { what, verbs: new Set() });
       missing.get(key)!.verbs.add(verbs[0]!);
@@ -126,8 +126,8 @@ export function ruleText(rule: PolicyRule): string {
     ['NonResourceURLs', rule.nonResourceURLs],
     ['Verbs', rule.verbs],
   ];
-  const told = parts.flatMap(([name, list]) =>
+  const texts = parts.flatMap(([name, list]) =>
     list === undefined || list.length === 0 ? [] : [`${name}:${quoted(list)}`],
   );
-  return `{${told.join(', ')}}`;
+  return `{${texts.join(', ')}}`;
 }

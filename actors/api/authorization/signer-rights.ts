@@ -27,8 +27,8 @@ function verbOf({ kind, subresource, next, old }: SignerWrite): string | undefin
   }
   if (kind !== 'ClusterTrustBundle') return undefined;
   // Pods choose bundles by their labels.
-  const isSaid = changes<typeof kind>(({ spec, metadata }) => [spec, metadata?.labels ?? {}]);
-  return old === undefined || isSaid ? 'attest' : undefined;
+  const isChanged = changes<typeof kind>(({ spec, metadata }) => [spec, metadata?.labels ?? {}]);
+  return old === undefined || isChanged ? 'attest' : undefined;
 }
 
 /** Returns why this user may not write this; undefined when it is allowed, or about no signer. */
@@ -54,8 +54,8 @@ export function refuseForSigner(
         verb,
       }).allowed,
   );
-  const deed = verb === 'attest' ? 'attest for' : `${verb} requests with`;
+  const action = verb === 'attest' ? 'attest for' : `${verb} requests with`;
   return isAllowed
     ? undefined
-    : `user not permitted to ${deed} signerName ${JSON.stringify(signer)}`;
+    : `user not permitted to ${action} signerName ${JSON.stringify(signer)}`;
 }

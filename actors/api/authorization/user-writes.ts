@@ -45,8 +45,8 @@ const isRemoval = ({ verb, subresource }: UserAction): boolean =>
 
 /** Uses this peer's present roles and kinds. */
 export function createUserWriteGuard(authorization: Authorization, kinds: () => ServedKinds) {
-  const refuseDeed = (user: Requester, deed: UserAction): string | undefined => {
-    const asked = { type: 'resource', ...deed } as const;
+  const refuseAction = (user: Requester, action: UserAction): string | undefined => {
+    const asked = { type: 'resource', ...action } as const;
     const { allowed, reason } = authorization.authorize(user, asked);
     if (allowed) return undefined;
     return `${actionText(asked, user)}${reason === '' ? '' : `: ${reason}`}`;
@@ -54,28 +54,29 @@ export function createUserWriteGuard(authorization: Authorization, kinds: () => 
 
   const refuseWrite = (
     user: Requester,
-    deed: UserAction,
+    action: UserAction,
     object: ProposedObject,
   ): string | undefined => {
     const { key, type, before, after } = object;
-    if (!isOf(deed, object, kinds())) {
-      const what = deed.subresource === '' ? deed.resource : `${deed.resource}/${deed.subresource}`;
-      return `to ${deed.verb} ${what} is not to ${type} ${formatObjectKey(key)}, or not so`;
+    if (!isOf(action, object, kinds())) {
+      const what =
+        action.subresource === '' ? action.resource : `${action.resource}/${action.subresource}`;
+      return `a request to ${action.verb} ${what} does not permit this write: ${type} ${formatObjectKey(key)}`;
     }
     if (type !== 'delete' && isMonitor(key.kind)) {
       const refusal = refuseMonitor(authorization.authorize, user, after()!, before());
       if (refusal !== undefined) return refusal;
     }
     // A right to apply does not include the right to create.
-    if (type === 'create' && deed.verb !== 'create') {
-      const refusal = refuseDeed(user, { ...deed, verb: 'create' });
+    if (type === 'create' && action.verb !== 'create') {
+      const refusal = refuseAction(user, { ...action, verb: 'create' });
       if (refusal !== undefined) return refusal;
     }
     if (type === 'delete') return undefined;
     if (SIGNED.has(key.kind)) {
       const write = {
         kind: key.kind,
-        subresource: deed.subresource,
+        subresource: action.subresource,
         next: after()!,
         old: before(),
       };
@@ -87,7 +88,7 @@ export function createUserWriteGuard(authorization: Authorization, kinds: () => 
     return escalationOf(granting, after()!, before())?.why;
   };
 
-  return { refuseDeed, refuseWrite };
+  return { refuseDeed: refuseAction, refuseWrite };
 }
 
 const SIGNED: ReadonlySet<KindId> = new Set([
@@ -104,40 +105,40 @@ const ESCALATING: ReadonlySet<KindId> = new Set([
 ]);
 
 /** Whether the request can result in this write. */
-function isOf(deed: UserAction, object: ProposedObject, kinds: ServedKinds): boolean {
+function isOf(action: UserAction, object: ProposedObject, kinds: ServedKinds): boolean {
   const { type, key, before, after } = object;
-  const { verb, group, resource, subresource, namespace, name } = deed;
+  const { verb, group, resource, subresource, namespace, name } = action;
   // Removing a peer also deletes its Node.
   if (group === SKEIN_GROUP && builtInKinds.at(group, SKEIN_VERSION, resource) === undefined) {
     return type === 'delete' && key.kind === 'Node' && key.name === name;
   }
   const mayCreate = subresource === '' && (verb === 'create' || verb === 'patch');
-  if (isCount(deed, object, mayCreate)) return true;
-  if (!isServedAs(deed, key.kind)) return false;
+  if (isCount(action, object, mayCreate)) return true;
+  if (!isServedAs(action, key.kind)) return false;
   if (key.namespace !== '' && key.namespace !== namespace) return false;
   if (name !== '' && name !== key.name) return false;
   if (type === 'create') return mayCreate;
   const old = before() as Anything;
   // The request that removes the last finalizer also deletes the object.
   if (type === 'delete') {
-    return isRemoval(deed) || (isChange(verb) && old.metadata?.deletionTimestamp !== undefined);
+    return isRemoval(action) || (isChange(verb) && old.metadata?.deletionTimestamp !== undefined);
   }
   const next = after() as Anything;
   if (subresource === 'binding') {
     return isBinding(old, next) && isSameBut(next, withStatusOf(boundAs(next, old), next));
   }
-  if (!isRemoval(deed) && !isChange(verb)) return false;
-  return isSameBut(next, changedBy(deed, kinds.stored(key.kind), next, old));
+  if (!isRemoval(action) && !isChange(verb)) return false;
+  return isSameBut(next, changedBy(action, kinds.stored(key.kind), next, old));
 }
 
 /** A created or resized object also changes the quotas of its namespace, and an eviction the disruption budget. */
-function isCount(deed: UserAction, object: ProposedObject, isCreation: boolean): boolean {
+function isCount(action: UserAction, object: ProposedObject, isCreation: boolean): boolean {
   const { key, type, before, after } = object;
-  if (key.namespace !== deed.namespace || type !== 'update') return false;
+  if (key.namespace !== action.namespace || type !== 'update') return false;
   if (key.kind === 'ResourceQuota') {
-    return (isCreation || deed.subresource === 'resize') && isCharge(object);
+    return (isCreation || action.subresource === 'resize') && isCharge(object);
   }
-  const isBudget = key.kind === 'PodDisruptionBudget' && deed.subresource === 'eviction';
+  const isBudget = key.kind === 'PodDisruptionBudget' && action.subresource === 'eviction';
   return isBudget && isCountedDown(before() as PodDisruptionBudget, after()!);
 }
 
@@ -154,23 +155,23 @@ const isChange = (verb: string): boolean => verb === 'update' || verb === 'patch
 
 /** The old object with only those changes of the next one that the request may make. */
 function changedBy(
-  deed: UserAction,
+  action: UserAction,
   kind: ServedKind | undefined,
   next: Anything,
   old: Anything,
 ): KubernetesObject {
-  if (isRemoval(deed)) {
+  if (isRemoval(action)) {
     const { deletionTimestamp, deletionGracePeriodSeconds, finalizers } = next.metadata ?? {};
     const marks = { deletionTimestamp, deletionGracePeriodSeconds, finalizers };
     const metadata = { ...old.metadata, ...marks } as NonNullable<KubernetesObject['metadata']>;
-    if (deed.subresource === 'eviction')
+    if (action.subresource === 'eviction')
       return { ...disruptedAs(next as Pod, old as Pod), metadata };
     return { ...(kind?.id === 'Namespace' ? withStatusOf(old, next) : old), metadata };
   }
   // Its definition is gone, and only deletions are left.
   if (kind === undefined) return old;
   const { strategy } = kind;
-  switch (deed.subresource) {
+  switch (action.subresource) {
     case '':
       // The server says at once which names a definition gets.
       if (kind.id === 'CustomResourceDefinition') return next;
@@ -189,7 +190,7 @@ function changedBy(
       return { ...old, spec: { ...old.spec, finalizers } } as KubernetesObject;
     }
     default: {
-      const part = strategy.parts?.[deed.subresource as PartName];
+      const part = strategy.parts?.[action.subresource as PartName];
       const [given, existing] = [next, old] as unknown as ObjectTypes[KindId][];
       return part === undefined ? old : part.take(given!, existing!);
     }

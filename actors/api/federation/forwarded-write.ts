@@ -40,15 +40,15 @@ const HEADERS = ['content-type', 'user-agent'];
 /** Throws 503 when the home zone is unreachable, in which case nothing was written. */
 export async function writeAtHome(
   exchange: Exchange,
-  ties: Pick<FederationLinks, 'zones' | 'open'>,
+  links: Pick<FederationLinks, 'zones' | 'open'>,
   home: string,
 ): Promise<ApiResponse> {
   const { gateway, route } = exchange;
   const namespace = route.namespace === '' ? route.name : route.namespace;
-  checkReachable(exchange, ties, home, namespace);
+  checkReachable(exchange, links, home, namespace);
   let wasSent = false;
   const open: FederationLinks['open'] = async (...to) => {
-    const opened = await ties.open(...to);
+    const opened = await links.open(...to);
     wasSent = opened.ok;
     return opened;
   };
@@ -62,26 +62,31 @@ export async function writeAtHome(
   });
   if (!answered.ok) {
     const { message } = answered.error;
-    const words = `namespace ${namespace} is written in zone ${home}, which broke off: ${message}`;
-    if (!wasSent) throw unavailable(`${words}. Nothing was changed: try again`);
-    throw new StatusError(504, 'Timeout', `${words}. The write may or may not be done`, {});
+    const summary = `the request to zone ${home}, the home zone of namespace ${namespace}, failed: ${message}`;
+    if (!wasSent) throw unavailable(`${summary}. Nothing was changed: try again`);
+    throw new StatusError(
+      504,
+      'Timeout',
+      `${summary}. The write may or may not have been applied`,
+      {},
+    );
   }
   return answerWith(exchange, home, answered.value);
 }
 
 function checkReachable(
   { gateway: { clock } }: Exchange,
-  ties: Pick<FederationLinks, 'zones'>,
+  links: Pick<FederationLinks, 'zones'>,
   home: string,
   namespace: string,
 ): void {
-  const sight = ties.zones().find(({ name }) => name === home);
-  if (sight?.isHeard === true) return;
-  const silentMs = clock.monotonicMs() - (sight?.sinceMs ?? clock.monotonicMs());
-  const since = new Date(clock.wallMs() - silentMs).toISOString().replace(/\.\d+/, '');
+  const observation = links.zones().find(({ name }) => name === home);
+  if (observation?.isHeard === true) return;
+  const unreachableMs = clock.monotonicMs() - (observation?.sinceMs ?? clock.monotonicMs());
+  const since = new Date(clock.wallMs() - unreachableMs).toISOString().replace(/\.\d+/, '');
   throw unavailable(
-    `namespace ${namespace} is written in zone ${home}, which is silent since ${since}: ` +
-      'nothing was changed. What runs goes on. Try again when `skein zones` shows that zone again',
+    `zone ${home}, the home zone of namespace ${namespace}, has been unreachable since ${since}: ` +
+      'nothing was changed. Running pods are not affected. Try again when `skein zones` shows that zone as reachable',
   );
 }
 
@@ -92,9 +97,9 @@ function askedOf(
 ): ForwardedWriteRequest {
   const { id: kind } = definition;
   const { namespace, name } = route;
-  const copy: KubernetesObject | undefined = gateway.objects.view.get(kind, namespace, name);
+  const mirror: KubernetesObject | undefined = gateway.objects.view.get(kind, namespace, name);
   const origin = readOrigin(gateway.store.view, storeKey({ kind, namespace, name }));
-  const { resourceVersion = '', uid = '' } = copy?.metadata ?? {};
+  const { resourceVersion = '', uid = '' } = mirror?.metadata ?? {};
   const headers = HEADERS.flatMap((header) => {
     const value = request.headers[header];
     return value === undefined ? [] : [[header, value] as const];
@@ -119,8 +124,8 @@ function askedOf(
  * them all.
  */
 function isOfHome({ store }: Exchange['gateway'], home: string, namespace: string): boolean {
-  const covered = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';
-  const [term] = (JSON.parse(covered) as Record<string, readonly number[]>)[namespace] ?? [];
+  const synced = store.view.get(syncedNamespacesPrefix + home)?.value ?? '{}';
+  const [term] = (JSON.parse(synced) as Record<string, readonly number[]>)[namespace] ?? [];
   return term !== undefined && term === sharingOf(store.view, namespace)?.term;
 }
 
@@ -134,19 +139,22 @@ async function answerWith(
   home: string,
   { status, body, warnings }: ForwardedWriteResponse,
 ): Promise<ApiResponse> {
-  const said = JSON.parse(body) as JsonObject;
-  const told = (response: ApiResponse, ...more: readonly string[]): ApiResponse => {
+  const homeResponse = JSON.parse(body) as JsonObject;
+  const withWarnings = (response: ApiResponse, ...more: readonly string[]): ApiResponse => {
     const warning = [...warnings, ...more.map(warningHeader)];
     return warning.length === 0
       ? response
       : { ...response, headers: { ...response.headers, warning } };
   };
   if (status >= 300) {
-    const refused = refusal(said as unknown as Status);
-    return status === 403 ? told(refused, whoDecides(exchange, home)) : told(refused);
+    const refused = refusal(homeResponse as unknown as Status);
+    return status === 403
+      ? withWarnings(refused, whoDecides(exchange, home))
+      : withWarnings(refused);
   }
-  if (isDryRun(exchange)) return told(json(inTermsOfMirror(exchange, said), status));
-  const written = writtenKeys(exchange, said);
+  if (isDryRun(exchange))
+    return withWarnings(json(inTermsOfMirror(exchange, homeResponse), status));
+  const written = writtenKeys(exchange, homeResponse);
   const isGone = exchange.route.verb.startsWith('delete');
   const isBack = (): boolean =>
     written.every(({ key, revision }) => {
@@ -154,15 +162,15 @@ async function answerWith(
       return isGone ? origin === undefined : origin !== undefined && origin.revision >= revision;
     });
   if (!(await soon(exchange.gateway, isBack))) {
-    const late = `zone ${home} has done it, and this zone does not show it yet`;
-    return told(json(inTermsOfMirror(exchange, said), status), late);
+    const late = `zone ${home} has applied the write, but this zone has not mirrored it yet`;
+    return withWarnings(json(inTermsOfMirror(exchange, homeResponse), status), late);
   }
-  if (isGone) return told(json(inTermsOfMirror(exchange, said), status));
-  return told(currentMirror(exchange, said, status));
+  if (isGone) return withWarnings(json(inTermsOfMirror(exchange, homeResponse), status));
+  return withWarnings(currentMirror(exchange, homeResponse, status));
 }
 
 const whoDecides = ({ gateway, user }: Exchange, home: string): string =>
-  `zone ${home} decides who may write here, and knows you as ` +
+  `the home zone ${home} authorizes writes to this namespace, and knows you as ` +
   `${remoteUser(ownZone(gateway.store.view) ?? '', user).name}: bind a role to that name there`;
 
 interface WrittenKey {
@@ -172,9 +180,14 @@ interface WrittenKey {
 }
 
 /** The objects that the home zone has written or deleted. A deletion is answered with a Status, an object or a list. */
-function writtenKeys({ route, definition }: Exchange, said: JsonObject): readonly WrittenKey[] {
+function writtenKeys(
+  { route, definition }: Exchange,
+  homeResponse: JsonObject,
+): readonly WrittenKey[] {
   const { id: kind } = definition;
-  const objects = (Array.isArray(said['items']) ? said['items'] : [said]) as KubernetesObject[];
+  const objects = (
+    Array.isArray(homeResponse['items']) ? homeResponse['items'] : [homeResponse]
+  ) as KubernetesObject[];
   return objects.map(({ metadata }) => {
     const name = route.name === '' ? (metadata?.name ?? '') : route.name;
     const key = storeKey({ kind, namespace: route.namespace, name });
@@ -202,32 +215,33 @@ function soon({ store, clock }: Exchange['gateway'], holds: () => boolean): Prom
   });
 }
 
-function currentMirror(exchange: Exchange, said: JsonObject, status: number): ApiResponse {
+function currentMirror(exchange: Exchange, homeResponse: JsonObject, status: number): ApiResponse {
   const { gateway, route, definition } = exchange;
-  const { metadata } = said as KubernetesObject;
+  const { metadata } = homeResponse as KubernetesObject;
   const name = route.name === '' ? (metadata?.name ?? '') : route.name;
   const newest = gateway.store.view.revision();
-  const copy = lookUp(exchange, definition.id, route.namespace, name, newest);
+  const mirror = lookUp(exchange, definition.id, route.namespace, name, newest);
   // The object has been deleted since.
-  if (copy === undefined) return json(said, status);
+  if (mirror === undefined) return json(homeResponse, status);
   const quiet = { ...exchange, warnings: [] };
   return route.subresource === 'scale'
-    ? answer(quiet, scaleOf(definition, copy), status)
-    : answerObject(quiet, copy, status);
+    ? answer(quiet, scaleOf(definition, mirror), status)
+    : answerObject(quiet, mirror, status);
 }
 
 /** The home zone's response, with the object's version, uid and local fields as this zone shows them. */
-function inTermsOfMirror(exchange: Exchange, said: JsonObject): JsonObject {
+function inTermsOfMirror(exchange: Exchange, homeResponse: JsonObject): JsonObject {
   const { gateway, route, definition } = exchange;
   const { id: kind } = definition;
-  const copy: KubernetesObject | undefined = gateway.objects.view.get(
+  const mirror: KubernetesObject | undefined = gateway.objects.view.get(
     kind,
     route.namespace,
     route.name,
   );
-  const metadata = said['metadata'];
-  if (!isObject(metadata) || said['kind'] === 'Status' || copy === undefined) return said;
-  const { resourceVersion = '', uid = '' } = copy.metadata ?? {};
-  const named = { ...said, metadata: { ...metadata, resourceVersion, uid } };
-  return withOwnFields(kind, named, copy);
+  const metadata = homeResponse['metadata'];
+  if (!isObject(metadata) || homeResponse['kind'] === 'Status' || mirror === undefined)
+    return homeResponse;
+  const { resourceVersion = '', uid = '' } = mirror.metadata ?? {};
+  const named = { ...homeResponse, metadata: { ...metadata, resourceVersion, uid } };
+  return withOwnFields(kind, named, mirror);
 }

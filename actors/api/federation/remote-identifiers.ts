@@ -24,43 +24,43 @@ const UNSEEN = 'unseen:';
 const OUTDATED = 'outdated';
 
 /** The version that the client means. A version that the client's zone no longer shows matches none here. */
-export function meantVersion(guest: RemoteOrigin | undefined, said: unknown): unknown {
-  if (guest === undefined) return said;
-  const { version } = guest;
-  if (version !== undefined && said === version.here) return version.there;
-  return String(said).startsWith(UNSEEN) ? String(said).slice(UNSEEN.length) : OUTDATED;
+export function meantVersion(remote: RemoteOrigin | undefined, given: unknown): unknown {
+  if (remote === undefined) return given;
+  const { version } = remote;
+  if (version !== undefined && given === version.here) return version.there;
+  return String(given).startsWith(UNSEEN) ? String(given).slice(UNSEEN.length) : OUTDATED;
 }
 
-export function meantUid(guest: RemoteOrigin | undefined, said: unknown): unknown {
-  const uid = guest?.uid;
-  return uid !== undefined && said === uid.here ? uid.there : said;
+export function meantUid(remote: RemoteOrigin | undefined, given: unknown): unknown {
+  const uid = remote?.uid;
+  return uid !== undefined && given === uid.here ? uid.there : given;
 }
 
 /** An object of this zone as a remote user's patch sees it: with the version and uid that they know. */
 export function asRemoteUserSees(
-  guest: RemoteOrigin | undefined,
+  remote: RemoteOrigin | undefined,
   object: KubernetesObject,
 ): KubernetesObject {
-  if (guest === undefined) return object;
+  if (remote === undefined) return object;
   const { resourceVersion = '', uid = '' } = object.metadata ?? {};
-  const { version } = guest;
+  const { version } = remote;
   const metadata = {
     ...object.metadata,
     resourceVersion:
       resourceVersion === version?.there ? version.here : `${UNSEEN}${resourceVersion}`,
-    uid: uid === guest.uid?.there ? guest.uid.here : uid,
+    uid: uid === remote.uid?.there ? remote.uid.here : uid,
   };
   return { ...object, metadata };
 }
 
 /** A remote user's object, once it is known to refer to `own`: with the values that this zone has assigned to `own`. */
 export function inOwnTerms(
-  guest: RemoteOrigin | undefined,
+  remote: RemoteOrigin | undefined,
   kind: KindId,
   object: JsonObject,
   own: KubernetesObject,
 ): JsonObject {
-  if (guest === undefined) return object;
+  if (remote === undefined) return object;
   const { resourceVersion = '', uid = '' } = own.metadata ?? {};
   const metadata = { ...(object['metadata'] as JsonObject), resourceVersion, uid };
   return withOwnFields(kind, { ...object, metadata }, own);
@@ -78,6 +78,6 @@ export function withOwnFields(kind: KindId, object: JsonObject, own: KubernetesO
   if (!isObject(spec) || !isObject(filled)) return object;
   const isHeadless = spec['clusterIP'] === 'None' || filled['clusterIP'] === 'None';
   const fields = isHeadless ? [] : (FILLED[kind] ?? []);
-  const kept = fields.flatMap((field) => (field in filled ? [[field, filled[field]]] : []));
-  return { ...object, spec: { ...spec, ...(Object.fromEntries(kept) as JsonObject) } };
+  const retained = fields.flatMap((field) => (field in filled ? [[field, filled[field]]] : []));
+  return { ...object, spec: { ...spec, ...(Object.fromEntries(retained) as JsonObject) } };
 }

@@ -12,21 +12,21 @@ import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-prot
 
 /** Returns a function that ends this. */
 export const serveRemoteWrites = (
-  ties: Pick<FederationLinks, 'handle'>,
+  links: Pick<FederationLinks, 'handle'>,
   gateway: Pick<ApiHandler, 'handle'>,
   log: Logger,
 ): (() => void) =>
-  ties.handle('write', (from, _header, stream) => {
+  links.handle('write', (from, _header, stream) => {
     const talk = openMessageStream(stream);
-    const answer = async (): Promise<void> => {
+    const respond = async (): Promise<void> => {
       for await (const asked of talk.hear(writeRequest)) {
         await talk.say(await writeFor(from, gateway, asked));
         return talk.end();
       }
       stream.destroy();
     };
-    answer().catch((error: unknown) => {
-      log.warn('a write of another zone was broken off', {
+    respond().catch((error: unknown) => {
+      log.warn('a write forwarded by another zone was interrupted', {
         zone: from,
         why: asSkeinError(error).message,
       });

@@ -46,26 +46,29 @@ export async function awaitReplication(
   if (ties === undefined || !isPerson(exchange)) return;
   const sharing = sharingOfWritten(exchange, kind, object);
   if (sharing === undefined) return;
-  const heard = ties
+  const reachable = ties
     .zones()
     .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
     .map(({ name }) => name);
-  const asked = heard.map(async (zone) => {
+  const asked = reachable.map(async (zone) => {
     const ask = { type: 'have', revision };
-    const said = await requestFromZone(ties, clock, {
+    const response = await requestFromZone(ties, clock, {
       zone,
       service: 'follow',
       ask,
       answer,
       withinMs: REPLICATION_TIMEOUT_MS,
     });
-    if (!said.ok || !said.value.has) throw new Error(`${zone} does not have it`);
+    if (!response.ok || !response.value.has) throw new Error(`${zone} has not mirrored the write`);
   });
-  const isKept = await Promise.any(asked).then(
+  const isReplicated = await Promise.any(asked).then(
     () => true,
     () => false,
   );
-  if (isKept) return;
-  const why = heard.length === 0 ? 'no other zone is heard' : 'no other zone has it yet';
-  warnings.push(`only zone ${sharing.self} has this write, for ${why}: it is lost if that zone is`);
+  if (isReplicated) return;
+  const why =
+    reachable.length === 0 ? 'no other zone is reachable' : 'no other zone has mirrored it yet';
+  warnings.push(
+    `only zone ${sharing.self} has this write, because ${why}: if that zone is lost, so is the write`,
+  );
 }

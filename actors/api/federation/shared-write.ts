@@ -53,7 +53,7 @@ export function homeOfWrite(exchange: Exchange): string | undefined {
 export function checkRemoteWrite(gateway: ApiOptions, route: Route, { zone }: RemoteOrigin): void {
   const sharing = route.type === 'resource' ? sharingOfWrite(gateway, route) : undefined;
   if (sharing?.isHome === true && sharing.among.includes(zone)) return;
-  const why = `this zone does not write that for zone ${zone}: the namespace has another home now, or is not shared`;
+  const why = `this zone does not accept this write from zone ${zone}: the namespace has another home zone now, or is not spread to that zone`;
   throw new StatusError(403, 'Forbidden', why, {});
 }
 
@@ -67,7 +67,7 @@ export function heldHome(exchange: Exchange): readonly Compare[] {
   if (sharing === undefined) return [];
   if (!sharing.isHome) {
     if (isOwn(exchange)) return [];
-    throw unavailable(`zone ${sharing.home} writes that now: nothing was changed, try again`);
+    throw unavailable(`the home zone is now ${sharing.home}: nothing was changed, try again`);
   }
   return [charterKey, handoverKey].map((key) => {
     const to = view.get(key)?.modRevision ?? 0;

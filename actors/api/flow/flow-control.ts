@@ -27,7 +27,7 @@ export interface FlowControl {
    * Waits for seats. Resolves with a function that returns them, which may be called twice. Throws 429 with
    * Retry-After.
    */
-  readonly enter: (place: Seat) => Promise<() => void>;
+  readonly enter: (seat: Seat) => Promise<() => void>;
   readonly counters: () => { readonly seated: number; readonly waiting: number };
 }
 
@@ -85,25 +85,25 @@ export function createFlowControl(
 
   const refusal = ({ level, flow }: Seat, why: string) =>
     tooManyRequests(
-      `Too many requests, please try again later: ${why} of ${JSON.stringify(flow)} (priority level ${level})`,
+      `Too many requests, please try again later: ${why} for ${JSON.stringify(flow)} (priority level ${level})`,
     );
 
-  const enter = (place: Seat): Promise<() => void> =>
+  const enter = (seat: Seat): Promise<() => void> =>
     new Promise((resolve, reject) => {
-      const line = levelOf(place.level);
+      const line = levelOf(seat.level);
       const ticket: Ticket = {
         enter: () => {
           timer.cancel();
-          resolve(leaveOnce(place));
+          resolve(leaveOnce(seat));
         },
       };
       const onTimer = (): void => {
-        line.withdraw(place.flow, ticket);
-        reject(refusal(place, `no turn within ${QUEUE_TIMEOUT_MS / 1_000} s for a request`));
+        line.withdraw(seat.flow, ticket);
+        reject(refusal(seat, `timed out after ${QUEUE_TIMEOUT_MS / 1_000} s in the queue`));
       };
-      const outcome = line.ask(place.flow, place.width, ticket);
-      if (outcome === 'seated') return resolve(leaveOnce(place));
-      if (outcome === 'full') return reject(refusal(place, 'too many wait already among those'));
+      const outcome = line.ask(seat.flow, seat.width, ticket);
+      if (outcome === 'seated') return resolve(leaveOnce(seat));
+      if (outcome === 'full') return reject(refusal(seat, 'the queue is full'));
       const timer = clock.setTimer(QUEUE_TIMEOUT_MS, onTimer);
     });
 

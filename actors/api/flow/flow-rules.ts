@@ -19,18 +19,18 @@ const ACCOUNT = 'system:serviceaccount:';
 const has = (list: readonly string[] | undefined, value: string): boolean =>
   list !== undefined && (list.includes(value) || list.includes(ALL));
 
-function isSubject({ kind, user, group, serviceAccount }: Subject, who: User): boolean {
+function isSubject({ kind, user, group, serviceAccount }: Subject, requester: User): boolean {
   switch (kind) {
     case 'User':
-      return user?.name === ALL || user?.name === who.name;
+      return user?.name === ALL || user?.name === requester.name;
     case 'Group':
-      return group !== undefined && (group.name === ALL || who.groups.includes(group.name));
+      return group !== undefined && (group.name === ALL || requester.groups.includes(group.name));
     case 'ServiceAccount': {
       if (serviceAccount === undefined) return false;
       const { namespace, name } = serviceAccount;
       return name === ALL
-        ? who.name.startsWith(`${ACCOUNT}${namespace}:`)
-        : who.name === `${ACCOUNT}${namespace}:${name}`;
+        ? requester.name.startsWith(`${ACCOUNT}${namespace}:`)
+        : requester.name === `${ACCOUNT}${namespace}:${name}`;
     }
     default:
       return false;

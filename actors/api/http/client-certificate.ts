@@ -19,10 +19,10 @@ export interface ClientAuthorities {
  */
 export function acceptedAuthorities(authorities: ClientAuthorities, own: string): string {
   const { clientAuthority, guestAuthorities = new Map<string, string>() } = authorities;
-  const guests = [...guestAuthorities.values()].filter(
+  const remoteAuthorities = [...guestAuthorities.values()].filter(
     (authority) => !new X509Certificate(own).checkIssued(new X509Certificate(authority)),
   );
-  return [clientAuthority, ...guests].join('\n');
+  return [clientAuthority, ...remoteAuthorities].join('\n');
 }
 
 const listed = (value: string | readonly string[] | undefined): readonly string[] =>

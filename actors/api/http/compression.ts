@@ -34,7 +34,7 @@ export async function sendBody(
   { request, response }: ServerMessage,
   chunks: AsyncIterator<Chunk, void>,
   writeHead: WriteHead,
-  room: SendBudget,
+  budget: SendBudget,
 ): Promise<void> {
   const first: Chunk[] = [];
   let length = 0;
@@ -46,7 +46,7 @@ export async function sendBody(
     next = await chunks.next();
   }
   const isLong = length > THRESHOLD_BYTES;
-  const leave = isLong ? room.enterAnswer() : undefined;
+  const leave = isLong ? budget.enterAnswer() : undefined;
   const isZipped =
     isLong && request.method !== 'HEAD' && acceptsGzip(request.headers['accept-encoding']);
   writeHead({
@@ -72,7 +72,7 @@ export async function sendBody(
     }
     for await (const chunk of all()) {
       response.write(chunk);
-      await drained(response, room.answerBytes());
+      await drained(response, budget.answerBytes());
     }
     response.end();
   } catch (error) {

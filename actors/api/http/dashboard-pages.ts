@@ -53,25 +53,25 @@ export type DashboardPages = (
 
 /** `read` returns a file of the package. Each file is read on its first request. */
 export function createDashboardPages(read: (name: string) => string): DashboardPages {
-  const kept = new Map<string, Kept>();
+  const cache = new Map<string, Kept>();
   const load = (name: string): Kept => {
     const plain = Buffer.from(read(`${FOLDER}/${name}`));
     const tag = `"${createHash('sha256').update(plain).digest('base64url').slice(0, 22)}"`;
     const loaded = { plain, packed: gzipSync(plain, { level: 9 }), tag };
-    kept.set(name, loaded);
+    cache.set(name, loaded);
     return loaded;
   };
   return ({ method, path, headers }) => {
     const isPerson = headers['accept']?.startsWith('text/html') === true;
     if (path === '/ui' || (path === '/' && isPerson)) return text('', 307, { location: ROOT });
     if (!path.startsWith(ROOT)) return undefined;
-    if (method !== 'GET' && method !== 'HEAD') return text('only GET is possible here\n', 405);
+    if (method !== 'GET' && method !== 'HEAD') return text('only GET is allowed here\n', 405);
     const name = path.slice(ROOT.length);
     const file = Object.hasOwn(FILES, name) ? FILES[name] : undefined;
     if (file === undefined) return text(`the dashboard is at ${ROOT}\n`, 404);
     let found: Kept;
     try {
-      found = kept.get(file.name) ?? load(file.name);
+      found = cache.get(file.name) ?? load(file.name);
     } catch {
       return text('the dashboard is not built: npm run build\n', 404);
     }

@@ -22,7 +22,7 @@ const outletOf = (response: ServerResponse): Writable =>
  */
 export function drained(response: ServerResponse, mostBytes: number): Promise<void> {
   return new Promise((resolve, reject) => {
-    const gone = (): void => reject(new Error('the client is gone'));
+    const gone = (): void => reject(new Error('the client has disconnected'));
     if (isGone(response)) return gone();
     if (response.writableLength < mostBytes) return resolve();
     const outlet = outletOf(response);

@@ -107,9 +107,9 @@ function requestHeaders(
 }
 
 /** Rewrites redirects to the target, so that they stay within the proxy. */
-function responseHeaders(answer: IncomingMessage, base: string): OutgoingHttpHeaders {
-  const headers = passedOn(answer);
-  const { location } = answer.headers;
+function responseHeaders(upstream: IncomingMessage, base: string): OutgoingHttpHeaders {
+  const headers = passedOn(upstream);
+  const { location } = upstream.headers;
   return location === undefined ? headers : { ...headers, location: throughProxy(location, base) };
 }
 
@@ -153,7 +153,9 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         return askHttp({ ...requestOf(message, target, more), ...options });
       } catch (error) {
         // HTTP/1.1 and HTTP/2 allow different headers, so some requests cannot be passed on.
-        return refusal(badRequest(`cannot be passed on: ${asSkeinError(error).message}`).status);
+        return refusal(
+          badRequest(`the request cannot be proxied: ${asSkeinError(error).message}`).status,
+        );
       }
     };
     if (server !== undefined && more['upgrade'] === undefined) {
@@ -177,7 +179,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
     pass: () => Promise<JsonResponse | undefined>,
   ): Promise<JsonResponse | undefined> => {
     if (proxied >= PROXIED_LIMIT) {
-      const why = `${PROXIED_LIMIT} requests are being passed on: ask again in a second`;
+      const why = `${PROXIED_LIMIT} requests are already being proxied: try again in a second`;
       return refusal(tooManyRequests(why).status);
     }
     proxied++;
@@ -187,7 +189,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
   /** Aborts the request when no answer begins in time. */
   const limited = (asked: ClientRequest): void => {
     const late = clock.setTimer(RESPONSE_TIMEOUT_MS, () => {
-      asked.destroy(new Error(`no answer within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
+      asked.destroy(new Error(`no response within ${RESPONSE_TIMEOUT_MS / 1_000} s`));
     });
     for (const event of ['response', 'upgrade', 'close']) asked.once(event, () => late.cancel());
   };
@@ -217,25 +219,25 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         else if (isRead && isCut && !isSecond) resolve(forward(whole, target, true));
         else resolve(unreachable(error.message));
       });
-      asked.on('response', (answer) => {
-        const isPage = hasLinks(message.method, answer);
-        const { 'content-length': length, ...headers } = responseHeaders(answer, target.base);
-        const kept = isPage || length === undefined ? {} : { 'content-length': length };
+      asked.on('response', (upstream) => {
+        const isPage = hasLinks(message.method, upstream);
+        const { 'content-length': length, ...headers } = responseHeaders(upstream, target.base);
+        const retained = isPage || length === undefined ? {} : { 'content-length': length };
         try {
-          response.writeHead(answer.statusCode ?? 502, { ...headers, ...kept });
+          response.writeHead(upstream.statusCode ?? 502, { ...headers, ...retained });
         } catch (error) {
           // HTTP/2 cannot express some answers of HTTP/1.1, such as a repeated header or a status outside the
           // known classes.
           asked.destroy();
-          return resolve(unreachable(`its answer is malformed: ${asSkeinError(error).message}`));
+          return resolve(unreachable(`the response is malformed: ${asSkeinError(error).message}`));
         }
         // Clients may wait for the headers before they do anything.
         response.flushHeaders();
         // The answer is incomplete, so the client's connection is broken as well. Otherwise it would take this for
         // the end.
-        answer.on('error', () => response.destroy());
-        if (isPage) void passPage(answer, response, target.base);
-        else answer.pipe(response);
+        upstream.on('error', () => response.destroy());
+        if (isPage) void passPage(upstream, response, target.base);
+        else upstream.pipe(response);
       });
     });
   };
@@ -258,19 +260,19 @@ export function createHttpProxy(clock: Clock): HttpProxy {
             resolve(undefined);
           });
           asked.on('error', (error) => resolve(unreachable(error.message)));
-          asked.on('upgrade', (answer, connection, first) => {
-            socket.write(headText(answer, answer.rawHeaders));
+          asked.on('upgrade', (upstream, connection, first) => {
+            socket.write(headText(upstream, upstream.rawHeaders));
             if (head.length > 0) socket.unshift(head);
             if (first.length > 0) connection.unshift(first);
             socket.resume();
             void joinConnection(socket, connection).then(() => resolve(undefined));
           });
-          asked.on('response', (answer) => {
-            const kept = Object.entries(responseHeaders(answer, target.base)).flatMap(
+          asked.on('response', (upstream) => {
+            const retained = Object.entries(responseHeaders(upstream, target.base)).flatMap(
               ([name, values]) => [values].flat().flatMap((value) => [name, String(value)]),
             );
-            socket.write(headText(answer, [...kept, 'connection', 'close']));
-            answer.pipe(socket);
+            socket.write(headText(upstream, [...retained, 'connection', 'close']));
+            upstream.pipe(socket);
           });
         });
       }),
@@ -278,8 +280,8 @@ export function createHttpProxy(clock: Clock): HttpProxy {
 }
 
 /** The first lines of an HTTP/1.1 answer as text, from alternating names and values. */
-function headText(answer: IncomingMessage, pairs: readonly string[]): string {
-  const lines = [`HTTP/1.1 ${answer.statusCode} ${answer.statusMessage ?? ''}`];
+function headText(upstream: IncomingMessage, pairs: readonly string[]): string {
+  const lines = [`HTTP/1.1 ${upstream.statusCode} ${upstream.statusMessage ?? ''}`];
   for (let at = 0; at + 1 < pairs.length; at += 2) lines.push(`${pairs[at]}: ${pairs[at + 1]}`);
   return `${lines.join('\r\n')}\r\n\r\n`;
 }

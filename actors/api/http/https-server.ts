@@ -93,7 +93,7 @@ const secureContext = ({ key, certificate, ...authorities }: TlsMaterial) => ({
 function listenError(error: NodeJS.ErrnoException, host: string, port: number): SkeinError {
   const at = `${host}:${port}`;
   const remedy = 'choose another with --api-listen HOST:PORT';
-  const words =
+  const text =
     error.code === 'EADDRINUSE'
       ? `cannot listen on ${at}: another program uses this port; stop it or ${remedy}`
       : error.code === 'EACCES'
@@ -101,7 +101,7 @@ function listenError(error: NodeJS.ErrnoException, host: string, port: number): 
         : error.code === 'EADDRNOTAVAIL'
           ? `cannot listen on ${at}: this machine has no such address; ${remedy}`
           : `cannot listen on ${at}: ${error.message}`;
-  return new SkeinError('unavailable', words, { host, port }, error);
+  return new SkeinError('unavailable', text, { host, port }, error);
 }
 
 /** Node's HTTP/2 server also accepts the options of its HTTP/1.1 part, although the types do not say so. */
@@ -155,8 +155,8 @@ function limit(server: BothServer, clock: Clock): void {
 const BAD_REQUEST = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n';
 
 function headersTooLarge(): string {
-  const words = `the path and headers of the request are over the limit of ${HEADER_LIMIT_BYTES} bytes`;
-  const body = JSON.stringify(new StatusError(431, 'RequestEntityTooLarge', words).status);
+  const text = `the path and headers of the request are over the limit of ${HEADER_LIMIT_BYTES} bytes`;
+  const body = JSON.stringify(new StatusError(431, 'RequestEntityTooLarge', text).status);
   return [
     'HTTP/1.1 431 Request Header Fields Too Large',
     'Connection: close',
@@ -186,8 +186,8 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   const stops = new Set<() => void>();
   const pages = createDashboardPages(packageText);
   const proxy = createHttpProxy(clock);
-  const room = createSendBudget(options.memoryBytes);
-  const sending = { clock, room, outbox: createWatchOutbox(clock, room) };
+  const budget = createSendBudget(options.memoryBytes);
+  const sending = { clock, room: budget, outbox: createWatchOutbox(clock, budget) };
 
   const serve = async (message: ServerMessage): Promise<void> => {
     const { request, response } = message;
@@ -201,12 +201,12 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
     const asked = readRequest(request);
     const handled = pages(asked) ?? (await gateway.handle(asked));
     const isPassedOn = handled.type === 'proxy';
-    const answer = isPassedOn ? await proxy.forward(message, handled.target) : handled;
-    if (isPassedOn) handled.ended?.(answer?.status ?? response.statusCode);
-    if (answer === undefined) return;
+    const result = isPassedOn ? await proxy.forward(message, handled.target) : handled;
+    if (isPassedOn) handled.ended?.(result?.status ?? response.statusCode);
+    if (result === undefined) return;
     // Does not wait for the rest of a body that was not needed.
     if (!request.complete && !isHttp2(message)) response.setHeader('connection', 'close');
-    await writeResponse(message, answer, sending, track).catch((error: unknown) => {
+    await writeResponse(message, result, sending, track).catch((error: unknown) => {
       if (!isRefusal(error)) throw error;
       return writeResponse(message, refusal(error.status), sending, track);
     });
@@ -228,11 +228,11 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   limit(server, clock);
   const connections = trackSessions(server);
   const { zones } = options;
-  const endLed =
+  const endProxied =
     zones && proxyToZones(server, { zones, clock, log, helloMs: HANDSHAKE_TIMEOUT_MS });
   server.on('request', (request, response) => {
     serve(serverMessage(request, response)).catch((error: unknown) => {
-      log.error('answer failed', { why: asSkeinError(error).message });
+      log.error('failed to send a response', { why: asSkeinError(error).message });
       response.destroy();
     });
   });
@@ -261,7 +261,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       const timer = clock.setTimer(graceMs, () => {
         upgrade.terminate();
         connections.terminate();
-        endLed?.();
+        endProxied?.();
       });
       await closed;
       timer.cancel();

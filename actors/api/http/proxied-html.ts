@@ -37,10 +37,10 @@ export const throughProxy = (link: string, base: string): string =>
   /^\/(?!\/)/.test(link) && !link.startsWith(`${base}/`) ? `${base}${link}` : link;
 
 /** Whether an answer is an HTML page whose links can be rewritten. */
-export function hasLinks(method: string | undefined, answer: IncomingMessage): boolean {
-  const { 'content-type': type = '', 'content-encoding': encoding = '' } = answer.headers;
-  const isWhole = answer.statusCode !== 204 && answer.statusCode !== 206;
-  const hasBody = method !== 'HEAD' && answer.statusCode !== 304;
+export function hasLinks(method: string | undefined, upstream: IncomingMessage): boolean {
+  const { 'content-type': type = '', 'content-encoding': encoding = '' } = upstream.headers;
+  const isWhole = upstream.statusCode !== 204 && upstream.statusCode !== 206;
+  const hasBody = method !== 'HEAD' && upstream.statusCode !== 304;
   return (
     isWhole && hasBody && /^text\/html\b/i.test(type) && ['', 'gzip', 'identity'].includes(encoding)
   );
@@ -74,15 +74,15 @@ function rewrittenTag(
   raw: string,
   base: string,
 ): string {
-  const place = sourceCodeLocation as TagLocation | null | undefined;
+  const location = sourceCodeLocation as TagLocation | null | undefined;
   let html = raw;
   // From last to first, so that the positions of earlier attributes stay valid.
   for (const { name, value } of attrs.toReversed()) {
-    const at = place?.attrs?.[name];
+    const at = location?.attrs?.[name];
     const link = value.trim();
     const isLink = LINKS[name]?.includes(tagName) === true;
     if (at === undefined || !isLink || throughProxy(link, base) === link) continue;
-    const start = at.startOffset - place!.startOffset;
+    const start = at.startOffset - location!.startOffset;
     const end = start + BEFORE_VALUE.exec(html.slice(start))![0].length;
     html = html.slice(0, end) + base + html.slice(end);
   }

@@ -34,7 +34,7 @@ function readBody(message: Incoming, clock: Clock): Promise<Uint8Array> {
     const reading = { isGivenUp: false };
     const timer = clock.setTimer(BODY_TIMEOUT_MS, () => {
       reading.isGivenUp = true;
-      reject(requestTimeout(`the body was not there within ${BODY_TIMEOUT_MS / 1_000} s`));
+      reject(requestTimeout(`the body was not received within ${BODY_TIMEOUT_MS / 1_000} s`));
     });
     collectBody(message, reading)
       .then(resolve, reject)
@@ -59,7 +59,7 @@ async function collectBody(
       chunks.push(chunk);
     }
   } catch {
-    throw badRequest('the connection ended before the body did');
+    throw badRequest('the connection closed before the body was complete');
   }
   if (length > BODY_LIMIT_BYTES) throw refuse();
   return Buffer.concat(chunks);

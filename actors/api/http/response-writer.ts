@@ -30,11 +30,11 @@ const withMore = (headers: Headers, more: Readonly<Record<string, string>>): Hea
 };
 
 /** Joins short pieces and splits long ones into chunks, and pauses regularly for other work. */
-async function* chunksOf(pieces: Iterable<string>, clock: Clock): AsyncGenerator<string, void> {
+async function* chunksOf(chunks: Iterable<string>, clock: Clock): AsyncGenerator<string, void> {
   const pace = createPace(clock);
   let chunk = '';
-  for (const piece of pieces) {
-    chunk += piece;
+  for (const segment of chunks) {
+    chunk += segment;
     while (chunk.length >= CHUNK_LENGTH) {
       const end = wholeUntil(chunk, CHUNK_LENGTH);
       yield chunk.slice(0, end);
@@ -47,15 +47,15 @@ async function* chunksOf(pieces: Iterable<string>, clock: Clock): AsyncGenerator
 
 /** Joins encoded pieces into chunks, and pauses regularly for other work. */
 async function* joined(
-  pieces: Iterable<Uint8Array>,
+  chunks: Iterable<Uint8Array>,
   clock: Clock,
 ): AsyncGenerator<Uint8Array, void> {
   const pace = createPace(clock);
   let chunk: Uint8Array[] = [];
   let length = 0;
-  for (const piece of pieces) {
-    chunk.push(piece);
-    length += piece.length;
+  for (const segment of chunks) {
+    chunk.push(segment);
+    length += segment.length;
     if (length < CHUNK_LENGTH) continue;
     yield Buffer.concat(chunk);
     chunk = [];
@@ -91,12 +91,12 @@ export interface Sending {
  */
 export async function writeResponse(
   message: ServerMessage,
-  answer: Exclude<ApiResponse, { readonly type: 'proxy' }>,
+  apiResponse: Exclude<ApiResponse, { readonly type: 'proxy' }>,
   { clock, outbox, room }: Sending,
   onStop: (stop: () => void) => void,
 ): Promise<void> {
   const { response } = message;
-  const { status, headers } = answer;
+  const { status, headers } = apiResponse;
   const head = (more: Readonly<Record<string, string>> = {}): void =>
     writeHead(response, status, withMore(headers, more));
   const send = async (bytes: Uint8Array): Promise<void> => {
@@ -106,27 +106,27 @@ export async function writeResponse(
     head(bytes.length === 0 ? {} : { 'content-length': String(bytes.length) });
     response.end(bytes);
   };
-  switch (answer.type) {
+  switch (apiResponse.type) {
     case 'json':
-      await send(Buffer.from(textOf(answer)));
+      await send(Buffer.from(textOf(apiResponse)));
       break;
     case 'list':
-      await sendBody(message, chunksOf(listPieces(answer), clock), head, room);
+      await sendBody(message, chunksOf(listPieces(apiResponse), clock), head, room);
       break;
     case 'pieces':
-      await sendBody(message, joined(answer.pieces, clock), head, room);
+      await sendBody(message, joined(apiResponse.pieces, clock), head, room);
       break;
     case 'text':
-      await send(Buffer.from(answer.text));
+      await send(Buffer.from(apiResponse.text));
       break;
     case 'bytes':
-      await send(answer.bytes);
+      await send(apiResponse.bytes);
       break;
     case 'watch': {
       head();
       // Clients may wait for the headers before they do anything.
       response.flushHeaders();
-      const stop = answer.start(outbox(response));
+      const stop = apiResponse.start(outbox(response));
       onStop(stop);
       response.once('close', stop);
       break;
@@ -134,7 +134,7 @@ export async function writeResponse(
     case 'stream': {
       head();
       response.flushHeaders();
-      const { stream } = answer;
+      const { stream } = apiResponse;
       onStop(() => stream.destroy());
       // Either side may disconnect first; nobody needs the error.
       await pipeline(stream, response).catch(() => stream.destroy());

@@ -38,20 +38,20 @@ const within = (bytes: number, { least, most }: typeof ANSWER_BYTES | typeof WAT
   Math.min(most, Math.max(least, bytes));
 
 export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
-  const forAnswers = memoryBytes * RESPONSES_FRACTION;
-  const mostAnswers = Math.floor(forAnswers / (ANSWER_BYTES.least * COPIES));
-  let answers = 0;
+  const forResponses = memoryBytes * RESPONSES_FRACTION;
+  const mostResponses = Math.floor(forResponses / (ANSWER_BYTES.least * COPIES));
+  let responses = 0;
   let watches = 0;
   return {
     enterAnswer: () => {
-      if (answers >= mostAnswers) {
-        const why = `${answers} long answers are on their way, as many as this peer has memory for: ask again in a moment, for fewer objects with limit, or ask another peer`;
+      if (responses >= mostResponses) {
+        const why = `${responses} large responses are in progress, as many as this peer has memory for: try again in a moment, request fewer objects with limit, or use another peer`;
         throw tooManyRequests(why);
       }
-      answers++;
-      return () => void answers--;
+      responses++;
+      return () => void responses--;
     },
-    answerBytes: () => within(forAnswers / COPIES / answers, ANSWER_BYTES),
+    answerBytes: () => within(forResponses / COPIES / responses, ANSWER_BYTES),
     enterWatch: () => {
       watches++;
       return () => void watches--;

@@ -56,10 +56,10 @@ export interface StreamUpgrade {
 }
 
 /** Sends an HTTP answer on a socket that is not upgraded. */
-function refuse(socket: Duplex, answer: ApiResponse): void {
-  const body = answer.type === 'json' ? JSON.stringify(answer.body) : '';
+function refuse(socket: Duplex, response: ApiResponse): void {
+  const body = response.type === 'json' ? JSON.stringify(response.body) : '';
   const head = [
-    `HTTP/1.1 ${answer.status} ${STATUS_CODES[answer.status] ?? ''}`,
+    `HTTP/1.1 ${response.status} ${STATUS_CODES[response.status] ?? ''}`,
     'Content-Type: application/json',
     `Content-Length: ${Buffer.byteLength(body)}`,
     'Connection: close',
@@ -90,7 +90,7 @@ export function createStreamUpgrade({
   // contains a slash. So it does not see the header, and the answer's header is added by hand.
   const webSockets = new WebSocketServer(WEB_SOCKETS);
 
-  const shakeHands = (
+  const handshake = (
     message: IncomingMessage,
     socket: Duplex,
     head: Buffer,
@@ -120,7 +120,7 @@ export function createStreamUpgrade({
   /** Serves a SPDY session, and logs when a client does not speak SPDY. */
   const spdy = async (served: Promise<string | undefined>): Promise<void> => {
     const why = await served;
-    if (why !== undefined) log.warn('a SPDY session was broken by its client', { why });
+    if (why !== undefined) log.warn('a SPDY client violated the protocol', { why });
   };
   const agreeSpdy = (socket: Duplex, head: Buffer, protocol: string): void => {
     socket.write(spdyAgreement(protocol));
@@ -146,7 +146,7 @@ export function createStreamUpgrade({
       }
       const { protocol } = outcome.transport;
       const userAgent = message.headers['user-agent'];
-      shakeHands(message, socket, head, protocol, (webSocket) =>
+      handshake(message, socket, head, protocol, (webSocket) =>
         bridgeCommand(webSocket, { session, streams, protocol, userAgent, clock }),
       );
       return;
@@ -158,12 +158,12 @@ export function createStreamUpgrade({
         void spdy(forwardPortsSpdy(socket, dial, clock));
         return;
       case 'tunnel':
-        shakeHands(message, socket, head, transport.protocol, (webSocket) =>
+        handshake(message, socket, head, transport.protocol, (webSocket) =>
           spdy(forwardPortsSpdy(createWebSocketStream(webSocket), dial, clock)),
         );
         return;
       case 'channels':
-        shakeHands(message, socket, head, transport.protocol, (webSocket) =>
+        handshake(message, socket, head, transport.protocol, (webSocket) =>
           forwardPortsChannels(webSocket, ports, dial),
         );
         return;
@@ -182,7 +182,7 @@ export function createStreamUpgrade({
       const { told, protocol } = outcome;
       // If the handshake fails, only the socket's close event reports it, and the stream must end then.
       if (told.type === 'stream') socket.once('close', () => told.stream.destroy());
-      shakeHands(message, socket, head, protocol, (webSocket) =>
+      handshake(message, socket, head, protocol, (webSocket) =>
         streamToWebSocket(webSocket, told, protocol),
       );
     } else if (!socket.destroyed) connect(outcome, message, socket, head);
@@ -193,7 +193,7 @@ export function createStreamUpgrade({
     accept: (message, socket, head) => {
       socket.on('error', () => socket.destroy());
       if (sessions.size >= SESSIONS_LIMIT) {
-        const why = `${SESSIONS_LIMIT} upgraded connections are open: end one first`;
+        const why = `${SESSIONS_LIMIT} upgraded connections are open: close one first`;
         refuse(socket, refusal(tooManyRequests(why).status));
         return;
       }

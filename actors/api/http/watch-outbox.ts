@@ -14,7 +14,7 @@ import type { SendBudget } from './send-budget.ts';
 export type WatchOutbox = (response: ServerResponse) => EventSink;
 
 /** Create one for all watchers of a server. */
-export function createWatchOutbox(clock: Clock, room: SendBudget): WatchOutbox {
+export function createWatchOutbox(clock: Clock, budget: SendBudget): WatchOutbox {
   /** The watchers with waiting events, first come, first served. */
   const sends = new Set<() => void>();
   let isSending = false;
@@ -42,7 +42,7 @@ export function createWatchOutbox(clock: Clock, room: SendBudget): WatchOutbox {
     // watcher.
     const socket = response.chunkedEncoding ? response.socket : null;
     const pace = createPace(clock);
-    response.once('close', room.enterWatch());
+    response.once('close', budget.enterWatch());
     let waiting: Uint8Array[] = [];
     let waitingBytes = 0;
 
@@ -60,7 +60,7 @@ export function createWatchOutbox(clock: Clock, room: SendBudget): WatchOutbox {
         const bytes = socket === null ? whole : chunk;
         waiting.push(bytes);
         waitingBytes += bytes.length;
-        if (waitingBytes + response.writableLength > room.watchBytes()) {
+        if (waitingBytes + response.writableLength > budget.watchBytes()) {
           response.destroy();
           return false;
         }
@@ -69,7 +69,7 @@ export function createWatchOutbox(clock: Clock, room: SendBudget): WatchOutbox {
       },
       ready: async () => {
         send();
-        await drained(response, room.watchBytes() / 16);
+        await drained(response, budget.watchBytes() / 16);
         await pace.rest();
       },
       end: () => {

@@ -33,15 +33,15 @@ const ALERT = Buffer.from([21, 3, 3, 0, 2, 2, 80]);
 /** Returns a function that closes the proxied connections. */
 export function proxyToZones(server: Server, options: ZoneProxyOptions): () => void {
   const { zones, clock, log, helloMs } = options;
-  const ledOn = new Set<Socket>();
+  const proxied = new Set<Socket>();
   const secure = server.listeners('connection') as ((socket: Socket) => void)[];
   const serve = (socket: Socket): void => secure.forEach((listen) => listen.call(server, socket));
 
   const leadOn = async (socket: Socket, zone: string): Promise<void> => {
-    ledOn.add(socket.once('close', () => ledOn.delete(socket)));
+    proxied.add(socket.once('close', () => proxied.delete(socket)));
     const opened = await zones.open(zone);
     if (!opened.ok) {
-      log.info('nobody was led to another zone', { zone, why: opened.error.message });
+      log.info('failed to proxy a connection to another zone', { zone, why: opened.error.message });
       socket.end(ALERT);
     } else if (socket.destroyed) opened.value.destroy();
     else joinStreams(socket, opened.value);
@@ -56,7 +56,7 @@ export function proxyToZones(server: Server, options: ZoneProxyOptions): () => v
       else void leadOn(socket, zone);
     });
   });
-  return () => ledOn.forEach((socket) => socket.destroy());
+  return () => proxied.forEach((socket) => socket.destroy());
 }
 
 /** Reads the name in the hello, and puts back what it has read. Closes connections that end before, or take too long. */
@@ -68,18 +68,18 @@ function peekServerName(
 ): void {
   let bytes: Buffer = Buffer.alloc(0);
   const give = (): void => void socket.destroy();
-  const look = (): void => {
+  const check = (): void => {
     const chunk = socket.read() as Buffer | null;
     if (chunk === null) return;
     bytes = Buffer.concat([bytes, chunk]);
     const hello = readHello(bytes);
     if (hello.type === 'incomplete') return;
     timer.cancel();
-    socket.off('readable', look).off('end', give).off('error', give);
+    socket.off('readable', check).off('end', give).off('error', give);
     socket.unshift(bytes);
     seen(hello.serverName);
   };
   const timer = clock.setTimer(withinMs, give);
-  socket.on('readable', look).on('end', give).on('error', give);
+  socket.on('readable', check).on('end', give).on('error', give);
   socket.once('close', timer.cancel);
 }

@@ -76,7 +76,7 @@ export interface FormV2 {
    */
   readonly piece: (
     catalog: readonly GroupVersion[],
-    isBrought: boolean,
+    isCustom: boolean,
     pace: Pace,
   ) => Promise<Piece>;
   /** The part of an extension API server, as that server wrote it. */
@@ -86,11 +86,11 @@ export interface FormV2 {
 
 const contentsOfPiece = async (
   catalog: readonly GroupVersion[],
-  isBrought: boolean,
+  isCustom: boolean,
   pace: Pace,
 ): Promise<Contents> => {
   const { paths, definitions } = await contentsOf('v2', catalog, pace);
-  return { paths, definitions: definitions.filter((one) => !isBrought || one.isBrought) };
+  return { paths, definitions: definitions.filter((one) => !isCustom || one.isBrought) };
 };
 
 const finished = (
@@ -115,8 +115,8 @@ const members = (all: readonly Document[]): readonly (string | Uint8Array)[] =>
     .flatMap(({ bytes }, i) => (i === 0 ? [bytes] : [',', bytes]));
 
 export const JSON_V2: FormV2 = {
-  piece: async (catalog, isBrought, pace) => {
-    const contents = await contentsOfPiece(catalog, isBrought, pace);
+  piece: async (catalog, isCustom, pace) => {
+    const contents = await contentsOfPiece(catalog, isCustom, pace);
     const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
     await addPaths(paths, contents, pathItemV2);
     await addDefinitions(definitions, contents);
@@ -142,8 +142,8 @@ export const JSON_V2: FormV2 = {
 };
 
 export const PROTOBUF_V2: FormV2 = {
-  piece: async (catalog, isBrought, pace) => {
-    const contents = await contentsOfPiece(catalog, isBrought, pace);
+  piece: async (catalog, isCustom, pace) => {
+    const contents = await contentsOfPiece(catalog, isCustom, pace);
     const [paths, definitions] = [createAssembly(pace), createAssembly(pace)];
     for (const path of contents.paths) await paths.add(pathBytes(path.path, pathItemV2(path)));
     for (const { name, make } of contents.definitions) {

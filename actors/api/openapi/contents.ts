@@ -37,13 +37,13 @@ export async function contentsOf(
   pace: Pace,
 ): Promise<Contents> {
   const paths: Path[] = [];
-  const brought = new Map<string, () => JsonObject>();
+  const custom = new Map<string, () => JsonObject>();
   for (const resource of catalog.flatMap(({ resources }) => resources)) {
     const { group, version, kind: name, brought: schema } = resource;
     if (schema !== undefined) {
       const kind = { group, version, kind: name };
       const make = (): JsonObject => customSchema(dialect, schema.written(), kind);
-      brought.set(definitionOf(kind, true), make);
+      custom.set(definitionOf(kind, true), make);
     }
     paths.push(...pathsOf(resource));
     await pace.rest();
@@ -64,7 +64,7 @@ export async function contentsOf(
   }
   // The loop also visits elements that are added to the set meanwhile.
   for (const definition of wanted) {
-    if (brought.has(definition)) wanted.add('meta.v1.ObjectMeta');
+    if (custom.has(definition)) wanted.add('meta.v1.ObjectMeta');
     for (const inner of referencesOf(definition)) wanted.add(inner);
     await pace.rest();
   }
@@ -72,7 +72,7 @@ export async function contentsOf(
     const kind = kinds.get(definition);
     return [
       definition,
-      brought.get(definition) ??
+      custom.get(definition) ??
         (() =>
           SCALAR_SCHEMAS[dialect][definition] ??
           definitionSchema(dialect, definition, kind === undefined ? [] : [kind])),
@@ -81,7 +81,7 @@ export async function contentsOf(
   const definitions = [...makers, ...lists]
     .map(([definition, make]) => ({
       name: publishedName(definition)!,
-      isBrought: brought.has(definition.replace(/List$/, '')) || brought.has(definition),
+      isBrought: custom.has(definition.replace(/List$/, '')) || custom.has(definition),
       make,
     }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));

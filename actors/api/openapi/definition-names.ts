@@ -32,8 +32,8 @@ export function publishedName(type: string): string | undefined {
  */
 export function definitionOf(
   { group, version, kind }: GroupVersionKind,
-  isBrought = group === SKEIN_GROUP,
+  isCustom = group === SKEIN_GROUP,
 ): string {
-  if (isBrought) return `${group}/${version}.${kind}`;
+  if (isCustom) return `${group}/${version}.${kind}`;
   return `${group === '' ? 'core' : group.split('.', 1)[0]}.${version}.${kind}`;
 }

@@ -6,12 +6,12 @@ import type { Parameter } from './parameters.ts';
 import { PRETTY } from './parameters.ts';
 import { referenceTo } from './schemas.ts';
 
-const parameter = ({ in: place, name, type }: Parameter): JsonObject => ({
-  in: place,
+const parameter = ({ in: location, name, type }: Parameter): JsonObject => ({
+  in: location,
   name,
   type,
   uniqueItems: true,
-  ...(place === 'path' ? { required: true } : {}),
+  ...(location === 'path' ? { required: true } : {}),
 });
 
 function operation(made: Operation): JsonObject {
@@ -29,14 +29,14 @@ function operation(made: Operation): JsonObject {
           },
         ];
   const parameters = [...sent, ...made.parameters.map(parameter)];
-  const answers = made.codes.map((code) => [String(code), { description: WORDS[code], schema }]);
+  const responses = made.codes.map((code) => [String(code), { description: WORDS[code], schema }]);
   return {
     consumes: made.consumes,
     operationId: made.operationId,
     ...(parameters.length === 0 ? {} : { parameters }),
     produces: made.produces,
     responses: Object.fromEntries([
-      ...answers,
+      ...responses,
       ['401', { description: 'Unauthorized' }],
     ]) as unknown,
     schemes: ['https'],

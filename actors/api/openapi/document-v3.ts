@@ -7,11 +7,11 @@ import type { Parameter } from './parameters.ts';
 import { PRETTY } from './parameters.ts';
 import { referenceTo } from './schemas.ts';
 
-const parameter = ({ in: place, name, type }: Parameter): JsonObject => ({
-  in: place,
+const parameter = ({ in: location, name, type }: Parameter): JsonObject => ({
+  in: location,
   name,
   schema: { type, uniqueItems: true },
-  ...(place === 'path' ? { required: true } : {}),
+  ...(location === 'path' ? { required: true } : {}),
 });
 
 const content = (types: readonly string[], schema: JsonObject): JsonObject =>
@@ -20,7 +20,7 @@ const content = (types: readonly string[], schema: JsonObject): JsonObject =>
 function operation(made: Operation): JsonObject {
   const { body, answer, action } = made;
   const schema = answer === undefined ? { type: 'string' } : referenceTo('v3', answer);
-  const answers = made.codes.map((code) => [
+  const responses = made.codes.map((code) => [
     String(code),
     { description: WORDS[code], content: content(made.produces, schema) },
   ]);
@@ -37,7 +37,7 @@ function operation(made: Operation): JsonObject {
           },
         }),
     responses: Object.fromEntries([
-      ...answers,
+      ...responses,
       ['401', { description: 'Unauthorized' }],
     ]) as unknown,
     'x-kubernetes-action': action,

@@ -2,27 +2,29 @@
 
 /** By field of an object's metadata. */
 export const METADATA_DESCRIPTIONS: Readonly<Record<string, string>> = {
-  annotations: 'Notes of people and programs. Nothing is selected by them.',
+  annotations: 'Arbitrary metadata for people and tools. Selectors do not use annotations.',
   creationTimestamp: 'CreationTimestamp is a timestamp. The server sets it on creation.',
-  deletionGracePeriodSeconds: 'How many seconds the object has to end. Set by the server.',
-  deletionTimestamp: 'When the object has to be gone. The server sets it on deletion.',
+  deletionGracePeriodSeconds:
+    'Seconds that the object has to terminate gracefully. Set by the server.',
+  deletionTimestamp:
+    'The time by which the object is to be deleted. The server sets it on deletion.',
   finalizers:
-    'What has to be done before the object can go. Whoever has done it removes the entry.',
-  generateName: 'The beginning of a name that the server completes, if there is no name.',
-  generation: 'Counts the changes of what is wanted. Set by the server.',
-  labels: 'Names and values by which the object is selected.',
-  managedFields: 'Who set which field. The server keeps it for server-side apply.',
+    'Must be empty before the object is deleted. Each responsible controller removes its entry.',
+  generateName: 'A prefix from which the server generates a unique name, if no name is given.',
+  generation: 'Incremented on each change of the desired state. Set by the server.',
+  labels: 'Keys and values by which selectors find the object.',
+  managedFields: 'Which manager set which field. The server maintains it for server-side apply.',
   name: 'Unique among all objects of the kind in a namespace. It never changes.',
-  namespace: 'Where the object is. It never changes, and some kinds have none.',
-  ownerReferences: 'The objects that this one belongs to. It is deleted when all of them are gone.',
-  resourceVersion: 'Differs after each change. An update that has an older one is refused.',
+  namespace: 'The namespace of the object. It never changes, and cluster-scoped kinds have none.',
+  ownerReferences: 'The owners of this object. It is garbage collected when all of them are gone.',
+  resourceVersion: 'Changes with each write. An update with an older value is refused.',
   selfLink: 'Always empty.',
-  uid: 'Tells the object from others that had its name before. Set by the server.',
+  uid: 'Distinguishes the object from earlier objects with the same name. Set by the server.',
 };
 
 /** The fields that each object has. */
 export const IDENTITY_DESCRIPTIONS = {
-  apiVersion: 'APIVersion defines by which group and version the object is read.',
+  apiVersion: 'APIVersion defines the API group and version of this representation of the object.',
   kind: 'What kind of object this is.',
   metadata: "Standard object's metadata, such as its name and labels.",
 } as const;

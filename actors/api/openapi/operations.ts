@@ -99,7 +99,7 @@ function operation(
     : action === 'patch'
       ? 'meta.v1.Patch'
       : definition;
-  const answer = action === 'list' ? `${definition}List` : isDelete ? STATUS : definition;
+  const responseType = action === 'list' ? `${definition}List` : isDelete ? STATUS : definition;
   const collection = action === 'deletecollection' ? 'Collection' : '';
   return {
     method,
@@ -112,21 +112,21 @@ function operation(
     body: method === 'get' ? undefined : bodyOf,
     consumes: action === 'patch' ? patchTypesFor(resource.brought !== undefined) : ['*/*'],
     produces: action === 'list' ? WATCHED : JSON_ONLY,
-    answer,
+    answer: responseType,
     codes,
   };
 }
 
 /** The operations for those verbs that the resource supports. */
 const served = (
-  place: OperationTarget,
+  target: OperationTarget,
   verbs: readonly string[],
   wanted: readonly string[],
 ): Operation[] =>
-  wanted.filter((verb) => verbs.includes(verb)).map((verb) => operation(verb, place));
+  wanted.filter((verb) => verbs.includes(verb)).map((verb) => operation(verb, target));
 
-function subresourcePath(base: string, place: OperationTarget, sub: ServedSubresource): Path {
-  const { resource } = place;
+function subresourcePath(base: string, target: OperationTarget, sub: ServedSubresource): Path {
+  const { resource } = target;
   const kind = {
     group: sub.group ?? resource.group,
     version: sub.version ?? resource.version,
@@ -138,8 +138,8 @@ function subresourcePath(base: string, place: OperationTarget, sub: ServedSubres
   const inner: OperationTarget = {
     resource,
     kind,
-    definition: isOwn ? place.definition : definitionOf(kind),
-    words: place.words + capital(sub.name),
+    definition: isOwn ? target.definition : definitionOf(kind),
+    words: target.words + capital(sub.name),
   };
   const operations = served(inner, sub.verbs, Object.keys(ACTIONS)).map((made) =>
     isText || isConnect ? asText(made, sub.name, isConnect) : made,
@@ -171,13 +171,13 @@ export function pathsOf(resource: ServedResource): readonly Path[] {
   const definition = resource.brought ? definitionOf(kind, true) : definitionOf(kind);
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
   const scope = namespaced ? `${root}/namespaces/{namespace}` : root;
-  const place: OperationTarget = {
+  const target: OperationTarget = {
     resource,
     kind,
     definition,
     words: (namespaced ? 'Namespaced' : '') + name,
   };
-  const everywhere: OperationTarget = { ...place, words: `${name}ForAllNamespaces` };
+  const everywhere: OperationTarget = { ...target, words: `${name}ForAllNamespaces` };
   const inNamespace = (path: Path): Path =>
     namespaced ? { ...path, parameters: [...path.parameters, pathParameter('namespace')] } : path;
   const base = `${scope}/${plural}/{name}`;
@@ -185,14 +185,14 @@ export function pathsOf(resource: ServedResource): readonly Path[] {
     inNamespace({
       path: `${scope}/${plural}`,
       parameters: [],
-      operations: served(place, verbs, ['list', 'create', 'deletecollection']),
+      operations: served(target, verbs, ['list', 'create', 'deletecollection']),
     }),
     inNamespace({
       path: base,
       parameters: [pathParameter('name')],
-      operations: served(place, verbs, ['get', 'update', 'patch', 'delete']),
+      operations: served(target, verbs, ['get', 'update', 'patch', 'delete']),
     }),
-    ...resource.subresources.map((sub) => inNamespace(subresourcePath(base, place, sub))),
+    ...resource.subresources.map((sub) => inNamespace(subresourcePath(base, target, sub))),
     ...(namespaced
       ? [
           {

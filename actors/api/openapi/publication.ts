@@ -84,17 +84,17 @@ interface BuildCache<T> {
 
 /** Builds each item once. Concurrent requests wait for the same build. */
 function createCachedBuilder<T>(
-  kept: BuildCache<T>,
+  cache: BuildCache<T>,
 ): (key: string, build: () => Promise<T>) => Promise<T> {
   const underway = new Map<string, Promise<T>>();
   return async (key, build) => {
-    const known = kept.get(key) ?? underway.get(key);
+    const known = cache.get(key) ?? underway.get(key);
     if (known !== undefined) return known;
     const building = build();
     underway.set(key, building);
     try {
       const made = await building;
-      kept.set(key, made);
+      cache.set(key, made);
       return made;
     } finally {
       underway.delete(key);
@@ -109,10 +109,10 @@ export function createPublication(options: PublicationOptions): Publication {
   // Built-in kinds never change, and all clients ask for them.
   const document = createCachedBuilder(new Map<string, Document>());
   const piece = createCachedBuilder(new Map<string, Piece>());
-  const broughtDocument = createCachedBuilder(
+  const customDocument = createCachedBuilder(
     createBoundedCache<Document>(CUSTOM_LIMIT_BYTES, ({ bytes }) => bytes.length),
   );
-  const broughtPiece = createCachedBuilder(
+  const customPiece = createCachedBuilder(
     createBoundedCache<Piece>(
       CUSTOM_LIMIT_BYTES,
       ({ paths, definitions }) => paths.bytes.length + definitions.bytes.length,
@@ -128,7 +128,7 @@ export function createPublication(options: PublicationOptions): Publication {
   const documentV3 = (entry: GroupVersion): Promise<Document> => {
     const build = (): Promise<Document> => buildV3([entry], version, pace);
     if (!hasCustomKinds(entry)) return document(nameOf(entry), build);
-    return broughtDocument(`${nameOf(entry)} ${revisionOf(entry)}`, async () => ({
+    return customDocument(`${nameOf(entry)} ${revisionOf(entry)}`, async () => ({
       ...(await build()),
       hash: await hashOf(entry),
     }));
@@ -140,7 +140,7 @@ export function createPublication(options: PublicationOptions): Publication {
     const pieces = [await piece(name, () => form.piece(common, false, pace))];
     for (const entry of all.filter(hasCustomKinds)) {
       const key = `${name} ${nameOf(entry)} ${revisionOf(entry)}`;
-      pieces.push(await broughtPiece(key, () => form.piece([entry], true, pace)));
+      pieces.push(await customPiece(key, () => form.piece([entry], true, pace)));
     }
     for (const { contents } of options.offers?.() ?? []) {
       const names = new Set(pieces.flatMap((one) => one.names));

@@ -29,8 +29,8 @@ export const PATCH_TYPES: readonly string[] = [
 /** Users' kinds have no merge rules for strategic patches. */
 const CUSTOM_PATCH_TYPES = PATCH_TYPES.filter((type) => !type.includes('strategic'));
 
-export const patchTypesFor = (isBrought: boolean): readonly string[] =>
-  isBrought ? CUSTOM_PATCH_TYPES : PATCH_TYPES;
+export const patchTypesFor = (isCustom: boolean): readonly string[] =>
+  isCustom ? CUSTOM_PATCH_TYPES : PATCH_TYPES;
 
 export const patchTypesOf = (kind: KindId): readonly string[] => patchTypesFor(isCustom(kind));
 
@@ -46,7 +46,7 @@ export function isApplyPatch({ headers }: ApiRequest): boolean {
 function settled(patched: unknown, limits: Shape): JsonObject {
   checkShape(patched, 'the patched object', limits, PATCHED_DEPTH_LIMIT);
   if (isObject(patched)) return patched;
-  throw unprocessable('the patch leaves something that is no object');
+  throw unprocessable('the result of the patch is not an object');
 }
 
 /** Parses a patch. Throws 400 for a malformed one, and 415 for a type that is not accepted. */

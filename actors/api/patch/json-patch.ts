@@ -135,7 +135,7 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
       try {
         // The removal of a `move` may have changed where its path leads.
         if (operation.op === 'move' && unresolved(document, step) !== undefined)
-          throw new Error('its path is gone after the removal');
+          throw new Error('its path no longer exists after the removal');
         document = fastJsonPatch.applyOperation(document, step, true, true, true).newDocument;
       } catch (error) {
         const why = (error as Error).message.split('\n', 1)[0]!;

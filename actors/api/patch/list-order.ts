@@ -13,12 +13,12 @@ const sortedBy = (
   );
 
 const positions = (elements: readonly unknown[], identity: Identity): Map<unknown, number> => {
-  const places = new Map<unknown, number>();
+  const byIdentity = new Map<unknown, number>();
   for (const [index, element] of elements.entries()) {
     const id = identity(element);
-    if (!places.has(id)) places.set(id, index);
+    if (!byIdentity.has(id)) byIdentity.set(id, index);
   }
-  return places;
+  return byIdentity;
 };
 
 /**
@@ -43,9 +43,9 @@ export function orderElements(
   const result: unknown[] = [];
   let next = 0;
   for (const element of named) {
-    const place = beforeAt.get(identity(element)) ?? -1;
+    const position = beforeAt.get(identity(element)) ?? -1;
     for (; next < others.length; next++) {
-      if ((beforeAt.get(identity(others[next])) ?? Infinity) > place) break;
+      if ((beforeAt.get(identity(others[next])) ?? Infinity) > position) break;
       result.push(others[next]);
     }
     result.push(element);

@@ -42,19 +42,21 @@ function settle(value: unknown): unknown {
       .map(settle);
   }
   if (!isObject(value)) return value;
-  const kept = Object.entries(value).filter(([key, child]) => child !== null && !isDirective(key));
-  return Object.fromEntries(kept.map(([key, child]) => [key, settle(child)]));
+  const retained = Object.entries(value).filter(
+    ([key, child]) => child !== null && !isDirective(key),
+  );
+  return Object.fromEntries(retained.map(([key, child]) => [key, settle(child)]));
 }
 
 /** Keeps only the fields in $retainKeys. */
 function retained(target: JsonObject, patch: JsonObject): JsonObject {
   if (!Object.hasOwn(patch, RETAIN_KEYS)) return target;
   const keys = new Set(listOf(patch[RETAIN_KEYS], RETAIN_KEYS));
-  const stray = Object.keys(patch).find(
+  const unlisted = Object.keys(patch).find(
     (key) => patch[key] !== null && !isDirective(key) && !keys.has(key),
   );
-  if (stray !== undefined) {
-    throw badRequest(`invalid patch: ${RETAIN_KEYS} does not list ${JSON.stringify(stray)}`);
+  if (unlisted !== undefined) {
+    throw badRequest(`invalid patch: ${RETAIN_KEYS} does not list ${JSON.stringify(unlisted)}`);
   }
   return Object.fromEntries(Object.entries(target).filter(([key]) => keys.has(key)));
 }
@@ -98,7 +100,7 @@ function mergeObjects(
 ): readonly unknown[] {
   const merged = [...target];
   const identity = identityBy(mergeKey);
-  const places = new Map(merged.map((element, index) => [identity(element), index]));
+  const positions = new Map(merged.map((element, index) => [identity(element), index]));
   for (const element of patch) {
     if (!isObject(element)) throw badRequest('invalid patch: the list must hold objects');
     const id = element[mergeKey];
@@ -108,9 +110,9 @@ function mergeObjects(
           `does not contain the merge key: ${mergeKey}`,
       );
     }
-    const at = places.get(id);
+    const at = positions.get(id);
     if (at === undefined) {
-      places.set(id, merged.length);
+      positions.set(id, merged.length);
       merged.push(settle(element));
     } else merged[at] = mergeMap(merged[at], element, items, spend);
   }

@@ -7,12 +7,12 @@ import type { QueryBudget } from '../../promql/query-budget.ts';
 const SEND_TIMEOUT_MS = 300_000;
 
 export function budgetedPieces(
-  pieces: Iterator<Uint8Array>,
+  chunks: Iterator<Uint8Array>,
   budget: QueryBudget,
   clock: Clock,
 ): Iterable<Uint8Array> {
   budget.charge(0);
-  let unsent: Iterator<Uint8Array> | undefined = pieces;
+  let unsent: Iterator<Uint8Array> | undefined = chunks;
   const timer = clock.setTimer(SEND_TIMEOUT_MS, () => budget.close());
   budget.onClose(() => {
     unsent = undefined;

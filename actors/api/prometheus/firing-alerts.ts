@@ -58,9 +58,9 @@ export async function firingAlerts(
   const resource = extras.find(({ plural }) => plural === PLURAL);
   if (resource === undefined) return [];
   const { group } = extraGroupVersion(resource);
-  const deed = { verb: 'list', group, resource: PLURAL, subresource: '', name: '' };
+  const action = { verb: 'list', group, resource: PLURAL, subresource: '', name: '' };
   const mayIn = (namespace: string): boolean =>
-    authorize(user, { type: 'resource', ...deed, namespace }).allowed;
+    authorize(user, { type: 'resource', ...action, namespace }).allowed;
   const names = view.list('Namespace').map(({ metadata }) => metadata?.name ?? '');
   const found: FiringAlert[] = [];
   for (const namespace of mayIn('') ? [''] : names.filter(mayIn)) {
@@ -71,8 +71,8 @@ export async function firingAlerts(
       query: new URLSearchParams(),
       body: {},
       user,
-      may: (wish) => authorize(user, { type: 'resource', ...wish }).allowed,
-      behalf: { type: 'user', user, deed: { ...deed, namespace } },
+      may: (requested) => authorize(user, { type: 'resource', ...requested }).allowed,
+      behalf: { type: 'user', user, deed: { ...action, namespace } },
     };
     const listed = await resource.handler(request);
     if (!listed.ok) throw listed.error;

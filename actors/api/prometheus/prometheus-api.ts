@@ -79,8 +79,8 @@ async function limited(
   if (!slot.ok) throw new OverloadError(slot.error.message);
   const budget = source.openBudget(EVALUATION_WORK_LIMIT, charged);
   try {
-    const pieces = budgetedPieces(await run(budget), budget, clock);
-    return { type: 'pieces', status: 200, headers: JSON_TYPE, pieces };
+    const chunks = budgetedPieces(await run(budget), budget, clock);
+    return { type: 'pieces', status: 200, headers: JSON_TYPE, pieces: chunks };
   } catch (error) {
     budget.close();
     throw error;
@@ -94,7 +94,7 @@ function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
   const limit = limitIn(form);
   const lookbackMs = durationIn(form, 'lookback_delta');
   return limited(asked, async (budget) => {
-    const answer = await evaluateQuery(source, {
+    const result = await evaluateQuery(source, {
       text: form.get('query') ?? '',
       steps,
       readable,
@@ -102,7 +102,7 @@ function answered(asked: Asked, steps: Steps): Promise<ApiResponse> {
       user: charged,
       ...(lookbackMs !== undefined && { lookbackMs }),
     });
-    return answerPieces(answer, steps, limit);
+    return answerPieces(result, steps, limit);
   });
 }
 
@@ -252,11 +252,11 @@ async function answerAt(asked: Asked, path: string): Promise<ApiResponse> {
   if (path === 'federate') return federated(asked);
   if (HEALTH.includes(path)) return text('ok\n');
   if (!path.startsWith(API)) throw noSuchPath();
-  const place = path.slice(API.length);
-  const [, label] = LABEL.exec(place) ?? [];
+  const endpoint = path.slice(API.length);
+  const [, label] = LABEL.exec(endpoint) ?? [];
   if (label !== undefined) return texts(asked, labelName(label));
-  if (!Object.hasOwn(answers, place)) throw noSuchPath();
-  return answers[place]!(asked);
+  if (!Object.hasOwn(answers, endpoint)) throw noSuchPath();
+  return answers[endpoint]!(asked);
 }
 
 /** Serves a path below /prometheus. Any user may query, and sees only what their other rights let them read. */

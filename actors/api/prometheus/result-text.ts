@@ -27,8 +27,8 @@ interface Written {
 function written(value: ResultValue, { startMs, stepMs }: Steps): Written {
   const timeOf = (step: number): number => startMs + step * stepMs;
   const isInstant = stepMs === 0;
-  const series = (labels: Labels, said: string): string =>
-    `{"metric":${JSON.stringify(labelsObject(labels))},${said}}`;
+  const series = (labels: Labels, text: string): string =>
+    `{"metric":${JSON.stringify(labelsObject(labels))},${text}}`;
   switch (value.type) {
     case 'string':
       return {
@@ -43,10 +43,10 @@ function written(value: ResultValue, { startMs, stepMs }: Steps): Written {
       return {
         type: isInstant ? 'vector' : 'matrix',
         parts: value.rows.map(({ labels, values }) => () => {
-          const said = isInstant
+          const text = isInstant
             ? `"value":${point(startMs, values[0]!)}`
             : `"values":${points(timeOf, values)}`;
-          return series(labels, said);
+          return series(labels, text);
         }),
       };
     case 'range':
@@ -70,11 +70,11 @@ function notesText(warnings: readonly string[], infos: readonly string[] = []): 
 
 /** The result in chunks. `limit` truncates the series, which adds a warning. */
 export function* answerPieces(
-  answer: QueryResult,
+  result: QueryResult,
   steps: Steps,
   limit: number,
 ): Generator<Uint8Array> {
-  const { type, parts } = written(answer.value, steps);
+  const { type, parts } = written(result.value, steps);
   const isList = type === 'vector' || type === 'matrix';
   const open = `{"status":"success","data":{"resultType":"${type}","result":${isList ? '[' : ''}`;
   yield Buffer.from(open);
@@ -83,8 +83,8 @@ export function* answerPieces(
     yield Buffer.from(comma + part());
     comma = ',';
   }
-  const cut = parts.length > limit ? [`${parts.length - limit} more series are left out`] : [];
-  const notes = notesText([...answer.missing, ...answer.warnings, ...cut], answer.infos);
+  const cut = parts.length > limit ? [`${parts.length - limit} more series were omitted`] : [];
+  const notes = notesText([...result.missing, ...result.warnings, ...cut], result.infos);
   yield Buffer.from(`${isList ? ']' : ''}}${notes}}`);
 }
 

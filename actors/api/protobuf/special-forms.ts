@@ -47,12 +47,12 @@ function fieldsOf(bytes: Uint8Array): (readonly [number, number | Uint8Array])[]
 }
 
 const textOf = (value: number | Uint8Array): string => {
-  if (typeof value === 'number') throw new Error('a number stands where text belongs');
+  if (typeof value === 'number') throw new Error('expected a string, found a number');
   return UTF8.decode(value);
 };
 
 const numberOf = (value: number | Uint8Array | undefined): number => {
-  if (typeof value === 'object') throw new Error('text stands where a number belongs');
+  if (typeof value === 'object') throw new Error('expected a number, found a string');
   return value ?? 0;
 };
 
@@ -61,7 +61,7 @@ function timeOf(bytes: Uint8Array, micro: boolean): string {
   const fields = new Map(fieldsOf(bytes));
   const [seconds, nanos] = [numberOf(fields.get(1)), numberOf(fields.get(2))];
   const isTime = seconds >= FIRST_SECOND && seconds <= LAST_SECOND && nanos >= 0 && nanos < 1e9;
-  if (!isTime) throw new Error(`${seconds} s and ${nanos} ns are no time`);
+  if (!isTime) throw new Error(`${seconds} s and ${nanos} ns are not a valid time`);
   const whole = new Date(seconds * 1_000).toISOString().slice(0, -'.000Z'.length);
   return micro ? `${whole}.${String(Math.trunc(nanos / 1_000)).padStart(6, '0')}Z` : `${whole}Z`;
 }
@@ -81,9 +81,9 @@ function intOrString(bytes: Uint8Array): number | string {
 
 function rawJson(bytes: Uint8Array, beforeParsing: (text: string) => void): unknown {
   const raw = new Map(fieldsOf(bytes)).get(1);
-  const words = raw === undefined ? '' : textOf(raw);
-  beforeParsing(words);
-  return words === '' ? undefined : (JSON.parse(words) as unknown);
+  const json = raw === undefined ? '' : textOf(raw);
+  beforeParsing(json);
+  return json === '' ? undefined : (JSON.parse(json) as unknown);
 }
 
 /** Writes the content of such a message, its last field first. */

@@ -27,7 +27,7 @@ export const isOver = ({ begunAtMs = Infinity }: Continuation, nowMs: number): b
   nowMs - begunAtMs > LIFE_MS;
 
 const broken = (): Error =>
-  badRequest('the continue token is not one of this API: start the list again without it');
+  badRequest('the continue token is not valid for this API: start the list again without it');
 
 /** Parses a token. Its key must begin with `prefix`, so that a token cannot reach other objects. */
 export function parseContinuation(token: string, prefix: string): Continuation {

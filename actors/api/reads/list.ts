@@ -102,10 +102,11 @@ async function pageOfStore(
 
 const lastKey = (kvs: readonly KeyValue[]): string => kvs.at(-1)!.key;
 
-const TOO_OLD = 'the revision that this list showed is no longer kept: start the list again';
+const TOO_OLD = 'the revision of this list has been compacted: start the list again';
 
 /** The advice for clients that do not need all pages from one revision. */
-const GO_ON = 'or go on with the continue token of this answer, which shows the rest as it is now';
+const GO_ON =
+  'or use the continue token of this response, which lists the remaining objects at the current revision';
 
 async function keptPage(
   read: () => Promise<Page>,
@@ -220,8 +221,8 @@ export async function list(exchange: Exchange): Promise<ApiResponse> {
     const isStoredForm = presentation.shape === 'object' && definition.form === undefined;
     const form = isStoredForm ? '' : ` ${head.apiVersion} ${head.kind}`;
     const encode = (text: KeyValue): Uint8Array => {
-      const words = asServed(text);
-      const object = words === undefined ? item(text) : JSON.parse(words);
+      const served = asServed(text);
+      const object = served === undefined ? item(text) : JSON.parse(served);
       return encodeItem(message, object);
     };
     return encodedList(exchange, head, texts, (text) =>

@@ -67,10 +67,10 @@ export async function awaitFreshness(
   }
   const barrier = await store.barrier(BARRIER_TIMEOUT_MS);
   if (barrier.ok) return { atLeast: barrier.value };
-  const warning = `this peer has no contact with a quorum of its zone: the answer ${age(store)}`;
+  const warning = `this peer cannot reach a quorum of its zone: the response ${age(store)}`;
   return { atLeast: 0, warning };
 }
 
 /** The value of a Warning header (RFC 7234 section 5.5), in the form that kubectl shows. */
-export const warningHeader = (words: string): string =>
-  `299 - "${words.replaceAll(/[\\"]/g, '\\$&').replaceAll(/[^\x20-\x7e]/g, '?')}"`;
+export const warningHeader = (text: string): string =>
+  `299 - "${text.replaceAll(/[\\"]/g, '\\$&').replaceAll(/[^\x20-\x7e]/g, '?')}"`;

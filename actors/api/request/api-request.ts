@@ -205,7 +205,7 @@ export function bodyOf(response: ApiResponse): unknown {
 }
 
 /** Makes a plain text answer. */
-export const text = (words: string, status = 200, headers: Headers = {}): ApiResponse => ({
+export const text = (body: string, status = 200, headers: Headers = {}): ApiResponse => ({
   type: 'text',
   status,
   headers: {
@@ -213,7 +213,7 @@ export const text = (words: string, status = 200, headers: Headers = {}): ApiRes
     'x-content-type-options': 'nosniff',
     ...headers,
   },
-  text: words,
+  text: body,
 });
 
 /** Makes the answer to a refused request. */

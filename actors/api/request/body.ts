@@ -29,11 +29,11 @@ export function textOf(body: Uint8Array): string {
   return text.value;
 }
 
-function parseJson(words: string, limits: Shape): unknown {
+function parseJson(text: string, limits: Shape): unknown {
   // Each value takes two characters at least, so a short text is harmless.
-  if (words.length > 2 * limits.keys) checkJsonText(words, limits);
+  if (text.length > 2 * limits.keys) checkJsonText(text, limits);
   try {
-    return JSON.parse(words);
+    return JSON.parse(text);
   } catch (error) {
     throw badRequest(`the body is not valid JSON: ${(error as Error).message}`);
   }
@@ -46,11 +46,11 @@ export const repeatedYamlKeys = (body: Uint8Array): readonly string[] | undefine
   repetitions.get(body);
 
 function yamlDocuments(body: Uint8Array, limits: Shape): readonly unknown[] {
-  const words = textOf(body);
-  if (/^\s*[{[]/.test(words)) checkJsonText(words, limits);
-  const json = readJson(words);
+  const text = textOf(body);
+  if (/^\s*[{[]/.test(text)) checkJsonText(text, limits);
+  const json = readJson(text);
   if (json !== undefined) return json;
-  const content = readYamlContent(words, { ...limits, aliasedValues: ALIASED_VALUES_LIMIT });
+  const content = readYamlContent(text, { ...limits, aliasedValues: ALIASED_VALUES_LIMIT });
   if (!content.ok) {
     if (content.error.code === 'too-large') throw tooLarge(`the body has ${content.error.message}`);
     throw badRequest(`the body is not valid YAML: ${content.error.message}`);

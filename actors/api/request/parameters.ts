@@ -36,7 +36,7 @@ export function checkTimeout(query: URLSearchParams): void {
   const given = query.get('timeout') ?? '';
   if (given === '' || DURATION.test(given)) return;
   throw badRequest(
-    `invalid timeout specified in the request URL: ${JSON.stringify(given)} must be as in 30s`,
+    `invalid timeout specified in the request URL: ${JSON.stringify(given)} must be a duration such as 30s`,
   );
 }
 
@@ -55,7 +55,7 @@ export function selectorText(query: URLSearchParams, name: string): string {
   const given = query.get(name) ?? '';
   if (given.length > SELECTOR_LENGTH_LIMIT) {
     throw badRequest(
-      `${name} has ${given.length} characters; ${SELECTOR_LENGTH_LIMIT} are allowed: select less`,
+      `${name} has ${given.length} characters; ${SELECTOR_LENGTH_LIMIT} are allowed: use a shorter selector`,
     );
   }
   return given;
@@ -110,7 +110,10 @@ export function versionBound(query: URLSearchParams): VersionBound {
     refuseMatch('FieldValueForbidden', 'Forbidden: it needs a resourceVersion');
   }
   if (match === 'Exact' && revision === 0) {
-    refuseMatch('FieldValueForbidden', 'Forbidden: no state is exactly resourceVersion "0"');
+    refuseMatch(
+      'FieldValueForbidden',
+      'Forbidden: an exact match is not possible for resourceVersion "0"',
+    );
   }
   return { revision, exact: match === 'Exact' };
 }

@@ -72,7 +72,7 @@ function verbOf(method: string, named: boolean, watches: boolean): Verb {
     case 'DELETE':
       return named ? 'delete' : 'deletecollection';
     default:
-      throw methodNotAllowed(`the API has no meaning for the method ${JSON.stringify(method)}`);
+      throw methodNotAllowed(`the API does not support the method ${JSON.stringify(method)}`);
   }
 }
 

@@ -73,7 +73,7 @@ export function reviewAccess(
   resource: ReviewResource,
   namespace: string,
   spec: JsonObject,
-  asker: User,
+  requester: User,
   { authorize }: Authorization,
 ): JsonObject {
   const isSelf = resource.kind === 'SelfSubjectAccessReview';
@@ -87,5 +87,5 @@ export function reviewAccess(
       throw wrong(resource, `${RESOURCE}.namespace`, shown, 'must match metadata.namespace');
     }
   }
-  return statusOf(authorize(isSelf ? asker : subjectIn(resource, spec), asked));
+  return statusOf(authorize(isSelf ? requester : subjectIn(resource, spec), asked));
 }

@@ -42,7 +42,7 @@ async function reviewToken(spec: JsonObject, review: TokenReview): Promise<JsonO
   const audiences = stringsAt(spec, 'spec', 'audiences');
   const user = await review(token, audiences.length === 0 ? undefined : audiences);
   if (user === undefined) {
-    return { authenticated: false, user: {}, error: 'the token is not valid, or no longer' };
+    return { authenticated: false, user: {}, error: 'the token is invalid or has expired' };
   }
   const info = userInfo({
     ...user,

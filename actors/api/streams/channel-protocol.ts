@@ -88,6 +88,6 @@ export function parseFrame(data: Buffer, protocol: ChannelProtocol): Result<Clie
       }
       return refuse('only standard input (channel 0) can be closed');
     default:
-      return refuse(`channel ${message[0]} is not one that a client writes to`);
+      return refuse(`a client may not write to channel ${message[0]}`);
   }
 }

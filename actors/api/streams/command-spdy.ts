@@ -39,13 +39,13 @@ function expectedStreams({ streams, protocol }: SpdyCommand): ReadonlySet<string
  * broke.
  */
 export async function bridgeCommandSpdy(
-  wire: Duplex,
+  socket: Duplex,
   command: SpdyCommand,
 ): Promise<string | undefined> {
   const { session, clock } = command;
   const expected = expectedStreams(command);
   const opened = new Map<string, Duplex>();
-  const connection = serveSpdy(wire, clock, (headers, stream) => {
+  const connection = serveSpdy(socket, clock, (headers, stream) => {
     const type = headers.get('streamtype') ?? '';
     if (!expected.has(type) || opened.has(type)) {
       stream.destroy();
@@ -75,9 +75,9 @@ async function join(opened: ReadonlyMap<string, Duplex>, command: SpdyCommand): 
   ];
   const exited = await session.exited;
   if (exited.ok) await Promise.all(outputs);
-  const told = opened.get('error')!;
-  told.resume();
-  told.write(exitMessage(exited, command.protocol));
+  const errorStream = opened.get('error')!;
+  errorStream.resume();
+  errorStream.write(exitMessage(exited, command.protocol));
   for (const stream of opened.values()) stream.end();
   await Promise.all([...opened.values()].map((stream) => written(stream)));
 }

@@ -71,10 +71,10 @@ export async function bridgeCommand(socket: WebSocket, command: WebSocketCommand
   const exited = await session.exited;
   if (exited.ok) await Promise.all(outputs);
   ended = true;
-  const words = exitMessage(exited, protocol);
-  if (words === '') socket.close(CLOSE.normal);
+  const exitText = exitMessage(exited, protocol);
+  if (exitText === '') socket.close(CLOSE.normal);
   else {
-    const message = packed(frame(CHANNEL.error, words), protocol);
+    const message = packed(frame(CHANNEL.error, exitText), protocol);
     socket.send(message, () => socket.close(CLOSE.normal));
   }
 }

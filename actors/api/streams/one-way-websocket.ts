@@ -30,18 +30,18 @@ export function oneWayProtocol(headers: Readonly<Record<string, string | undefin
 /** Runs until everything is sent or the client is gone. */
 export async function streamToWebSocket(
   socket: WebSocket,
-  told: StreamingResponse,
+  response: StreamingResponse,
   protocol: string,
 ): Promise<void> {
   socket.on('error', () => socket.terminate());
-  if (told.type === 'watch') {
-    const stop = told.start(eventsTo(socket));
+  if (response.type === 'watch') {
+    const stop = response.start(eventsTo(socket));
     socket.once('close', stop);
     return;
   }
   const toMessage = (chunk: Buffer | string): Buffer | string =>
     protocol === IN_BASE64 ? Buffer.from(chunk).toString('base64') : Buffer.from(chunk);
-  await sendAll(socket, told.stream, toMessage);
+  await sendAll(socket, response.stream, toMessage);
   socket.close(CLOSE.normal);
 }
 
@@ -64,7 +64,7 @@ function eventsTo(socket: WebSocket): EventSink {
     },
     ready: async () => {
       await sent;
-      if (socket.readyState !== socket.OPEN) throw new Error('the watcher is gone');
+      if (socket.readyState !== socket.OPEN) throw new Error('the watch client has disconnected');
     },
     end: () => socket.close(CLOSE.normal),
   };

@@ -66,10 +66,10 @@ function askedStreams(query: URLSearchParams): ExecStreams {
   return streams;
 }
 
-function runningContainer(pod: Readonly<Pod>, query: URLSearchParams, deed: string): string {
+function runningContainer(pod: Readonly<Pod>, query: URLSearchParams, action: string): string {
   const phase = pod.status?.phase;
   if (phase === 'Succeeded' || phase === 'Failed') {
-    throw badRequest(`cannot ${deed} a container in a completed pod; current phase is ${phase}`);
+    throw badRequest(`cannot ${action} a container in a completed pod; current phase is ${phase}`);
   }
   return containerName(pod, query.get('container') ?? '');
 }

@@ -35,16 +35,16 @@ export async function forwardPortsChannels(
   }
   const made = ports.map(async (port, index) => {
     const dialled = await dial(port);
-    const tell = (why: string): void =>
+    const reportError = (why: string): void =>
       socket.send(frame(index * 2 + 1, forwardingError(port, why)));
     if (!dialled.ok) {
-      tell(dialled.error.message);
+      reportError(dialled.error.message);
       return;
     }
     const connection = dialled.value;
     if (socket.readyState !== socket.OPEN) connection.destroy();
     connections.set(index * 2, connection);
-    connection.on('error', (error: Error) => tell(error.message));
+    connection.on('error', (error: Error) => reportError(error.message));
     connection.on('drain', () => socket.resume());
     connection.on('close', () => socket.resume());
   });
@@ -53,7 +53,10 @@ export async function forwardPortsChannels(
     const message = bytesOf(data);
     const connection = connections.get(message[0] ?? -1);
     if (connection === undefined) {
-      socket.close(CLOSE.protocolError, `channel ${message[0]} is not one of these ports'`);
+      socket.close(
+        CLOSE.protocolError,
+        `channel ${message[0]} does not belong to a forwarded port`,
+      );
       return;
     }
     if (connection.writable && !connection.write(message.subarray(1))) socket.pause();

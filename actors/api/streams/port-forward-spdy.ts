@@ -23,7 +23,7 @@ interface Pair {
 
 /** Runs until the client disconnects. Resolves with the reason when the session broke. */
 export async function forwardPortsSpdy(
-  wire: Duplex,
+  connection: Duplex,
   dial: PortDialer,
   clock: Clock,
 ): Promise<string | undefined> {
@@ -62,7 +62,7 @@ export async function forwardPortsSpdy(
     void forward(port, pair.streams.get('data')!, pair.streams.get('error')!, dial);
   };
 
-  const why = await serveSpdy(wire, clock, take).closed;
+  const why = await serveSpdy(connection, clock, take).closed;
   for (const { late } of pairs.values()) late.cancel();
   return why;
 }

@@ -22,7 +22,9 @@ export function portNumber(text: string): number | undefined {
 export function forwardedPorts(query: URLSearchParams): readonly number[] {
   const texts = query.getAll('ports').flatMap((text) => text.split(','));
   if (texts.length > PORTS_LIMIT) {
-    throw badRequest(`query parameter "ports" names ${texts.length}; ${PORTS_LIMIT} are allowed`);
+    throw badRequest(
+      `query parameter "ports" has ${texts.length} ports; ${PORTS_LIMIT} are allowed`,
+    );
   }
   return texts.map((text) => {
     const port = portNumber(text.trim());

@@ -53,7 +53,7 @@ export function cannotAgree(offers: readonly string[], served: readonly string[]
 }
 
 export const upgradeRequired = (): StatusError =>
-  badRequest('Upgrade request required: ask with "Upgrade: websocket" or "Upgrade: SPDY/3.1"');
+  badRequest('Upgrade request required: send "Upgrade: websocket" or "Upgrade: SPDY/3.1"');
 
 /** Throws 400 for an unknown upgrade, and 403 when both sides have no protocol in common. */
 export function commandTransport(headers: Headers): CommandTransport {

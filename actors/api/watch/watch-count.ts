@@ -30,14 +30,14 @@ export function createWatchCount(limit = WATCHES_LIMIT): WatchCount {
   return {
     check: (user) => {
       if (open >= limit) {
-        throw tooManyRequests(`this peer serves ${limit} watches already: ask another peer`);
+        throw tooManyRequests(`this peer already serves ${limit} watches: use another peer`);
       }
       const tenant = tenantOf(user);
       const held = byTenant.get(tenant) ?? 0;
       if (held < limit - open) return;
       throw tooManyRequests(
-        `${tenant} has ${held} watches at this peer already, the limit being half of what others leave of ${limit}: ` +
-          'end some, or ask another peer',
+        `${tenant} already has ${held} watches at this peer; its limit is half of what others leave free of ${limit}: ` +
+          'close some, or use another peer',
       );
     },
     enter: (user) => {

@@ -56,7 +56,7 @@ export function startWatch(
   const close = (): void => {
     if (!open) return;
     open = false;
-    lifeTimer.cancel();
+    timeoutTimer.cancel();
     bookmarkTimer.cancel();
     stopStore();
     sink.end();
@@ -85,8 +85,8 @@ export function startWatch(
       progress: (revision) => void (sent = revision),
       ended: (reason) => {
         if (reason === 'compacted') {
-          const words = `the revision ${sent} is no longer kept: list again`;
-          send({ type: 'ERROR', object: expired(words).status });
+          const message = `the revision ${sent} has been compacted: list again`;
+          send({ type: 'ERROR', object: expired(message).status });
         }
         close();
       },
@@ -110,12 +110,12 @@ export function startWatch(
     if (following && plan.bookmarks) sendBookmark();
     if (open) bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
   };
-  const onLifeOver = (): void => {
+  const onTimeout = (): void => {
     if (plan.bookmarks && following) sendBookmark();
     close();
   };
   let bookmarkTimer = clock.setTimer(BOOKMARK_INTERVAL_MS, onBookmarkTime);
-  const lifeTimer = clock.setTimer(plan.lifeMs, onLifeOver);
+  const timeoutTimer = clock.setTimer(plan.lifeMs, onTimeout);
 
   if (plan.initial.length === 0 && !plan.marksInitialEnd) follow();
   else {

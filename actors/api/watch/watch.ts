@@ -63,7 +63,7 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
   const asked = initialEvents(exchange);
   const bound = versionBound(request.query);
   count.check(exchange.user.name);
-  const life = lifeMs(exchange);
+  const lifetime = lifeMs(exchange);
   const fresh = await awaitFreshness(gateway.store, gateway.clock, bound);
   if (fresh.warning !== undefined) exchange.warnings.push(fresh.warning);
 
@@ -83,7 +83,7 @@ export async function watch(exchange: Exchange, count: WatchCount): Promise<ApiR
       initial: all.filter(matches),
       marksInitialEnd: asked === true && bookmarks,
       bookmarks,
-      lifeMs: life,
+      lifeMs: lifetime,
       matches,
       present: (object, previous): unknown =>
         definition.converter === undefined ? shown(object) : { object, previous },

@@ -8,12 +8,12 @@ const printed = new WeakMap<object, string>();
 
 /** The JSON text of a frozen object. */
 export function printFrozen(object: object): string {
-  let words = printed.get(object);
-  if (words === undefined) {
-    words = JSON.stringify(object);
-    if (Object.isFrozen(object)) printed.set(object, words);
+  let text = printed.get(object);
+  if (text === undefined) {
+    text = JSON.stringify(object);
+    if (Object.isFrozen(object)) printed.set(object, text);
   }
-  return words;
+  return text;
 }
 
 /** An encoded event. */

@@ -31,9 +31,9 @@ const errorOf = ({ code, reason, message, details }: Refusal): StatusError =>
   new StatusError(code, reason, message, details);
 
 /** Throws a refusal, and returns anything else. */
-function unrefused<T extends object | undefined>(answer: T | Refusal): T {
-  if (answer !== undefined && isRefusal(answer)) throw errorOf(answer);
-  return answer;
+function unrefused<T extends object | undefined>(result: T | Refusal): T {
+  if (result !== undefined && isRefusal(result)) throw errorOf(result);
+  return result;
 }
 
 function optionsOf({ route, request }: Exchange): object {

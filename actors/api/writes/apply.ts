@@ -178,7 +178,7 @@ export async function applyServerSide(
     const { plural } = definition.names;
     const stored = apiVersionOf(definition.stored.names);
     throw badRequest(
-      `${plural} are applied as ${stored}, in which they are stored: ${apiVersionOf(definition.names)} has no server-side apply`,
+      `${plural} must be applied as ${stored}, their storage version: ${apiVersionOf(definition.names)} has no server-side apply`,
     );
   }
   const body = readAppliedBody(request, limitsOf(exchange));
@@ -188,8 +188,8 @@ export async function applyServerSide(
   const applicable = { apiVersion: apiVersionOf(names), kind: names.kind, schema };
   checkAppliedKind(body, applicable);
   checkNames(exchange, body);
-  const place = route.namespace === '' ? `/${route.name}` : `${route.namespace}/${route.name}`;
-  checkAppliedFields(body, applicable, place);
+  const location = route.namespace === '' ? `/${route.name}` : `${route.namespace}/${route.name}`;
+  checkAppliedFields(body, applicable, location);
   const { object, isNew } = await applyOrCreate(exchange, withNames(exchange, body), part);
   return answerObject(exchange, object, isNew ? 201 : 200);
 }

@@ -49,11 +49,7 @@ export async function bind(exchange: Exchange): Promise<ApiResponse> {
     const pod = lookUp(exchange, 'Pod', route.namespace, route.name, newest);
     if (pod === undefined) throw notFound(namesOf(exchange), route.name);
     if (uid !== '' && uid !== pod.metadata?.uid) {
-      throw conflict(
-        namesOf(exchange),
-        route.name,
-        `the pod has another uid than ${JSON.stringify(uid)}`,
-      );
+      throw conflict(namesOf(exchange), route.name, `the pod's uid is not ${JSON.stringify(uid)}`);
     }
     const node = lookUp(exchange, 'Node', '', target, newest);
     if (node === undefined) throw notFound(NODES, target);

@@ -77,8 +77,8 @@ async function withDeadline<T>(exchange: Exchange, work: Promise<Result<T>>): Pr
   const { clock } = exchange.gateway;
   return new Promise((resolve, reject) => {
     const timer = clock.setTimer(WRITE_TIMEOUT_MS, () => {
-      const words = `no quorum answered within ${WRITE_TIMEOUT_MS} ms: the write may or may not be done`;
-      resolve(failed(new SkeinError('timeout', words)));
+      const message = `no quorum responded within ${WRITE_TIMEOUT_MS} ms: the write may or may not have been applied`;
+      resolve(failed(new SkeinError('timeout', message)));
     });
     work.then(resolve, reject).finally(() => timer.cancel());
   });

@@ -113,8 +113,8 @@ function checkIsKnown(exchange: Exchange, object: KubernetesObject): void {
   }
   if (since === undefined || speaks(gateway.store.view, since)) return;
   const why =
-    `not all peers of this zone know ${definition.names.plural} yet: ` +
-    'update them, then run `skein upgrade finish`';
+    `not all peers of this zone support ${definition.names.plural} yet: ` +
+    'upgrade them, then run `skein upgrade finish`';
   throw refusedAdmission(exchange, object, why);
 }
 

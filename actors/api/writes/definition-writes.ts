@@ -30,8 +30,8 @@ function checkDefinitionLimits(exchange: Exchange, definition: KubernetesObject)
   const isFull = texts.length >= DEFINITIONS_LIMIT || bytes >= DEFINITIONS_LIMIT_BYTES;
   if (!isFull) return;
   const why =
-    `there are ${texts.length} definitions of ${Math.ceil(bytes / 2 ** 20)} MiB, and room for ` +
-    `${DEFINITIONS_LIMIT} of ${DEFINITIONS_LIMIT_BYTES / 2 ** 20} MiB: delete those that nobody uses`;
+    `there are ${texts.length} definitions with ${Math.ceil(bytes / 2 ** 20)} MiB, and the limits are ` +
+    `${DEFINITIONS_LIMIT} and ${DEFINITIONS_LIMIT_BYTES / 2 ** 20} MiB: delete unused definitions`;
   throw forbidden(namesOf(exchange), definition.metadata?.name ?? '', why);
 }
 

@@ -64,8 +64,8 @@ export function warningOfHaste(before: Readonly<Pod>): string | undefined {
   const node = before.spec?.nodeName ?? '';
   if (!isSingleWriter(before) || node === '' || isPodTerminal(before)) return undefined;
   return (
-    `pod ${qualifiedName(before)} is a single writer and was deleted without waiting for its end: ` +
-    `if it still runs on node ${node}, its successor runs beside it`
+    `pod ${qualifiedName(before)} is a single writer and was deleted without waiting for it to terminate: ` +
+    `if it still runs on node ${node}, its replacement runs at the same time`
   );
 }
 
@@ -75,8 +75,8 @@ function finalizersAfter(
   asked: PropagationPolicy | undefined,
 ): string[] {
   const finalizers = finalizersOf(object);
-  const isSaid = finalizers.includes(FOREGROUND) || finalizers.includes(ORPHAN);
-  const policy = asked ?? (ORPHANS_BY_DEFAULT.has(kind) && !isSaid ? 'Orphan' : undefined);
+  const isSpecified = finalizers.includes(FOREGROUND) || finalizers.includes(ORPHAN);
+  const policy = asked ?? (ORPHANS_BY_DEFAULT.has(kind) && !isSpecified ? 'Orphan' : undefined);
   if (policy === undefined) return [...finalizers];
   const others = finalizers.filter((name) => name !== FOREGROUND && name !== ORPHAN);
   if (policy === 'Foreground') return [...others, FOREGROUND];

@@ -26,7 +26,7 @@ export function admitDevices(exchange: Exchange, object: KubernetesObject): void
     throw forbidden(namesOf(exchange), object.metadata?.name ?? '', why);
   };
   if (gateway.mayLeaderBeOlder?.() === true) {
-    refuse('peers of the first release do not know it: run `skein upgrade finish` first');
+    refuse('peers of the first release do not support this kind: run `skein upgrade finish` first');
   }
   const spec =
     kind === 'ResourceClaim'

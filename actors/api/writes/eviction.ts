@@ -23,8 +23,8 @@ const UNCOUNTED_RETRY_SECONDS = 10;
 const COPY_RETRY_SECONDS = 5;
 
 function refuse(why: string, retryAfterSeconds?: number): StatusError {
-  const words = "Cannot evict pod as it would violate the pod's disruption budget.";
-  return new StatusError(429, 'TooManyRequests', words, {
+  const text = "Cannot evict pod as it would violate the pod's disruption budget.";
+  return new StatusError(429, 'TooManyRequests', text, {
     causes: [{ reason: 'DisruptionBudget', message: why }],
     ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
   });
@@ -40,9 +40,9 @@ function budgetWrites(view: ObjectView, pod: Pod): readonly ObjectWrite[] {
   if (verdict.type === 'refused') {
     throw refuse(verdict.why, verdict.isCounted ? undefined : UNCOUNTED_RETRY_SECONDS);
   }
-  const words =
+  const text =
     'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.';
-  throw new StatusError(500, 'InternalError', words);
+  throw new StatusError(500, 'InternalError', text);
 }
 
 /** Throws 429 while a pod could not run anywhere else, because its data is only on this node. */

@@ -28,7 +28,7 @@ export function excuses(
   const bearable = new Set(own.map(formatFieldError));
   const found = errors.map(formatFieldError);
   if (!found.every((error) => bearable.has(error))) return undefined;
-  if (isMaster(user)) return found.map((error) => `kept, though no longer valid: ${error}`);
-  const why = `only an administrator may bring back what is no longer valid: ${found.join(', ')}`;
+  if (isMaster(user)) return found.map((error) => `accepted, although no longer valid: ${error}`);
+  const why = `only an administrator may restore values that are no longer valid: ${found.join(', ')}`;
   throw forbidden(namesOf(exchange), object.metadata?.name ?? '', why);
 }

@@ -73,8 +73,8 @@ const resizable = (containers: unknown): unknown =>
       })
     : undefined;
 
-const withoutKept = (metadata: unknown, kept: readonly string[] = []): unknown =>
-  Object.fromEntries(Object.entries(metadata ?? {}).filter(([field]) => !kept.includes(field)));
+const withoutKept = (metadata: unknown, retained: readonly string[] = []): unknown =>
+  Object.fromEntries(Object.entries(metadata ?? {}).filter(([field]) => !retained.includes(field)));
 
 /** The part of an object, or of an applied configuration, that a write concerns. */
 export function ownedPart(
@@ -131,8 +131,8 @@ function startOf(
   const given = entriesOf(next);
   if (isReset(given)) return [];
   if (given === undefined || given === old?.metadata?.managedFields) return stored();
-  const said = managersOf(definition, next);
-  return said.length === 0 ? stored() : said;
+  const managers = managersOf(definition, next);
+  return managers.length === 0 ? stored() : managers;
 }
 
 /** The new state of an object, with its managers after this create, update or patch. */

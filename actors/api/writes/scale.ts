@@ -75,8 +75,8 @@ function replicasOf(exchange: Exchange, scale: JsonObject): number {
   if (!isObject(spec)) throw badRequest('spec must be an object');
   const replicas = spec['replicas'] ?? 0;
   if (!Number.isInteger(replicas) || Math.abs(Number(replicas)) > REPLICAS_LIMIT) {
-    const words = `spec.replicas must be a whole number, not ${JSON.stringify(replicas)}`;
-    throw exchange.route.verb === 'patch' ? invalidPatch(exchange, words) : badRequest(words);
+    const detail = `spec.replicas must be a whole number, not ${JSON.stringify(replicas)}`;
+    throw exchange.route.verb === 'patch' ? invalidPatch(exchange, detail) : badRequest(detail);
   }
   if (Number(replicas) < 0) {
     const message = `Invalid value: ${Number(replicas)}: must be greater than or equal to 0`;
@@ -153,9 +153,9 @@ async function applyScale(exchange: Exchange): Promise<ApiResponse> {
     exchange,
     (old, exchange) => {
       checkDecidedFrom(exchange, scale, old);
-      const isSaid = isObject(scale['spec']) && scale['spec']['replicas'] !== undefined;
+      const isSpecified = isObject(scale['spec']) && scale['spec']['replicas'] !== undefined;
       const path = (definition.scale ?? USUAL_SCALE).wanted;
-      const wanted = isSaid ? (withFieldAt({}, path, replicas) as JsonObject) : {};
+      const wanted = isSpecified ? (withFieldAt({}, path, replicas) as JsonObject) : {};
       return applied(exchange, wanted, old, 'scale');
     },
     { retries: true, seen: seenScale(definition) },

@@ -79,13 +79,13 @@ function checkYaml(exchange: Exchange, text: string, isStrict: boolean, other: O
     return;
   }
   const { request, route } = exchange;
-  const told = [YAML_ERRORS, ...lines].join('\n  ');
+  const detail = [YAML_ERRORS, ...lines].join('\n  ');
   if (route.verb === 'patch') {
-    throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${told}`);
+    throw badRequest(`error strict decoding YAML: error converting YAML to JSON: ${detail}`);
   }
   const body = decodeObject(request.body, request.headers['content-type'], limitsOf(exchange));
   const unknown = unknownFields(exchange, body, other).toSorted().map(unknownField);
-  throw unreadable(exchange, [told, ...unknown], other);
+  throw unreadable(exchange, [detail, ...unknown], other);
 }
 
 function checkPatch(exchange: Exchange, text: string, isStrict: boolean, other: Other): void {
@@ -118,7 +118,7 @@ export function checkDuplicateFields(exchange: Exchange, other?: string): void {
   if (validation === 'Ignore' || mediaTypeOf(type) === PROTOBUF_TYPE) return;
   const text = textOf(request.body);
   for (const number of roundedNumbers(text).slice(0, NAMED_LIMIT)) {
-    exchange.warnings.push(`${number} is kept as ${Number(number)}: write it as a text`);
+    exchange.warnings.push(`${number} is stored as ${Number(number)}: write it as a string`);
   }
   const isStrict = validation === 'Strict';
   if (route.verb !== 'patch')

@@ -107,8 +107,8 @@ export class Unification {
 
   #fits(one: ValueType, two: ValueType): boolean {
     if (two.kind === 'parameter') {
-      const answer = this.#learn(two.name, one);
-      if (answer !== undefined) return answer;
+      const result = this.#learn(two.name, one);
+      if (result !== undefined) return result;
     }
     if (one.kind === 'parameter') return this.#learn(one.name, two) ?? false;
     if (isOpen(one) || isOpen(two)) return true;

@@ -50,8 +50,8 @@ function formatProblem({ name, target, args, at }: CallNode): Problem | undefine
   if (name !== 'format' || given?.kind !== 'list') return undefined;
   if (target?.kind !== 'literal' || typeof target.value !== 'string') return undefined;
   const clauses = (target.value.match(CLAUSE) ?? []).filter((clause) => clause !== '%%');
-  const wrong = /%/.exec(target.value.replaceAll(CLAUSE, ''));
-  if (wrong !== null) {
+  const invalid = /%/.exec(target.value.replaceAll(CLAUSE, ''));
+  if (invalid !== null) {
     const message = 'could not parse formatting clause: there are %s %d %f %e %b %x %X %o %%';
     return { at, message };
   }

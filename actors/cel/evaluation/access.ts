@@ -80,8 +80,8 @@ function listIndexOf(key: Value): number {
 
 function itemOf(holder: Value, key: Value): Value | undefined {
   if (holder instanceof List) {
-    const place = listIndexOf(key);
-    return place < 0 || place >= holder.size ? undefined : holder.at(place);
+    const position = listIndexOf(key);
+    return position < 0 || position >= holder.size ? undefined : holder.at(position);
   }
   if (holder instanceof MapValue) return holder.find(key);
   throw noSuchOverload();

@@ -33,7 +33,7 @@ export interface AccessAnswer {
   readonly error?: string;
 }
 
-type Ask = (question: AccessQuestion) => AccessAnswer;
+type Ask = (query: AccessQuestion) => AccessAnswer;
 
 const name = (last: string): string => `kubernetes.authorization.${last}`;
 const [AUTHORIZER, PATH, GROUP, RESOURCE, DECISION] = [
@@ -54,15 +54,15 @@ class Inquiry extends OpaqueValue {
   readonly ask: Ask;
   readonly question: Partial<AccessQuestion>;
 
-  constructor(typeName: string, ask: Ask, question: Partial<AccessQuestion>) {
+  constructor(typeName: string, ask: Ask, query: Partial<AccessQuestion>) {
     super();
     this.typeName = typeName;
     this.ask = ask;
-    this.question = question;
+    this.question = query;
   }
 
-  with(typeName: string, question: Partial<AccessQuestion>): Inquiry {
-    return new Inquiry(typeName, this.ask, { ...this.question, ...question });
+  with(typeName: string, query: Partial<AccessQuestion>): Inquiry {
+    return new Inquiry(typeName, this.ask, { ...this.question, ...query });
   }
 
   equals(other: OpaqueValue): boolean {
@@ -83,9 +83,9 @@ class Decision extends OpaqueValue {
   readonly typeName = DECISION;
   readonly answer: AccessAnswer;
 
-  constructor(answer: AccessAnswer) {
+  constructor(decision: AccessAnswer) {
     super();
-    this.answer = answer;
+    this.answer = decision;
   }
 
   equals(other: OpaqueValue): boolean {

@@ -78,9 +78,9 @@ const perItem = (type?: string) => ({
 
 const sorted = (list: List, keys: List): List => {
   const known = keys.toArray();
-  const places = known.map((_, i) => i);
-  places.sort((one, two) => compareValues(known[one]!, known[two]!));
-  return new List(places.map((place) => list.at(place)));
+  const positions = known.map((_, i) => i);
+  positions.sort((one, two) => compareValues(known[one]!, known[two]!));
+  return new List(positions.map((position) => list.at(position)));
 };
 
 function distinct(budget: Budget, list: List): List {

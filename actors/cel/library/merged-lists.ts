@@ -34,9 +34,9 @@ export function mergedLists(budget: Budget, one: List, two: List): List {
   if (isSame === undefined) return new List([...one.toArray(), ...two.toArray()]);
   const merged = [...one.toArray()];
   for (const item of two.toArray()) {
-    const place = merged.findIndex((known) => isSame(known, item));
-    if (place === -1) merged.push(item);
-    else merged[place] = item;
+    const position = merged.findIndex((known) => isSame(known, item));
+    if (position === -1) merged.push(item);
+    else merged[position] = item;
   }
   return new List(merged);
 }

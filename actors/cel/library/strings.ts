@@ -18,9 +18,9 @@ const outOfRange = (index: number): ExpressionError =>
 
 /** The character's UTF-16 index; one past the last character is allowed. */
 function checkedIndex(text: string, index: number): number {
-  const place = index < 0 ? undefined : unitIndexOf(text, index);
-  if (place === undefined) throw outOfRange(index);
-  return place;
+  const position = index < 0 ? undefined : unitIndexOf(text, index);
+  if (position === undefined) throw outOfRange(index);
+  return position;
 }
 
 function charAt(text: string, index: number): string {
@@ -40,8 +40,8 @@ function indexOf(text: string, part: string, from = 0): number {
   if (from < 0) throw outOfRange(from);
   const start = unitIndexOf(text, from);
   if (start === undefined) return part === '' ? lengthOf(text) : -1;
-  const place = text.indexOf(part, start);
-  return place === -1 ? -1 : lengthOf(text.slice(0, place));
+  const position = text.indexOf(part, start);
+  return position === -1 ? -1 : lengthOf(text.slice(0, position));
 }
 
 function lastIndexOf(text: string, part: string, from?: number): number {
@@ -49,8 +49,8 @@ function lastIndexOf(text: string, part: string, from?: number): number {
   const start = from === undefined ? text.length : unitIndexOf(text, from);
   if (part === '') return start === undefined ? lengthOf(text) : lengthOf(text.slice(0, start));
   if (start === undefined || (from !== undefined && start >= text.length)) return -1;
-  const place = text.lastIndexOf(part, start);
-  return place === -1 ? -1 : lengthOf(text.slice(0, place));
+  const position = text.lastIndexOf(part, start);
+  return position === -1 ? -1 : lengthOf(text.slice(0, position));
 }
 
 /** At most `limit` pieces, the last of them with all that is left. */
@@ -64,8 +64,8 @@ function split(text: string, separator: string, limit = -1): List {
 function replace(budget: Budget, text: string, part: string, by: string, limit = -1): string {
   const pieces = part === '' ? ['', ...Array.from(text)] : text.split(part);
   if (part === '' && text !== '') pieces.push('');
-  const places = part === '' ? Math.max(1, pieces.length - 1) : pieces.length - 1;
-  const count = limit < 0 || limit > places ? places : limit;
+  const positions = part === '' ? Math.max(1, pieces.length - 1) : pieces.length - 1;
+  const count = limit < 0 || limit > positions ? positions : limit;
   // The result may be much longer than what it is made of.
   budget.spend(Math.max(0, Math.floor((count * by.length - text.length) * CHARACTER_COST)));
   if (text === '' && part === '') return count > 0 ? by : '';

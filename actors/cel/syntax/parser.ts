@@ -342,7 +342,7 @@ export function parse(text: string, grammar: Grammar): Node | readonly Problem[]
     const root = new Parser(tokens, grammar).whole();
     const deep = tooDeep(root);
     if (deep !== undefined) {
-      const message = `more than ${TREE_LIMIT} operators work on each other's results`;
+      const message = `more than ${TREE_LIMIT} operators are nested`;
       return [{ at: deep.at, message }];
     }
     return problems.length === 0 ? root : problems;

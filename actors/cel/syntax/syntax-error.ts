@@ -34,8 +34,8 @@ export function problemText(text: string, problems: readonly Problem[]): string 
       const before = text.slice(0, at).split('\n');
       const column = Array.from(before.at(-1)!).length;
       const line = (text.split('\n')[before.length - 1] ?? '').replaceAll('\t', ' ');
-      const place = `ERROR: <input>:${before.length}:${column + 1}: ${message}`;
-      return `${place}\n | ${line}\n | ${'.'.repeat(column)}^`;
+      const location = `ERROR: <input>:${before.length}:${column + 1}: ${message}`;
+      return `${location}\n | ${line}\n | ${'.'.repeat(column)}^`;
     })
     .join('\n');
 }

@@ -34,7 +34,7 @@ export const validatingAdmissionPolicyKind: KindDefinition<'ValidatingAdmissionP
     nameColumn(),
     column(
       'Validations',
-      'How many rules it has.',
+      'The number of validations.',
       ({ spec }) => spec?.validations?.length ?? 0,
       'integer',
     ),
@@ -63,7 +63,7 @@ export const mutatingAdmissionPolicyKind: KindDefinition<'MutatingAdmissionPolic
     nameColumn(),
     column(
       'Mutations',
-      'How many changes it makes.',
+      'The number of mutations.',
       ({ spec }) => spec?.mutations?.length ?? 0,
       'integer',
     ),

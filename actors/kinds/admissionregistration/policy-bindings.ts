@@ -82,11 +82,7 @@ const bindingKind = (kind: Kind): KindDefinition<Kind> => ({
   subresources: [],
   columns: [
     nameColumn(),
-    column(
-      'PolicyName',
-      'The policy that it puts into force.',
-      ({ spec }) => spec?.policyName ?? '',
-    ),
+    column('PolicyName', 'The policy that is bound.', ({ spec }) => spec?.policyName ?? ''),
     column('ParamRef', 'The parameters of the policy.', paramText),
     ageColumn(),
   ],

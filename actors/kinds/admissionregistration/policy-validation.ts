@@ -74,7 +74,7 @@ function validateShared(
   changes: boolean,
 ): { readonly errors: Errors; readonly scope: AdmissionScope } {
   const { paramKind, matchConstraints, variables = [] } = spec;
-  const said: readonly Partial<PolicyVariable>[] = variables;
+  const given: readonly Partial<PolicyVariable>[] = variables;
   const scope = { hasParams: paramKind !== undefined, hasAuthorizer: true };
   const named = nameVariables(variables, scope);
   const errors = [
@@ -87,7 +87,7 @@ function validateShared(
       ? [required('spec.matchConstraints.resourceRules')]
       : []),
     ...validateConditions('spec.matchConditions', spec.matchConditions, scope),
-    ...said.flatMap(({ name = '', expression = '' }, i): Errors => {
+    ...given.flatMap(({ name = '', expression = '' }, i): Errors => {
       const at = `spec.variables[${i}]`;
       const isName = /^[_a-zA-Z]\w*$/.test(name) && !isReservedWord(name);
       const one = named.compiled[i];

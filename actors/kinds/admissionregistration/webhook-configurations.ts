@@ -54,7 +54,7 @@ const configurationKind = (kind: Kind): KindDefinition<Kind> => ({
     nameColumn(),
     column(
       'Webhooks',
-      'How many webhooks it has.',
+      'The number of webhooks.',
       ({ webhooks = [] }) => webhooks.length,
       'integer',
     ),

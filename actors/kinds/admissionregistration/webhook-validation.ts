@@ -113,8 +113,8 @@ function validateUrl(path: string, text: string): Errors {
   if (!URL.canParse(text)) return [required(path, `url must be a valid URL${FORM}`)];
   const { protocol, host, username, password, hash, search } = new URL(text);
   const scheme = protocol.slice(0, -1);
-  const refuse = (isWrong: boolean, value: string, why: string): Errors =>
-    isWrong ? [invalid(path, value, why)] : [];
+  const refuse = (isInvalid: boolean, value: string, why: string): Errors =>
+    isInvalid ? [invalid(path, value, why)] : [];
   return [
     ...refuse(scheme !== 'https', scheme, `'https' is the only allowed URL scheme${FORM}`),
     ...refuse(host === '', host, `host must be specified${FORM}`),

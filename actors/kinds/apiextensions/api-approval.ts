@@ -24,13 +24,16 @@ interface Approval {
 const isAddress = (text: string): boolean => URL.canParse(text) && new URL(text).host !== '';
 
 function approvalOf({ metadata }: Definition): Approval {
-  const said = metadata?.annotations?.[ANNOTATION] ?? '';
-  if (said === '') return { reason: 'MissingAnnotation', message: `${MUST}, ${SEE}` };
-  if (said.startsWith('unapproved')) {
-    return { reason: 'UnapprovedAnnotation', message: `not approved: ${JSON.stringify(said)}` };
+  const annotation = metadata?.annotations?.[ANNOTATION] ?? '';
+  if (annotation === '') return { reason: 'MissingAnnotation', message: `${MUST}, ${SEE}` };
+  if (annotation.startsWith('unapproved')) {
+    return {
+      reason: 'UnapprovedAnnotation',
+      message: `not approved: ${JSON.stringify(annotation)}`,
+    };
   }
-  return isAddress(said)
-    ? { reason: 'ApprovedAnnotation', message: `approved in ${said}` }
+  return isAddress(annotation)
+    ? { reason: 'ApprovedAnnotation', message: `approved in ${annotation}` }
     : {
         reason: 'InvalidAnnotation',
         message: `${MUST} with either a URL or a reason starting with "unapproved", ${SEE}`,
@@ -49,8 +52,8 @@ export function approvalErrors(
   if (old !== undefined && approvalOf(old).reason === reason) return [];
   const at = `metadata.annotations[${ANNOTATION}]`;
   if (reason === 'MissingAnnotation') return [required(at, message)];
-  const said = next.metadata?.annotations?.[ANNOTATION];
-  return reason === 'InvalidAnnotation' ? [invalid(at, said, message)] : [];
+  const annotation = next.metadata?.annotations?.[ANNOTATION];
+  return reason === 'InvalidAnnotation' ? [invalid(at, annotation, message)] : [];
 }
 
 /** Undefined for groups that anybody may use. */

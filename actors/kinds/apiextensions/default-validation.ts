@@ -12,12 +12,12 @@ import type { SchemaPosition } from './schema-place.ts';
 
 export function defaultErrors(
   schema: StructuralSchema,
-  place: SchemaPosition,
+  position: SchemaPosition,
 ): readonly FieldError[] {
   const { default: value = null } = schema;
-  if (value === null || place.isNested) return [];
-  const at = `${place.path}.default`;
-  const isKnown = place.ofIdentity || isFullyKnown(schema, value);
+  if (value === null || position.isNested) return [];
+  const at = `${position.path}.default`;
+  const isKnown = position.ofIdentity || isFullyKnown(schema, value);
   const errors = [
     ...(isKnown ? [] : [invalid(at, value, 'must not have unknown fields')]),
     ...embeddedErrors(schema, value, at),

@@ -38,17 +38,17 @@ function nameErrors(names: Names): Errors {
   const at = 'spec.names';
   const { kind, listKind = '', plural, singular = '', shortNames = [] } = names;
   const mixed = 'may have mixed case, but should otherwise match: ';
-  const said = (path: string, name: string): Errors =>
+  const checkName = (path: string, name: string): Errors =>
     name === '' ? [] : joined(path, name, label1035Problems(name));
-  const saidKind = (path: string, name: string): Errors =>
+  const checkKindName = (path: string, name: string): Errors =>
     name === '' ? [] : joined(path, name, label1035Problems(name.toLowerCase()), mixed);
   return [
-    ...said(`${at}.plural`, plural),
-    ...said(`${at}.singular`, singular),
-    ...saidKind(`${at}.kind`, kind),
-    ...saidKind(`${at}.listKind`, listKind),
-    ...shortNames.flatMap((name, i) => said(`${at}.shortNames[${i}]`, name)),
-    ...(names.categories ?? []).flatMap((name, i) => said(`${at}.categories[${i}]`, name)),
+    ...checkName(`${at}.plural`, plural),
+    ...checkName(`${at}.singular`, singular),
+    ...checkKindName(`${at}.kind`, kind),
+    ...checkKindName(`${at}.listKind`, listKind),
+    ...shortNames.flatMap((name, i) => checkName(`${at}.shortNames[${i}]`, name)),
+    ...(names.categories ?? []).flatMap((name, i) => checkName(`${at}.categories[${i}]`, name)),
     ...(kind !== '' && kind === listKind
       ? [invalid(`${at}.listKind`, listKind, 'kind and listKind may not be the same')]
       : []),

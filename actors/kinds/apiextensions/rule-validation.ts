@@ -47,7 +47,7 @@ export function ruleVerdict({ schema, place }: PlacedSchema): RuleVerdict {
   const all = `${place.path}.x-kubernetes-validations`;
   if (type === undefined) {
     return {
-      errors: [forbidden(all, 'rules need a schema that says the type of its values')],
+      errors: [forbidden(all, 'rules need a schema that declares the type of its values')],
       costs,
     };
   }

@@ -40,7 +40,7 @@ const ERRORS_LIMIT = 100;
 
 function rootErrors(schema: WrittenSchema, path: string, hasStatus: boolean) {
   const errors: FieldError[] = [];
-  const foreign = Object.keys(schema).find((word) => !ROOT_KEYWORDS.has(word));
+  const foreign = Object.keys(schema).find((keyword) => !ROOT_KEYWORDS.has(keyword));
   if (hasStatus && foreign !== undefined) {
     const why = `only ${[...ROOT_KEYWORDS].join(' ')} fields are allowed at the root of the schema if the status subresource is enabled`;
     errors.push(invalid(path, foreign, why));

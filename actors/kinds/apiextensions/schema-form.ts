@@ -37,8 +37,9 @@ function keywordErrors(
   if (schema.default !== undefined && noDefault !== undefined) {
     errors.push(forbidden(`${path}.default`, `must not be set ${noDefault}`));
   }
-  for (const word of UNSUPPORTED) {
-    if (word in schema) errors.push(forbidden(`${path}.${word}`, `${word} is not supported`));
+  for (const keyword of UNSUPPORTED) {
+    if (keyword in schema)
+      errors.push(forbidden(`${path}.${keyword}`, `${keyword} is not supported`));
   }
   if (ofIdentity && schema['x-kubernetes-embedded-resource'] === true) {
     const at = `${path}.x-kubernetes-embedded-resource`;
@@ -61,8 +62,8 @@ function keywordErrors(
 }
 
 /** A keyword that applies only to values of one type. */
-function needsType(path: string, type: string, wanted: string, word: string): Errors {
-  const why = `must be ${wanted} if ${word} is specified`;
+function needsType(path: string, type: string, wanted: string, keyword: string): Errors {
+  const why = `must be ${wanted} if ${keyword} is specified`;
   if (type === wanted) return [];
   return [type === '' ? required(`${path}.type`, why) : invalid(`${path}.type`, type, why)];
 }
@@ -197,10 +198,10 @@ function ruleFormErrors(schema: WrittenSchema, given: ValidationRule, path: stri
 }
 
 /** What is wrong with a schema itself, not with those inside of it. */
-export const schemaFormErrors = (schema: WrittenSchema, place: SchemaPosition): Errors => [
-  ...keywordErrors(schema, place),
-  ...mergeErrors(schema, place),
+export const schemaFormErrors = (schema: WrittenSchema, position: SchemaPosition): Errors => [
+  ...keywordErrors(schema, position),
+  ...mergeErrors(schema, position),
   ...(schema['x-kubernetes-validations'] ?? []).flatMap((rule, i) =>
-    ruleFormErrors(schema, rule, `${place.path}.x-kubernetes-validations[${i}]`),
+    ruleFormErrors(schema, rule, `${position.path}.x-kubernetes-validations[${i}]`),
   ),
 ];

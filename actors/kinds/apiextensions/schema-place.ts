@@ -56,47 +56,47 @@ const repeated = (
   unlimited: around.unlimited ?? (most === undefined ? around.path : undefined),
 });
 
-function addFields(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
-  const isWhole = place.isRoot || schema['x-kubernetes-embedded-resource'] === true;
+function addFields(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPosition): void {
+  const isWhole = position.isRoot || schema['x-kubernetes-embedded-resource'] === true;
   for (const [name, field] of Object.entries(schema.properties ?? {})) {
     const isIdentity = isWhole && IDENTITY.has(name);
-    const noDefault = isIdentity && place.isRoot ? `in top-level ${name}` : place.noDefault;
-    const path = `${place.path}.properties[${name}]`;
-    const ofIdentity = place.ofIdentity || isIdentity;
-    add(all, field, below(path, place, ofIdentity, noDefault, place.isNested));
+    const noDefault = isIdentity && position.isRoot ? `in top-level ${name}` : position.noDefault;
+    const path = `${position.path}.properties[${name}]`;
+    const ofIdentity = position.ofIdentity || isIdentity;
+    add(all, field, below(path, position, ofIdentity, noDefault, position.isNested));
   }
 }
 
-function addValues(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
+function addValues(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPosition): void {
   const { additionalProperties, items, maxProperties, maxItems } = schema;
-  const { path, ofIdentity, noDefault, isNested } = place;
+  const { path, ofIdentity, noDefault, isNested } = position;
   if (typeof additionalProperties === 'object') {
     const why = ofIdentity ? 'inside additionalProperties applying to object metadata' : noDefault;
-    const inner = below(`${path}.additionalProperties`, place, ofIdentity, why, isNested);
-    add(all, additionalProperties, repeated(inner, place, maxProperties));
+    const inner = below(`${path}.additionalProperties`, position, ofIdentity, why, isNested);
+    add(all, additionalProperties, repeated(inner, position, maxProperties));
   }
   if (items === undefined) return;
-  const inner = below(`${path}.items`, place, ofIdentity, noDefault, isNested);
+  const inner = below(`${path}.items`, position, ofIdentity, noDefault, isNested);
   const isKeyed = schema['x-kubernetes-list-type'] === 'map';
-  const unorderedList = place.unorderedList ?? (isKeyed ? undefined : path);
-  add(all, items, { ...repeated(inner, place, maxItems), unorderedList });
+  const unorderedList = position.unorderedList ?? (isKeyed ? undefined : path);
+  add(all, items, { ...repeated(inner, position, maxItems), unorderedList });
 }
 
-function addConditions(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
-  const { path, ofIdentity, noDefault } = place;
+function addConditions(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPosition): void {
+  const { path, ofIdentity, noDefault } = position;
   const addOne = (one: WrittenSchema, at: string): void =>
-    add(all, one, below(at, place, ofIdentity, noDefault, true));
+    add(all, one, below(at, position, ofIdentity, noDefault, true));
   if (schema.not !== undefined) addOne(schema.not, `${path}.not`);
   schema.allOf?.forEach((one, i) => addOne(one, `${path}.allOf[${i}]`));
   schema.anyOf?.forEach((one, i) => addOne(one, `${path}.anyOf[${i}]`));
   schema.oneOf?.forEach((one, i) => addOne(one, `${path}.oneOf[${i}]`));
 }
 
-function add(all: PlacedSchema[], schema: WrittenSchema, place: SchemaPosition): void {
-  all.push({ schema, place });
-  addFields(all, schema, place);
-  addValues(all, schema, place);
-  addConditions(all, schema, place);
+function add(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPosition): void {
+  all.push({ schema, place: position });
+  addFields(all, schema, position);
+  addValues(all, schema, position);
+  addConditions(all, schema, position);
 }
 
 /** The schema and all inside of it. */

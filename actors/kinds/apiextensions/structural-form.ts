@@ -15,8 +15,8 @@ const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 const isWhole = (schema: WrittenSchema, { isRoot }: SchemaPosition): boolean =>
   isRoot || schema['x-kubernetes-embedded-resource'] === true;
 
-function typeErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
-  const { path, isRoot } = place;
+function typeErrors(schema: WrittenSchema, position: SchemaPosition): Errors {
+  const { path, isRoot } = position;
   const { type = '' } = schema;
   const at = `${path}.type`;
   if (schema['x-kubernetes-embedded-resource'] === true && type !== 'object') {
@@ -43,21 +43,21 @@ const isBareMetadata = ({ properties, type: _type, default: _default, ...rest }:
   Object.keys(rest).length === 0 &&
   Object.keys(properties ?? {}).every((name) => name === 'name' || name === 'generateName');
 
-function identityErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
+function identityErrors(schema: WrittenSchema, position: SchemaPosition): Errors {
   const { metadata, ...fields } = schema.properties ?? {};
   const errors: FieldError[] = [];
   for (const name of ['apiVersion', 'kind']) {
     const type = Object.hasOwn(fields, name) ? (fields[name]!.type ?? '') : 'string';
     if (type !== 'string') {
-      errors.push(invalid(`${place.path}.properties[${name}].type`, type, 'must be string'));
+      errors.push(invalid(`${position.path}.properties[${name}].type`, type, 'must be string'));
     }
   }
   if (metadata === undefined) return errors;
-  const at = `${place.path}.properties[metadata]`;
+  const at = `${position.path}.properties[metadata]`;
   if (metadata.type !== 'object') {
     errors.push(invalid(`${at}.type`, metadata.type ?? '', 'must be object'));
   }
-  if (place.isRoot && !isBareMetadata(metadata)) {
+  if (position.isRoot && !isBareMetadata(metadata)) {
     const why =
       'must not specify anything other than name and generateName, but metadata is implicitly specified';
     errors.push(forbidden(at, why));
@@ -65,17 +65,18 @@ function identityErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
   return errors;
 }
 
-function extensionErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
-  const { path, isRoot } = place;
+function extensionErrors(schema: WrittenSchema, position: SchemaPosition): Errors {
+  const { path, isRoot } = position;
   const errors: FieldError[] = [];
   const isEmbedded = schema['x-kubernetes-embedded-resource'] === true;
-  const isKept = schema['x-kubernetes-preserve-unknown-fields'] === true;
+  const preservesUnknown = schema['x-kubernetes-preserve-unknown-fields'] === true;
   if (schema['x-kubernetes-int-or-string'] === true) {
     const why = 'must be false if x-kubernetes-int-or-string is true';
-    if (isKept) errors.push(invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, why));
+    if (preservesUnknown)
+      errors.push(invalid(`${path}.x-kubernetes-preserve-unknown-fields`, true, why));
     if (isEmbedded) errors.push(invalid(`${path}.x-kubernetes-embedded-resource`, true, why));
   }
-  if (isEmbedded && !isKept && schema.properties === undefined) {
+  if (isEmbedded && !preservesUnknown && schema.properties === undefined) {
     const why =
       'must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields';
     errors.push(required(`${path}.properties`, why));
@@ -108,8 +109,8 @@ const SPINE_WORDS: Readonly<Record<string, string>> = {
 
 function conditionErrors(schema: WrittenSchema, path: string): Errors {
   const errors = Object.entries(SPINE_WORDS)
-    .filter(([word]) => word in schema)
-    .map(([word, why]) => forbidden(`${path}.${word}`, why));
+    .filter(([keyword]) => keyword in schema)
+    .map(([keyword, why]) => forbidden(`${path}.${keyword}`, why));
   if (Object.hasOwn(schema.properties ?? {}, 'metadata')) {
     const why = 'must not be specified in a nested context';
     errors.push(forbidden(`${path}.properties[metadata]`, why));
@@ -136,9 +137,9 @@ function completenessErrors(
     errors.push(...completenessErrors(field, inner, at + below, path + below));
   }
   if (not !== undefined) errors.push(...completenessErrors(not, spine, at, `${path}.not`));
-  for (const word of ['allOf', 'anyOf', 'oneOf'] as const) {
-    for (const [i, one] of (condition[word] ?? []).entries()) {
-      errors.push(...completenessErrors(one, spine, at, `${path}.${word}[${i}]`));
+  for (const keyword of ['allOf', 'anyOf', 'oneOf'] as const) {
+    for (const [i, one] of (condition[keyword] ?? []).entries()) {
+      errors.push(...completenessErrors(one, spine, at, `${path}.${keyword}[${i}]`));
     }
   }
   return errors;
@@ -187,15 +188,15 @@ function patternProblem({ pattern = '' }: WrittenSchema): string | undefined {
 }
 
 /** Why a schema is not structural. Nested schemas are checked separately. */
-export function structuralErrors(schema: WrittenSchema, place: SchemaPosition): Errors {
-  const { path } = place;
+export function structuralErrors(schema: WrittenSchema, position: SchemaPosition): Errors {
+  const { path } = position;
   const isListOfNothing = schema.type === 'array' && schema.items === undefined;
   return [
     ...(isListOfNothing ? [required(`${path}.items`, 'must be specified')] : []),
-    ...typeErrors(schema, place),
-    ...extensionErrors(schema, place),
-    ...(isWhole(schema, place) ? identityErrors(schema, place) : []),
+    ...typeErrors(schema, position),
+    ...extensionErrors(schema, position),
+    ...(isWhole(schema, position) ? identityErrors(schema, position) : []),
     ...conditionsAt(schema, path),
-    ...(place.isRoot ? rootCompletenessErrors(schema, path) : []),
+    ...(position.isRoot ? rootCompletenessErrors(schema, path) : []),
   ];
 }

@@ -42,12 +42,12 @@ function pathErrors(
     return [invalid(path, value, 'must be a simple json path starting with .')];
   }
   if (under.length === 0 || under.some((start) => value!.startsWith(`.${start}.`))) return [];
-  const places = under.map((start) => `.${start}`).join(' or ');
+  const prefixes = under.map((start) => `.${start}`).join(' or ');
   return [
     invalid(
       path,
       value,
-      `should be a json path under ${under.length > 1 ? 'either ' : ''}${places}`,
+      `should be a json path under ${under.length > 1 ? 'either ' : ''}${prefixes}`,
     ),
   ];
 }

@@ -26,12 +26,12 @@ export const apiServiceKind: KindDefinition<'APIService'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Service', 'The Service that answers for it.', ({ spec }) =>
+    column('Service', 'The Service that serves the API.', ({ spec }) =>
       spec?.service === undefined
         ? 'Local'
         : `${spec.service.namespace ?? ''}/${spec.service.name ?? ''}`,
     ),
-    column('Available', 'Whether it answers.', availability),
+    column('Available', 'Whether the API is available.', availability),
     ageColumn(),
   ],
   selectableFields: {},
@@ -57,6 +57,8 @@ export const apiServiceKind: KindDefinition<'APIService'> = {
 function availability({ status }: Readonly<APIService>): string {
   const condition = findCondition(status?.conditions, AVAILABLE);
   if (condition === undefined) return 'Unknown';
-  const { status: said, reason = '' } = condition;
-  return said === 'True' || reason === '' ? said : `${said} (${reason})`;
+  const { status: conditionStatus, reason = '' } = condition;
+  return conditionStatus === 'True' || reason === ''
+    ? conditionStatus
+    : `${conditionStatus} (${reason})`;
 }

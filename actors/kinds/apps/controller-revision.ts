@@ -22,14 +22,14 @@ export const controllerRevisionKind: KindDefinition<'ControllerRevision'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Controller', 'Whose template it was.', (revision) => {
+    column('Controller', 'The owner of the revision.', (revision) => {
       const owner = controllerOf(revision);
       if (owner === undefined) return '<none>';
       const [group, version] = owner.apiVersion.split('/');
       const kind = owner.kind.toLowerCase();
       return `${version === undefined ? kind : `${kind}.${group}`}/${owner.name}`;
     }),
-    column('Revision', 'Which one it was.', ({ revision }) => revision ?? 0, 'integer'),
+    column('Revision', 'The revision number.', ({ revision }) => revision ?? 0, 'integer'),
     ageColumn(),
   ],
   selectableFields: {},

@@ -35,15 +35,15 @@ export const daemonSetKind: KindDefinition<'DaemonSet'> = {
     ...(
       [
         ['Desired', 'Nodes that should run its pod.', 'desiredNumberScheduled'],
-        ['Current', 'Nodes that run its pod and should.', 'currentNumberScheduled'],
+        ['Current', 'Nodes that should run its pod and do.', 'currentNumberScheduled'],
         ['Ready', 'Nodes with a ready pod.', 'numberReady'],
         ['Up-to-date', 'Nodes with a pod of the newest template.', 'updatedNumberScheduled'],
-        ['Available', 'Nodes with a pod ready for long enough.', 'numberAvailable'],
+        ['Available', 'Nodes with an available pod.', 'numberAvailable'],
       ] as const
     ).map(([name, description, field]) =>
       column<'DaemonSet'>(name, description, ({ status }) => status?.[field] ?? 0, 'integer'),
     ),
-    column('Node Selector', 'Labels of the nodes it is for.', ({ spec }) =>
+    column('Node Selector', 'The node selector of its pods.', ({ spec }) =>
       labelsText(spec?.template.spec?.nodeSelector),
     ),
     ageColumn(),

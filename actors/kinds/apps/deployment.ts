@@ -32,7 +32,7 @@ export const deploymentKind: KindDefinition<'Deployment'> = {
     nameColumn(),
     column(
       'Ready',
-      'Ready pods out of those wanted.',
+      'Ready pods out of the desired number.',
       ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`,
     ),
     column(
@@ -43,7 +43,7 @@ export const deploymentKind: KindDefinition<'Deployment'> = {
     ),
     column(
       'Available',
-      'Pods ready for long enough.',
+      'Available pods.',
       ({ status }) => status?.availableReplicas ?? 0,
       'integer',
     ),

@@ -28,9 +28,9 @@ export const replicaSetKind: KindDefinition<'ReplicaSet'> = {
   subresources: ['scale', 'status'],
   columns: [
     nameColumn(),
-    column('Desired', 'Pods wanted.', ({ spec }) => spec?.replicas ?? 0, 'integer'),
-    column('Current', 'Pods there.', ({ status }) => status?.replicas ?? 0, 'integer'),
-    column('Ready', 'Pods ready.', ({ status }) => status?.readyReplicas ?? 0, 'integer'),
+    column('Desired', 'Desired pods.', ({ spec }) => spec?.replicas ?? 0, 'integer'),
+    column('Current', 'Current pods.', ({ status }) => status?.replicas ?? 0, 'integer'),
+    column('Ready', 'Ready pods.', ({ status }) => status?.readyReplicas ?? 0, 'integer'),
     ageColumn(),
     ...containerColumns<'ReplicaSet'>(({ spec }) => spec?.template?.spec),
     wideColumn('Selector', 'Labels of its pods.', ({ spec }) => selectorText(spec?.selector)),

@@ -30,7 +30,7 @@ export const statefulSetKind: KindDefinition<'StatefulSet'> = {
     nameColumn(),
     column(
       'Ready',
-      'Ready pods out of those wanted.',
+      'Ready pods out of the desired number.',
       ({ spec, status }) => `${status?.readyReplicas ?? 0}/${spec?.replicas ?? 0}`,
     ),
     ageColumn(),

@@ -31,10 +31,10 @@ const isCpuShare = ({ type, resource }: Readonly<MetricSpec>): boolean =>
   resource.target.averageUtilization !== undefined;
 
 function fromStored(autoscaler: Readonly<HorizontalPodAutoscaler>): Fields {
-  const said: Record<string, string> = {};
+  const annotations: Record<string, string> = {};
   const note = (name: string, value: readonly unknown[] | object | undefined): void => {
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0);
-    if (!isEmpty) said[name] = JSON.stringify(value);
+    if (!isEmpty) annotations[name] = JSON.stringify(value);
   };
   const shown: Record<string, unknown> = { ...autoscaler };
   if (autoscaler.spec !== undefined) {
@@ -53,11 +53,11 @@ function fromStored(autoscaler: Readonly<HorizontalPodAutoscaler>): Fields {
     note(CURRENT_METRICS, currentMetrics);
     note(CONDITIONS, conditions);
   }
-  if (Object.keys(said).length === 0) return shown;
+  if (Object.keys(annotations).length === 0) return shown;
   const { metadata } = autoscaler;
   return {
     ...shown,
-    metadata: { ...metadata, annotations: { ...metadata?.annotations, ...said } },
+    metadata: { ...metadata, annotations: { ...metadata?.annotations, ...annotations } },
   };
 }
 

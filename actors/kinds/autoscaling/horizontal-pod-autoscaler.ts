@@ -28,13 +28,18 @@ export const horizontalPodAutoscalerKind: KindDefinition<'HorizontalPodAutoscale
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Reference', 'What it scales.', ({ spec }) =>
+    column('Reference', 'The scale target.', ({ spec }) =>
       spec === undefined ? '' : `${spec.scaleTargetRef.kind}/${spec.scaleTargetRef.name}`,
     ),
-    column('Targets', 'Load as it is, and as it should be.', metricsText),
-    column('MinPods', 'Fewest replicas.', ({ spec }) => String(spec?.minReplicas ?? '<unset>')),
-    column('MaxPods', 'Most replicas.', ({ spec }) => spec?.maxReplicas ?? 0, 'integer'),
-    column('Replicas', 'Replicas there.', ({ status }) => status?.currentReplicas ?? 0, 'integer'),
+    column('Targets', 'Current and target values of the metrics.', metricsText),
+    column('MinPods', 'Minimum replicas.', ({ spec }) => String(spec?.minReplicas ?? '<unset>')),
+    column('MaxPods', 'Maximum replicas.', ({ spec }) => spec?.maxReplicas ?? 0, 'integer'),
+    column(
+      'Replicas',
+      'Current replicas.',
+      ({ status }) => status?.currentReplicas ?? 0,
+      'integer',
+    ),
     ageColumn(),
   ],
   selectableFields: {},

@@ -59,11 +59,11 @@ function validateSource(
     }
     case 'external': {
       const { metric: asked, target } = metric.external!;
-      const words = 'must set either a target value for metric or a per-pod target';
+      const message = 'must set either a target value for metric or a per-pod target';
       return [
         ...validateIdentifier(asked, `${path}.metric`),
         ...validateTarget(target, `${path}.target`),
-        ...eitherValue(target, `${path}.target`, words),
+        ...eitherValue(target, `${path}.target`, message),
         ...(target?.value !== undefined && target.averageValue !== undefined
           ? [
               forbidden(

@@ -22,8 +22,8 @@ export function jobOf(pod: Readonly<Pod>): OwnerReference | undefined {
   return owner?.kind === 'Job' && owner.apiVersion.startsWith('batch/') ? owner : undefined;
 }
 
-const asks = (pod: Readonly<Pod>, wish: string): boolean =>
-  pod.metadata?.annotations?.[wish] === 'true' && jobOf(pod) !== undefined;
+const asks = (pod: Readonly<Pod>, option: string): boolean =>
+  pod.metadata?.annotations?.[option] === 'true' && jobOf(pod) !== undefined;
 
 export const isInGang = (pod: Readonly<Pod>): boolean => asks(pod, GANG);
 export const givesWay = (pod: Readonly<Pod>): boolean => asks(pod, GIVES_WAY);
@@ -31,9 +31,9 @@ export const givesWay = (pod: Readonly<Pod>): boolean => asks(pod, GIVES_WAY);
 /** The annotations that a Job passes on to its pods, so that each pod can be evaluated by itself. */
 export const batchAnnotationsOf = ({ metadata }: Readonly<Job>): Readonly<Record<string, string>> =>
   Object.fromEntries(
-    BATCH_ANNOTATIONS.flatMap((wish) => {
-      const said = metadata?.annotations?.[wish];
-      return said === undefined ? [] : [[wish, said]];
+    BATCH_ANNOTATIONS.flatMap((option) => {
+      const value = metadata?.annotations?.[option];
+      return value === undefined ? [] : [[option, value]];
     }),
   );
 
@@ -42,11 +42,11 @@ export const validateBatchAnnotations = (
   metadata: Readonly<ObjectMeta> | undefined,
   path: string,
 ): readonly FieldError[] =>
-  BATCH_ANNOTATIONS.flatMap((wish) => {
-    const said = metadata?.annotations?.[wish];
-    return said === undefined || said === 'true' || said === 'false'
+  BATCH_ANNOTATIONS.flatMap((option) => {
+    const value = metadata?.annotations?.[option];
+    return value === undefined || value === 'true' || value === 'false'
       ? []
-      : [notSupported(`${path}.annotations[${wish}]`, said, ['true', 'false'])];
+      : [notSupported(`${path}.annotations[${option}]`, value, ['true', 'false'])];
   });
 
 /** Whether the pod was preempted, as its Job had offered. That does not count as a failure of the Job. */

@@ -40,13 +40,13 @@ export const cronJobKind: KindDefinition<'CronJob'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Schedule', 'When it makes a Job.', ({ spec }) => spec?.schedule ?? ''),
-    column('Timezone', 'Where the schedule is meant.', ({ spec }) => spec?.timeZone ?? '<none>'),
-    column('Suspend', 'Whether it makes none for now.', ({ spec }) =>
+    column('Schedule', 'When it creates a Job.', ({ spec }) => spec?.schedule ?? ''),
+    column('Timezone', 'The time zone of the schedule.', ({ spec }) => spec?.timeZone ?? '<none>'),
+    column('Suspend', 'Whether it is suspended.', ({ spec }) =>
       spec?.suspend === true ? 'True' : 'False',
     ),
-    column('Active', 'Jobs that run.', ({ status }) => status?.active?.length ?? 0, 'integer'),
-    column('Last Schedule', 'Time since it made one.', ({ status }, nowMs) =>
+    column('Active', 'Running Jobs.', ({ status }) => status?.active?.length ?? 0, 'integer'),
+    column('Last Schedule', 'Time since it last created a Job.', ({ status }, nowMs) =>
       status?.lastScheduleTime === undefined ? '<none>' : ageSince(status.lastScheduleTime, nowMs),
     ),
     ageColumn(),

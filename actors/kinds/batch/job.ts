@@ -34,9 +34,9 @@ export const jobKind: KindDefinition<'Job'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Status', 'How far it is.', stateText),
-    column('Completions', 'Pods that succeeded out of those wanted.', completionsText),
-    column('Duration', 'Time it took, or has taken.', durationText),
+    column('Status', 'The status of the Job.', stateText),
+    column('Completions', 'Succeeded pods out of the desired completions.', completionsText),
+    column('Duration', 'How long it ran, or has been running.', durationText),
     ageColumn(),
     ...containerColumns<'Job'>(({ spec }) => spec?.template.spec),
     wideColumn('Selector', 'Labels of its pods.', ({ spec }) => selectorText(spec?.selector)),

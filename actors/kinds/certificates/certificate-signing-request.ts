@@ -28,12 +28,12 @@ export const certificateSigningRequestKind: KindDefinition<'CertificateSigningRe
   columns: [
     nameColumn(),
     ageColumn(),
-    column('SignerName', 'Who shall sign.', ({ spec }) => spec?.signerName ?? ''),
-    column('Requestor', 'Who asks.', ({ spec }) => spec?.username ?? ''),
-    column('RequestedDuration', 'How long it shall be valid.', ({ spec }) =>
+    column('SignerName', 'The requested signer.', ({ spec }) => spec?.signerName ?? ''),
+    column('Requestor', 'The requesting user.', ({ spec }) => spec?.username ?? ''),
+    column('RequestedDuration', 'The requested validity period.', ({ spec }) =>
       spec?.expirationSeconds === undefined ? '<none>' : formatAge(spec.expirationSeconds * 1_000),
     ),
-    column('Condition', 'How far it is.', conditionText),
+    column('Condition', 'The status of the request.', conditionText),
   ],
   selectableFields: { 'spec.signerName': ({ spec }) => spec?.signerName ?? '' },
   strategy: {
@@ -63,9 +63,9 @@ export const certificateSigningRequestKind: KindDefinition<'CertificateSigningRe
         delete status.certificate;
         if (old.status?.certificate !== undefined) status.certificate = old.status.certificate;
       } else {
-        const kept = (old.status?.conditions ?? []).filter(isApproval);
+        const retained = (old.status?.conditions ?? []).filter(isApproval);
         const given = (status.conditions ?? []).filter((one) => !isApproval(one));
-        status.conditions = [...kept, ...given];
+        status.conditions = [...retained, ...given];
         if (status.conditions.length === 0) delete status.conditions;
       }
       if (nowMs === undefined) return;
@@ -94,8 +94,8 @@ function setTimes(
 function conditionText({ status }: Readonly<CertificateSigningRequest>): string {
   const has = (type: string): boolean =>
     (status?.conditions ?? []).some((one) => one.type === type);
-  const said = ['Approved', 'Denied', 'Failed'].filter(has);
-  if (said.length === 0) said.push('Pending');
-  if ((status?.certificate ?? '') !== '') said.push('Issued');
-  return said.join(',');
+  const present = ['Approved', 'Denied', 'Failed'].filter(has);
+  if (present.length === 0) present.push('Pending');
+  if ((status?.certificate ?? '') !== '') present.push('Issued');
+  return present.join(',');
 }

@@ -31,7 +31,11 @@ export const clusterTrustBundleKind: KindDefinition<'ClusterTrustBundle'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('SignerName', 'Whose certificates it vouches for.', (one) => signerOf(one) || '<none>'),
+    column(
+      'SignerName',
+      'The signer whose trust anchors it holds.',
+      (one) => signerOf(one) || '<none>',
+    ),
   ],
   selectableFields: { 'spec.signerName': signerOf },
   since: 'definitions',

@@ -88,7 +88,7 @@ function validateTimes({ spec, status = {} }: Request, fromMs: number, untilMs: 
   };
   const seconds = (untilMs - fromMs) / 1_000;
   const longest = spec?.maxExpirationSeconds ?? USUAL_LIFE_SECONDS;
-  const life = `leaf certificate lifetime must be >= 1 hour and <= spec.maxExpirationSeconds (${longest})`;
+  const lifetimeMessage = `leaf certificate lifetime must be >= 1 hour and <= spec.maxExpirationSeconds (${longest})`;
   return [
     ...within('notBefore', [fromMs, fromMs], 'must be the NotBefore time of the leaf certificate'),
     ...within('notAfter', [untilMs, untilMs], 'must be the NotAfter time of the leaf certificate'),
@@ -99,6 +99,6 @@ function validateTimes({ spec, status = {} }: Request, fromMs: number, untilMs: 
     ),
     ...(seconds >= SHORTEST_LIFE_SECONDS && seconds <= longest
       ? []
-      : [invalid(CHAIN, seconds, life)]),
+      : [invalid(CHAIN, seconds, lifetimeMessage)]),
   ];
 }

@@ -43,11 +43,11 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('PodName', 'The pod that shall have the certificate.', said('podName')),
-    column('ServiceAccountName', 'The account of that pod.', said('serviceAccountName')),
-    column('NodeName', 'The node that asks.', said('nodeName')),
-    column('SignerName', 'Who shall sign.', said('signerName')),
-    column('State', 'What the signer has answered.', (one) => answerOf(one)?.type ?? 'Pending'),
+    column('PodName', 'The pod that the certificate is for.', said('podName')),
+    column('ServiceAccountName', 'The ServiceAccount of the pod.', said('serviceAccountName')),
+    column('NodeName', 'The requesting node.', said('nodeName')),
+    column('SignerName', 'The requested signer.', said('signerName')),
+    column('State', 'The status of the request.', (one) => answerOf(one)?.type ?? 'Pending'),
   ],
   selectableFields: {
     'spec.signerName': said('signerName'),

@@ -46,7 +46,9 @@ function kindProblem({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): st
 /** Any of the usual ways to sign shows that the private key is known. */
 function isSignedBy(key: KeyObject, { signed, signature }: RequestParts): boolean {
   if (key.asymmetricKeyType === 'ed25519') return verify(null, signed, key, signature);
-  const ways =
+  const keyOptions =
     key.asymmetricKeyType === 'rsa' ? RSA_PADDINGS.map((padding) => ({ key, padding })) : [{ key }];
-  return ways.some((way) => HASHES.some((hash) => verify(hash, signed, way, signature)));
+  return keyOptions.some((keyOption) =>
+    HASHES.some((hash) => verify(hash, signed, keyOption, signature)),
+  );
 }

@@ -32,10 +32,10 @@ export function validateSignerName(name: string, path: string): Errors {
 
 /** Validates the annotations that a pod passes to its signer. */
 export function validateSignerNotes(
-  notes: Readonly<Record<string, string>> | undefined,
+  annotations: Readonly<Record<string, string>> | undefined,
   path: string,
 ): Errors {
-  const entries = Object.entries(notes ?? {});
+  const entries = Object.entries(annotations ?? {});
   if (Buffer.byteLength(entries.flat().join('')) > ANNOTATIONS_LIMIT_BYTES) {
     return [tooLong(path, ANNOTATIONS_LIMIT_BYTES)];
   }

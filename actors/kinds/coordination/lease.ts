@@ -22,7 +22,7 @@ export const leaseKind: KindDefinition<'Lease'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Holder', 'Who holds it.', ({ spec }) => spec?.holderIdentity ?? ''),
+    column('Holder', 'The holder of the lease.', ({ spec }) => spec?.holderIdentity ?? ''),
     ageColumn(),
   ],
   selectableFields: {},

@@ -31,7 +31,7 @@ export const configMapKind: KindDefinition<'ConfigMap'> = {
     nameColumn(),
     column(
       'Data',
-      'How many keys it has.',
+      'The number of keys.',
       ({ data, binaryData }) =>
         Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
     ),

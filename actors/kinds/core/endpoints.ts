@@ -22,7 +22,11 @@ export const endpointsKind: KindDefinition<'Endpoints'> = {
   },
   schema: 'core.v1.Endpoints',
   subresources: [],
-  columns: [nameColumn(), column('Endpoints', 'Where pods answer.', endpointsText), ageColumn()],
+  columns: [
+    nameColumn(),
+    column('Endpoints', 'The addresses and ports of the endpoints.', endpointsText),
+    ageColumn(),
+  ],
   selectableFields: {},
   strategy: {
     nameProblems: subdomainProblems,

@@ -21,25 +21,29 @@ export const eventKind: KindDefinition<'Event'> = {
   schema: 'core.v1.Event',
   subresources: [],
   columns: [
-    column('Last Seen', 'Time since it happened last.', (event, nowMs) =>
+    column('Last Seen', 'Time since the last occurrence.', (event, nowMs) =>
       ageSince(lastSeen(event), nowMs),
     ),
     column('Type', 'Normal or Warning.', ({ type }) => type ?? ''),
-    column('Reason', 'What happened, in one word.', ({ reason }) => reason ?? ''),
+    column('Reason', 'The reason for the event.', ({ reason }) => reason ?? ''),
     column(
       'Object',
-      'What it happened to.',
+      'The object that the event is about.',
       (event) => `${(aboutOf(event).kind ?? '').toLowerCase()}/${aboutOf(event).name ?? ''}`,
     ),
-    wideColumn('Subobject', 'The part it happened to.', (event) => aboutOf(event).fieldPath ?? ''),
-    wideColumn('Source', 'Who saw it.', sourceText),
-    column('Message', 'What happened, in words.', ({ message }) => (message ?? '').trim()),
-    wideColumn('First Seen', 'Time since it happened first.', (event, nowMs) =>
+    wideColumn(
+      'Subobject',
+      'The part of the object that the event is about.',
+      (event) => aboutOf(event).fieldPath ?? '',
+    ),
+    wideColumn('Source', 'The component that reported the event.', sourceText),
+    column('Message', 'A description of the event.', ({ message }) => (message ?? '').trim()),
+    wideColumn('First Seen', 'Time since the first occurrence.', (event, nowMs) =>
       ageSince(event.firstTimestamp ?? event.eventTime, nowMs),
     ),
     wideColumn(
       'Count',
-      'How often.',
+      'The number of occurrences.',
       ({ count, series }) => series?.count ?? count ?? 1,
       'integer',
     ),

@@ -23,7 +23,7 @@ export const limitRangeKind: KindDefinition<'LimitRange'> = {
     nameColumn(),
     column(
       'Created At',
-      'When it was made.',
+      'When it was created.',
       ({ metadata }) => metadata?.creationTimestamp ?? '',
       'date',
     ),

@@ -24,8 +24,8 @@ export const nodeKind: KindDefinition<'Node'> = {
   subresources: ['proxy', 'status'],
   columns: [
     nameColumn(),
-    column('Status', 'Ready or not, and whether new pods may come.', statusText),
-    column('Roles', 'What its labels make it.', (node) => nodeRoles(node).join(',') || '<none>'),
+    column('Status', 'Whether the node is ready and schedulable.', statusText),
+    column('Roles', 'The roles in its labels.', (node) => nodeRoles(node).join(',') || '<none>'),
     ageColumn(),
     column(
       'Version',
@@ -34,20 +34,20 @@ export const nodeKind: KindDefinition<'Node'> = {
     ),
     wideColumn(
       'Internal-IP',
-      'Its address among the peers.',
+      'Its internal IP address.',
       (node) => nodeAddress(node, 'InternalIP') ?? '<none>',
     ),
     wideColumn(
       'External-IP',
-      'Its address for everybody.',
+      'Its external IP address.',
       (node) => nodeAddress(node, 'ExternalIP') ?? '<none>',
     ),
     wideColumn('OS-Image', 'Its operating system.', (node) => info(node, 'osImage')),
-    wideColumn('Kernel-Version', 'Its kernel and processor.', (node) => {
+    wideColumn('Kernel-Version', 'Its kernel version and architecture.', (node) => {
       const { architecture = '' } = node.status?.nodeInfo ?? {};
       return `${info(node, 'kernelVersion')}${architecture === '' ? '' : ` (${architecture})`}`;
     }),
-    wideColumn('Container-Runtime', 'What runs pods there.', (node) =>
+    wideColumn('Container-Runtime', 'Its container runtime.', (node) =>
       info(node, 'containerRuntimeVersion'),
     ),
   ],

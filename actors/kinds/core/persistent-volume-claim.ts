@@ -35,8 +35,8 @@ export const persistentVolumeClaimKind: KindDefinition<'PersistentVolumeClaim'> 
   columns: [
     nameColumn(),
     column('Status', 'Pending, Bound or Lost.', phaseText),
-    column('Volume', 'The volume that it has.', ({ spec }) => spec?.volumeName ?? ''),
-    column('Capacity', 'How much that holds.', (claim) =>
+    column('Volume', 'The bound volume.', ({ spec }) => spec?.volumeName ?? ''),
+    column('Capacity', 'The capacity of the bound volume.', (claim) =>
       isBound(claim) ? (claim.status?.capacity?.['storage'] ?? '0') : '',
     ),
     column('Access Modes', 'How it may be mounted.', (claim) =>
@@ -45,7 +45,7 @@ export const persistentVolumeClaimKind: KindDefinition<'PersistentVolumeClaim'> 
     column('StorageClass', 'Its storage class.', storageClassOf),
     column(
       'VolumeAttributesClass',
-      'Its class of attributes.',
+      'Its VolumeAttributesClass.',
       ({ spec }) => spec?.volumeAttributesClassName ?? '<unset>',
     ),
     ageColumn(),

@@ -33,24 +33,28 @@ export const persistentVolumeKind: KindDefinition<'PersistentVolume'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Capacity', 'How much it holds.', ({ spec }) => spec?.capacity?.['storage'] ?? '0'),
+    column(
+      'Capacity',
+      'The capacity of the volume.',
+      ({ spec }) => spec?.capacity?.['storage'] ?? '0',
+    ),
     column('Access Modes', 'How it may be mounted.', ({ spec }) =>
       accessModesText(spec?.accessModes),
     ),
     column(
       'Reclaim Policy',
-      'What becomes of it when its claim is gone.',
+      'What happens to the volume when its claim is deleted.',
       ({ spec }) => spec?.persistentVolumeReclaimPolicy ?? '',
     ),
     column('Status', 'Available, Bound, Released or Failed.', phaseText),
-    column('Claim', 'Whose it is.', claimText),
+    column('Claim', 'The bound claim.', claimText),
     column('StorageClass', 'Its storage class.', storageClassOf),
     column(
       'VolumeAttributesClass',
-      'Its class of attributes.',
+      'Its VolumeAttributesClass.',
       ({ spec }) => spec?.volumeAttributesClassName ?? '<unset>',
     ),
-    column('Reason', 'Why it is in its state.', ({ status }) => status?.reason ?? ''),
+    column('Reason', 'The reason for its status.', ({ status }) => status?.reason ?? ''),
     ageColumn(),
     wideColumn('VolumeMode', 'Filesystem or Block.', ({ spec }) => spec?.volumeMode ?? '<unset>'),
   ],
@@ -82,7 +86,7 @@ export const persistentVolumeKind: KindDefinition<'PersistentVolume'> = {
  */
 function setMounts({ metadata }: PersistentVolume, nodes: string | undefined): void {
   if (metadata === undefined || metadata.annotations?.[MOUNTED_ON] === nodes) return;
-  const { [MOUNTED_ON]: _said, ...others } = metadata.annotations ?? {};
+  const { [MOUNTED_ON]: _dropped, ...others } = metadata.annotations ?? {};
   metadata.annotations = nodes === undefined ? others : { ...others, [MOUNTED_ON]: nodes };
 }
 

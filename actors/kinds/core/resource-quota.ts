@@ -22,10 +22,10 @@ export const resourceQuotaKind: KindDefinition<'ResourceQuota'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Request', 'Used and allowed, of what is counted or asked for.', (quota) =>
+    column('Request', 'Used and allowed amounts of object counts and requests.', (quota) =>
       amountsText(quota, (name) => !name.startsWith('limits.')),
     ),
-    column('Limit', 'Used and allowed, of limits.', (quota) =>
+    column('Limit', 'Used and allowed amounts of limits.', (quota) =>
       amountsText(quota, (name) => name.startsWith('limits.')),
     ),
     ageColumn(),

@@ -22,8 +22,8 @@ export const secretKind: KindDefinition<'Secret'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Type', 'What it is for.', ({ type }) => type ?? ''),
-    column('Data', 'How many keys it has.', ({ data }) => Object.keys(data ?? {}).length),
+    column('Type', 'The type of the Secret.', ({ type }) => type ?? ''),
+    column('Data', 'The number of keys.', ({ data }) => Object.keys(data ?? {}).length),
     ageColumn(),
   ],
   selectableFields: { type: ({ type }) => type ?? '' },

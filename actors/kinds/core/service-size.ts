@@ -31,6 +31,6 @@ export function validateServiceSize(
 ): readonly FieldError[] {
   const count = combinationsOf(next);
   if (count <= Math.max(COMBINATIONS_LIMIT, combinationsOf(old))) return [];
-  const detail = `ports times external IPs and source ranges are ${count}, and may be ${COMBINATIONS_LIMIT}: list fewer, or use wider ranges`;
+  const detail = `ports times external IPs and source ranges give ${count} combinations, and the limit is ${COMBINATIONS_LIMIT}: list fewer, or use wider ranges`;
   return [forbidden('spec.ports', detail)];
 }

@@ -31,9 +31,9 @@ export const serviceKind: KindDefinition<'Service'> = {
   subresources: ['proxy', 'status'],
   columns: [
     nameColumn(),
-    column('Type', 'How it is reached.', ({ spec }) => spec?.type ?? ''),
-    column('Cluster-IP', 'Its address in the zone.', ({ spec }) => spec?.clusterIP || '<none>'),
-    column('External-IP', 'Its addresses from outside.', externalText),
+    column('Type', 'The type of the Service.', ({ spec }) => spec?.type ?? ''),
+    column('Cluster-IP', 'Its cluster IP.', ({ spec }) => spec?.clusterIP || '<none>'),
+    column('External-IP', 'Its external addresses.', externalText),
     column('Port(s)', 'Its ports, with node ports.', ({ spec }) => portsText(spec?.ports)),
     ageColumn(),
     wideColumn('Selector', 'Labels of its pods.', selectorColumnText),

@@ -57,11 +57,15 @@ function compile(rule: ValidationRule, schema: StructuralSchema, type: ValueType
     return { ...common, usesOld: false, conditionProblem: why };
   }
   const { expression } = condition;
-  const judged = { ...common, condition: expression, usesOld: expression.variables.has('oldSelf') };
-  if ((rule.messageExpression ?? '') === '') return judged;
+  const compiledRule = {
+    ...common,
+    condition: expression,
+    usesOld: expression.variables.has('oldSelf'),
+  };
+  if ((rule.messageExpression ?? '') === '') return compiledRule;
   const message = compileExpression(rule.messageExpression!, scope);
   const messageProblem = problemOf(message, 'string');
   return message.ok && messageProblem === undefined
-    ? { ...judged, message: message.expression }
-    : { ...judged, messageProblem: `messageExpression ${messageProblem}` };
+    ? { ...compiledRule, message: message.expression }
+    : { ...compiledRule, messageProblem: `messageExpression ${messageProblem}` };
 }

@@ -32,8 +32,8 @@ function identityErrors({ apiVersion, kind, metadata }: Fields, path: string) {
   const problems =
     typeof kind === 'string' && kind !== '' ? label1035Problems(kind.toLowerCase()) : [];
   if (problems.length > 0) {
-    const words = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
-    errors.push(invalid(`${path}.kind`, kind, words));
+    const message = `may have mixed case, but should otherwise match: ${problems.join(',')}`;
+    errors.push(invalid(`${path}.kind`, kind, message));
   }
   if (metadata === undefined) return errors;
   // A resource that is not there yet needs no name.

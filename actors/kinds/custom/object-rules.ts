@@ -94,7 +94,7 @@ function evaluated(
   run: Run,
   expression: Expression,
   variables: Readonly<Record<string, unknown>>,
-  tell: (words: string) => void,
+  report: (message: string) => void,
   what: string,
 ): unknown {
   try {
@@ -103,7 +103,7 @@ function evaluated(
     if (!(error instanceof BudgetSpentError)) throw error;
     const isWhole = run.budget.spent >= OBJECT_COST_LIMIT;
     const why = `no further validation rules will be run due to call cost exceeds limit for ${what}`;
-    tell(isWhole ? OUT_OF_BUDGET : `'${error.message}': ${why}`);
+    report(isWhole ? OUT_OF_BUDGET : `'${error.message}': ${why}`);
     throw new OutOfBudget();
   }
 }
@@ -113,13 +113,13 @@ function messageOf(
   run: Run,
   { rule, message }: CompiledRule,
   variables: Readonly<Record<string, unknown>>,
-  tell: (words: string) => void,
+  report: (detail: string) => void,
 ): string {
   const plain = (rule.message ?? '') === '' ? `failed rule: ${wordsOf(rule)}` : wordsOf(rule);
   if (message === undefined) return plain;
   try {
     const what = `messageExpression: ${JSON.stringify(rule.messageExpression)}`;
-    const text = String(evaluated(run, message, variables, tell, what)).trim();
+    const text = String(evaluated(run, message, variables, report, what)).trim();
     const isGood =
       text !== '' && !text.includes('\n') && Buffer.byteLength(text) <= MESSAGE_LIMIT_BYTES;
     return isGood ? text : plain;
@@ -133,17 +133,19 @@ function refusal(
   reason: string | undefined,
   path: string,
   value: unknown,
-  words: string,
+  message: string,
 ): FieldError {
   switch (reason) {
     case 'FieldValueForbidden':
-      return forbidden(path, words);
+      return forbidden(path, message);
     case 'FieldValueRequired':
-      return required(path, words);
+      return required(path, message);
     case 'FieldValueDuplicate':
       return duplicate(path, value);
     default:
-      return typeof value === 'object' ? invalidWithout(path, words) : invalid(path, value, words);
+      return typeof value === 'object'
+        ? invalidWithout(path, message)
+        : invalid(path, value, message);
   }
 }
 
@@ -157,11 +159,11 @@ function runRule(
 ): void {
   const { rule, type, condition, usesOld, fieldPath } = compiled;
   const at = path === '' ? '<nil>' : path;
-  const tell = (words: string): void => {
-    run.errors.push(invalid(at, valueType, words));
+  const report = (message: string): void => {
+    run.errors.push(invalid(at, valueType, message));
   };
   if (condition === undefined) {
-    tell(`rule compile error: ${compiled.conditionProblem}`);
+    report(`rule compile error: ${compiled.conditionProblem}`);
     return;
   }
   const old = before.earlier?.value ?? undefined;
@@ -177,15 +179,15 @@ function runRule(
   };
   try {
     const what = `rule: ${wordsOf(rule)}`;
-    if (evaluated(run, condition, variables, tell, what) === true) return;
-    const words = messageOf(run, compiled, variables, tell);
-    const place = [path, fieldPath].filter((part) => part !== '').join('.');
-    run.errors.push(refusal(rule.reason, place === '' ? '<nil>' : place, value, words));
+    if (evaluated(run, condition, variables, report, what) === true) return;
+    const message = messageOf(run, compiled, variables, report);
+    const location = [path, fieldPath].filter((part) => part !== '').join('.');
+    run.errors.push(refusal(rule.reason, location === '' ? '<nil>' : location, value, message));
   } catch (error) {
     if (!(error instanceof ExpressionError)) throw error;
     const isUntyped = error.message.startsWith('no such overload');
     const why = 'call arguments did not match a supported operator, function or macro signature';
-    tell(
+    report(
       isUntyped
         ? `'${error.message}': ${why} for rule: ${wordsOf(rule)}`
         : `${error.message} evaluating rule: ${wordsOf(rule)}`,

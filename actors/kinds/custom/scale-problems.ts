@@ -31,6 +31,6 @@ export function scaleProblems(
   return [
     ...replicasError(object, scale.wanted),
     ...replicasError(object, scale.present),
-    ...(isText ? [] : [invalid(at, selector, `${at} accessor error: it must be a text`)]),
+    ...(isText ? [] : [invalid(at, selector, `${at} accessor error: it must be a string`)]),
   ];
 }

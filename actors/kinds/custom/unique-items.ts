@@ -32,14 +32,15 @@ function repeatedItems(
 ): readonly FieldError[] {
   const type = schema['x-kubernetes-list-type'];
   if (type !== 'set' && type !== 'map') return [];
-  const wrong = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
-  if (wrong >= 0) {
-    const words = 'must be an object for an array of list-type map';
-    return [invalid(`${path}[${wrong}]`, list[wrong], words)];
+  const invalidIndex =
+    type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
+  if (invalidIndex >= 0) {
+    const message = 'must be an object for an array of list-type map';
+    return [invalid(`${path}[${invalidIndex}]`, list[invalidIndex], message)];
   }
   const names = schema['x-kubernetes-list-map-keys'] ?? [];
-  const told = type === 'set' ? list : list.map((item) => keysOf(item, names));
-  return repeated(told).map((i) => duplicate(`${path}[${i}]`, told[i]));
+  const identities = type === 'set' ? list : list.map((item) => keysOf(item, names));
+  return repeated(identities).map((i) => duplicate(`${path}[${i}]`, identities[i]));
 }
 
 /** What is there twice in any list of the value. */

@@ -38,14 +38,14 @@ interface Work {
 
 class TooManySteps extends Error {}
 
-const said = (path: string, words: string): string => `${path} in body ${words}`;
+const said = (path: string, text: string): string => `${path} in body ${text}`;
 
 const about = (path: string): string => (path === '' ? NO_PATH : path);
 
-const wrong = (path: string, value: unknown, words: string): FieldError =>
-  invalid(about(path), value, said(path, words));
+const wrong = (path: string, value: unknown, text: string): FieldError =>
+  invalid(about(path), value, said(path, text));
 
-const wrongAsWhole = (words: string): FieldError => invalid(NO_PATH, '', words);
+const wrongAsWhole = (text: string): FieldError => invalid(NO_PATH, '', text);
 
 function typeOf(value: unknown): string {
   if (value === null) return 'null';
@@ -93,8 +93,8 @@ function textErrors(schema: StructuralSchema, text: string, path: string): reado
     }
   }
   if (format !== '' && isKnownFormat(type, format) && !fitsFormat(text, format)) {
-    const words = said(path, `must be of type ${format}: ${JSON.stringify(text)}`);
-    const message = `Invalid value: ${JSON.stringify(text)}: ${words}`;
+    const detail = said(path, `must be of type ${format}: ${JSON.stringify(text)}`);
+    const message = `Invalid value: ${JSON.stringify(text)}: ${detail}`;
     errors.push({ path: about(path), reason: 'FieldValueTypeInvalid', value: text, message });
   }
   return errors;
@@ -129,16 +129,16 @@ function numberErrors(
   }
   if (minimum !== undefined) {
     const isOpen = schema.exclusiveMinimum === true;
-    const words = isOpen ? 'greater than' : 'greater than or equal to';
+    const text = isOpen ? 'greater than' : 'greater than or equal to';
     if (isOpen ? value <= minimum : value < minimum) {
-      errors.push(wrong(path, value, `should be ${words} ${minimum}`));
+      errors.push(wrong(path, value, `should be ${text} ${minimum}`));
     }
   }
   if (maximum !== undefined) {
     const isOpen = schema.exclusiveMaximum === true;
-    const words = isOpen ? 'less than' : 'less than or equal to';
+    const text = isOpen ? 'less than' : 'less than or equal to';
     if (isOpen ? value >= maximum : value > maximum) {
-      errors.push(wrong(path, value, `should be ${words} ${maximum}`));
+      errors.push(wrong(path, value, `should be ${text} ${maximum}`));
     }
   }
   return errors;
@@ -160,11 +160,11 @@ function sizeErrors(
 const merged = (...verdicts: readonly Verdict[]): Verdict => mergedOver(verdicts, (one) => one);
 
 /** The verdict on all parts, or on those before the limit of errors. */
-function mergedOver<T>(parts: readonly T[], judge: (part: T, index: number) => Verdict): Verdict {
+function mergedOver<T>(parts: readonly T[], check: (part: T, index: number) => Verdict): Verdict {
   const errors: FieldError[] = [];
   let matches = 0;
   for (let i = 0; i < parts.length && errors.length < ERRORS_LIMIT; i++) {
-    const verdict = judge(parts[i]!, i);
+    const verdict = check(parts[i]!, i);
     matches += verdict.matches;
     errors.push(...verdict.errors);
   }
@@ -184,54 +184,54 @@ const bestOf = (verdicts: readonly Verdict[]): readonly Verdict[] =>
 
 function anyVerdict(
   schemas: readonly StructuralSchema[],
-  judge: CheckValue,
+  check: CheckValue,
   path: string,
 ): Verdict {
   const failed: Verdict[] = [];
   for (const schema of schemas) {
-    const verdict = judge(schema);
+    const verdict = check(schema);
     if (verdict.errors.length === 0) return verdict;
     failed.push(verdict);
   }
-  const words = `${JSON.stringify(path)} must validate at least one schema (anyOf)`;
-  return merged(verdictOf([wrongAsWhole(words)]), ...bestOf(failed));
+  const text = `${JSON.stringify(path)} must validate at least one schema (anyOf)`;
+  return merged(verdictOf([wrongAsWhole(text)]), ...bestOf(failed));
 }
 
 function oneVerdict(
   schemas: readonly StructuralSchema[],
-  judge: CheckValue,
+  check: CheckValue,
   path: string,
 ): Verdict {
-  const verdicts = schemas.map(judge);
+  const verdicts = schemas.map(check);
   const valid = verdicts.filter(({ errors }) => errors.length === 0);
   if (valid.length === 1) return valid[0]!;
   const found =
     valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
-  const words = `${JSON.stringify(path)} must validate one and only one schema (oneOf). ${found}`;
-  return merged(verdictOf([wrongAsWhole(words)]), ...(valid.length === 0 ? bestOf(verdicts) : []));
+  const text = `${JSON.stringify(path)} must validate one and only one schema (oneOf). ${found}`;
+  return merged(verdictOf([wrongAsWhole(text)]), ...(valid.length === 0 ? bestOf(verdicts) : []));
 }
 
 function allVerdict(
   schemas: readonly StructuralSchema[],
-  judge: CheckValue,
+  check: CheckValue,
   path: string,
 ): Verdict {
-  const verdicts = schemas.map(judge);
+  const verdicts = schemas.map(check);
   const valid = verdicts.filter(({ errors }) => errors.length === 0).length;
   if (valid === verdicts.length) return merged(...verdicts);
-  const words = `${JSON.stringify(path)} must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`;
-  return merged(...verdicts, verdictOf([wrongAsWhole(words)]));
+  const text = `${JSON.stringify(path)} must validate all the schemas (allOf)${valid === 0 ? '. None validated' : ''}`;
+  return merged(...verdicts, verdictOf([wrongAsWhole(text)]));
 }
 
-function combined(schema: StructuralSchema, judge: CheckValue, path: string): readonly Verdict[] {
+function combined(schema: StructuralSchema, check: CheckValue, path: string): readonly Verdict[] {
   const { anyOf = [], oneOf = [], allOf = [], not } = schema;
   const verdicts: Verdict[] = [];
-  if (anyOf.length > 0) verdicts.push(anyVerdict(anyOf, judge, path));
-  if (oneOf.length > 0) verdicts.push(oneVerdict(oneOf, judge, path));
-  if (allOf.length > 0) verdicts.push(allVerdict(allOf, judge, path));
-  if (not !== undefined && judge(not).errors.length === 0) {
-    const words = `${JSON.stringify(path)} must not validate the schema (not)`;
-    verdicts.push(verdictOf([wrongAsWhole(words)]));
+  if (anyOf.length > 0) verdicts.push(anyVerdict(anyOf, check, path));
+  if (oneOf.length > 0) verdicts.push(oneVerdict(oneOf, check, path));
+  if (allOf.length > 0) verdicts.push(allVerdict(allOf, check, path));
+  if (not !== undefined && check(not).errors.length === 0) {
+    const text = `${JSON.stringify(path)} must not validate the schema (not)`;
+    verdicts.push(verdictOf([wrongAsWhole(text)]));
   }
   return verdicts;
 }

@@ -18,7 +18,7 @@ export const CLUSTER_EFFECTS: EffectTable = {
     nobody: {
       configSource: { instead: 'nodes have no such settings' },
       externalID: { instead: 'use `providerID`' },
-      podPreemptionPolicy: { instead: 'no pod ends because another one grows' },
+      podPreemptionPolicy: { instead: 'no pod is preempted because another pod is resized' },
     },
   },
   'core.v1.Taint': { 'zone/scheduling': 'effect key value', 'zone/replication': 'timeAdded' },
@@ -114,9 +114,9 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'skein.dev/v1.PlacementSpec': {
     'zone/federation': 'atLeast budgetPerHour prefer zones',
     nobody: {
-      rebalance: { instead: 'copies that run are not moved for money', unless: ['never'] },
+      rebalance: { instead: 'running replicas are not moved to save cost', unless: ['never'] },
       singleWriters: {
-        instead: 'what runs once stays in the zone that started it',
+        instead: 'run-once workloads stay in the zone that started them',
         unless: ['stay'],
       },
     },

@@ -2,9 +2,9 @@
 
 import type { EffectTable, Idle } from './effects.ts';
 
-const NOT_SHARED: Idle = { instead: 'such devices are not given to pods' };
-const NO_DRIVERS: Idle = { instead: 'nodes prepare no devices' };
-const PUBLISHED: Idle = { instead: 'constraints know the attributes that are published' };
+const NOT_SHARED: Idle = { instead: 'such devices are not allocated to pods' };
+const NO_DRIVERS: Idle = { instead: 'nodes do not prepare devices' };
+const PUBLISHED: Idle = { instead: 'constraints use the published attributes' };
 const SINGLE: Idle = { instead: 'an attribute has one value' };
 const WHOLE: Idle = { instead: 'a device belongs to one claim at a time' };
 const WISH = 'allocationMode capacity count deviceClassName selectors tolerations';
@@ -26,7 +26,7 @@ export const DEVICE_EFFECTS: EffectTable = {
   'resource.v1.ResourceSliceSpec': {
     'zone/scheduling': 'allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool',
     nobody: {
-      partitionTypeAttribute: { instead: 'nobody counts what is left of a pool' },
+      partitionTypeAttribute: { instead: 'the remaining capacity of a pool is not tracked' },
       sharedCounters: NOT_SHARED,
       skipNodeOperations: NO_DRIVERS,
     },
@@ -40,7 +40,7 @@ export const DEVICE_EFFECTS: EffectTable = {
       bindingFailureConditions: NOT_SHARED,
       bindsToNode: NOT_SHARED,
       consumesCounters: NOT_SHARED,
-      nodeAllocatableResources: { instead: 'a device takes nothing of its node' },
+      nodeAllocatableResources: { instead: 'a device consumes no resources of its node' },
     },
   },
   'resource.v1.DeviceAttribute': {

@@ -29,7 +29,7 @@ export const NETWORK_EFFECTS: EffectTable = {
   },
   'discovery.v1.Endpoint': {
     'node/routing': 'addresses conditions hints hostname nodeName targetRef zone',
-    nobody: { deprecatedTopology: { instead: 'the zone of an endpoint counts' } },
+    nobody: { deprecatedTopology: { instead: 'the `zone` of the endpoint is used' } },
   },
   'discovery.v1.EndpointHints': { 'node/routing': 'forNodes forZones' },
   'discovery.v1.ForNode': { 'node/routing': 'name' },
@@ -41,7 +41,7 @@ export const NETWORK_EFFECTS: EffectTable = {
   'networking.v1.IngressSpec': { objects: 'defaultBackend ingressClassName rules tls' },
   'networking.v1.IngressBackend': {
     objects: 'service',
-    nobody: { resource: { instead: 'requests are answered with 503: name a Service' } },
+    nobody: { resource: { instead: 'requests are answered with 503: specify a Service' } },
   },
   'networking.v1.IngressServiceBackend': { objects: 'name port' },
   'networking.v1.ServiceBackendPort': { objects: 'name number' },
@@ -64,7 +64,7 @@ export const NETWORK_EFFECTS: EffectTable = {
   'networking.v1.NetworkPolicyPort': { 'node/routing': 'endPort port protocol' },
   'networking.v1.IPBlock': { 'node/routing': 'cidr except' },
   'networking.v1.IPAddress': {
-    nobody: { spec: { instead: 'Services have their addresses without it' } },
+    nobody: { spec: { instead: 'Service addresses are allocated without it' } },
   },
   'networking.v1.ServiceCIDR': { 'zone/routing': 'spec' },
   'networking.v1.ServiceCIDRSpec': { 'zone/routing': 'cidrs' },

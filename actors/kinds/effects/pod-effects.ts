@@ -27,8 +27,8 @@ export const POD_EFFECTS: EffectTable = {
     kinds: 'resourceClaims',
     nobody: {
       evictionResponders: { instead: 'pods are evicted without them' },
-      hostnameOverride: { instead: 'the pod is called by `hostname`, or by its own name' },
-      schedulingGroup: { instead: 'let a Job ask for it by the annotation `skein.dev/gang`' },
+      hostnameOverride: { instead: "the pod's host name is `hostname`, or the pod's name" },
+      schedulingGroup: { instead: 'use a Job with the annotation `skein.dev/gang`' },
     },
   },
 
@@ -111,7 +111,7 @@ export const POD_EFFECTS: EffectTable = {
   },
   'core.v1.HTTPGetAction': {
     'node/containers': 'host httpHeaders path port scheme',
-    nobody: { protocol: { instead: 'probes speak HTTP/1.1', unless: ['HTTP1'] } },
+    nobody: { protocol: { instead: 'probes use HTTP/1.1', unless: ['HTTP1'] } },
   },
   'core.v1.HTTPHeader': { 'node/containers': 'name value' },
   'core.v1.SleepAction': { 'node/containers': 'seconds' },

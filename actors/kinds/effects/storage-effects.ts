@@ -34,7 +34,7 @@ const ISCSI: Effects = {
     'chapAuthSession fsType initiatorName iqn iscsiInterface lun portals readOnly secretRef targetPortal',
   nobody: {
     chapAuthDiscovery: {
-      instead: 'machines log in at the portals that are named, and discover nothing',
+      instead: 'machines log in at the listed portals, without discovery',
       unless: [false],
     },
   },
@@ -77,7 +77,7 @@ export const STORAGE_EFFECTS: EffectTable = {
   'core.v1.KeyToPath': { 'node/containers': 'key mode path', nobody: { user: OWN_USER } },
   'core.v1.EmptyDirVolumeSource': {
     'node/containers': 'medium sizeLimit',
-    nobody: { mode: { instead: 'everybody in the pod may write there' } },
+    nobody: { mode: { instead: 'every user in the pod may write there' } },
   },
   'core.v1.HostPathVolumeSource': { 'node/containers': 'path type' },
   'core.v1.NFSVolumeSource': { 'node/containers': 'path readOnly server' },
@@ -168,10 +168,10 @@ export const STORAGE_EFFECTS: EffectTable = {
         instead: 'the limit of a node is read when the driver registers there',
       },
       preventPodSchedulingIfMissing: {
-        instead: 'pods go only where their driver is, in any case',
+        instead: 'pods are always scheduled only on nodes that have their driver',
         unless: [true, false],
       },
-      seLinuxMount: { instead: 'files get their labels one by one', unless: [false] },
+      seLinuxMount: { instead: 'files are relabelled one by one', unless: [false] },
     },
   },
   'storage.v1.TokenRequest': { 'node/containers': 'audience expirationSeconds' },

@@ -41,7 +41,7 @@ export const WORKLOAD_EFFECTS: EffectTable = {
       'activeDeadlineSeconds backoffLimit backoffLimitPerIndex completionMode completions managedBy maxFailedIndexes ' +
       'parallelism podFailurePolicy podReplacementPolicy selector successPolicy suspend template ttlSecondsAfterFinished',
     kinds: 'manualSelector',
-    nobody: { scheduling: { instead: 'ask for it by the annotation `skein.dev/gang`' } },
+    nobody: { scheduling: { instead: 'use the annotation `skein.dev/gang`' } },
   },
   'batch.v1.PodFailurePolicy': { 'zone/replication': 'rules' },
   'batch.v1.PodFailurePolicyRule': { 'zone/replication': 'action onExitCodes onPodConditions' },

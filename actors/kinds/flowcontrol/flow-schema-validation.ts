@@ -92,14 +92,14 @@ function validateSubject(subject: Subject, path: string): Errors {
           ),
         ],
   );
-  const said = subject[own];
+  const given = subject[own];
   const at = `${path}.${own}`;
-  if (said === undefined) {
+  if (given === undefined) {
     return [required(at, `${own} is required when subject kind is '${kind}'`), ...strange];
   }
   const { serviceAccount } = subject;
   if (kind !== 'ServiceAccount' || serviceAccount === undefined) {
-    return [...(said.name === '' ? [required(`${at}.name`)] : []), ...strange];
+    return [...(given.name === '' ? [required(`${at}.name`)] : []), ...strange];
   }
   const { name, namespace } = serviceAccount;
   return [

@@ -29,15 +29,17 @@ export const flowSchemaKind: KindDefinition<'FlowSchema'> = {
     nameColumn(),
     column(
       'PriorityLevel',
-      'The level of its requests.',
+      'The priority level of matching requests.',
       ({ spec }) => spec?.priorityLevelConfiguration.name ?? '',
     ),
-    column('MatchingPrecedence', 'Of those that match a request, the lowest counts.', ({ spec }) =>
-      String(spec?.matchingPrecedence ?? 0),
+    column(
+      'MatchingPrecedence',
+      'Among the schemas that match a request, the lowest value wins.',
+      ({ spec }) => String(spec?.matchingPrecedence ?? 0),
     ),
     column(
       'DistinguisherMethod',
-      'What tells its flows apart.',
+      'How its flows are distinguished.',
       ({ spec }) => spec?.distinguisherMethod?.type ?? '<none>',
     ),
     ageColumn(),

@@ -40,8 +40,12 @@ export const ingressClassKind: KindDefinition<'IngressClass'> = {
       }),
       format: 'name',
     },
-    column('Controller', 'Who serves it.', ({ spec }) => spec?.controller ?? ''),
-    column('Parameters', 'The object with its settings.', ({ spec }) => {
+    column(
+      'Controller',
+      'The controller that implements the class.',
+      ({ spec }) => spec?.controller ?? '',
+    ),
+    column('Parameters', 'The object with its parameters.', ({ spec }) => {
       const parameters = spec?.parameters;
       if (parameters === undefined) return '<none>';
       const { apiGroup = '', kind, name } = parameters;

@@ -28,15 +28,15 @@ export const ingressKind: KindDefinition<'Ingress'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Class', 'Who serves it.', ({ spec }) => spec?.ingressClassName ?? '<none>'),
-    column('Hosts', 'The hosts it answers for.', hostsText),
-    column('Address', 'Where it answers.', ({ status }) =>
+    column('Class', 'The IngressClass.', ({ spec }) => spec?.ingressClassName ?? '<none>'),
+    column('Hosts', 'The hosts that it serves.', hostsText),
+    column('Address', 'The addresses at which it is served.', ({ status }) =>
       (status?.loadBalancer?.ingress ?? [])
         .map(({ ip = '', hostname = '' }) => (ip === '' ? hostname : ip))
         .filter((address) => address !== '')
         .join(','),
     ),
-    column('Ports', 'The ports it answers at.', ({ spec }) =>
+    column('Ports', 'The ports at which it is served.', ({ spec }) =>
       (spec?.tls ?? []).length > 0 ? '80, 443' : '80',
     ),
     ageColumn(),

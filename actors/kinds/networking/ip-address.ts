@@ -25,7 +25,7 @@ export const ipAddressKind: KindDefinition<'IPAddress'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('ParentRef', 'What it was given to.', ({ spec }) => {
+    column('ParentRef', 'The object to which the address is allocated.', ({ spec }) => {
       if (spec === undefined) return '';
       const { group = '', resource, namespace = '', name } = spec.parentRef;
       const what = group === '' ? resource : `${resource}.${group}`;

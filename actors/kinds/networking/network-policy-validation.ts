@@ -38,7 +38,7 @@ export function validatePolicySize(
   return Object.entries(sizesOf(next))
     .filter(([what, count]) => count > Math.max(POLICY_LIMIT, before[what]!))
     .map(([what, count]) =>
-      forbidden('spec', `has ${count} ${what}, and may have ${POLICY_LIMIT}: split the policy`),
+      forbidden('spec', `has ${count} ${what}, and the limit is ${POLICY_LIMIT}: split the policy`),
     );
 }
 

@@ -21,7 +21,7 @@ export const networkPolicyKind: KindDefinition<'NetworkPolicy'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Pod-Selector', 'Labels of the pods it is about.', ({ spec }) =>
+    column('Pod-Selector', 'Labels of the pods to which it applies.', ({ spec }) =>
       selectorText(spec?.podSelector),
     ),
     ageColumn(),

@@ -25,7 +25,7 @@ export const serviceCidrKind: KindDefinition<'ServiceCIDR'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('CIDRs', 'The blocks of addresses.', ({ spec }) => (spec?.cidrs ?? []).join(',')),
+    column('CIDRs', 'The address ranges.', ({ spec }) => (spec?.cidrs ?? []).join(',')),
     ageColumn(),
   ],
   selectableFields: {},

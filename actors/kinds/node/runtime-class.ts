@@ -24,7 +24,7 @@ export const runtimeClassKind: KindDefinition<'RuntimeClass'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Handler', 'What runs the containers.', ({ handler }) => handler ?? ''),
+    column('Handler', 'The handler that runs the containers.', ({ handler }) => handler ?? ''),
     ageColumn(),
   ],
   selectableFields: {},

@@ -24,9 +24,9 @@ export function validateDns({ dnsPolicy, dnsConfig }: Readonly<PodSpec>, path: s
   const at = `${path}.dnsConfig`;
   const errors = [...oneOf(`${path}.dnsPolicy`, dnsPolicy, POLICIES)];
   if (dnsPolicy === 'None' && nameservers.length === 0) {
-    const place = dnsConfig === undefined ? at : `${at}.nameservers`;
+    const errorPath = dnsConfig === undefined ? at : `${at}.nameservers`;
     const detail = 'must provide at least one DNS nameserver when `dnsPolicy` is None';
-    return [...errors, required(place, detail)];
+    return [...errors, required(errorPath, detail)];
   }
   if (nameservers.length > SERVERS_LIMIT) {
     const detail = `must not have more than ${SERVERS_LIMIT} nameservers`;

@@ -85,9 +85,9 @@ function validateKept(next: Readonly<Pod>, old: Readonly<Pod>): Errors {
   const now = new Map(containersOf(next).map((container) => [container.name, container]));
   return containersOf(old).flatMap((container) => {
     const { name } = container;
-    const kept = now.get(name);
-    const said = `existing ephemeral containers ${JSON.stringify(name)} may not be`;
-    if (kept === undefined) return [forbidden(PATH, `${said} removed`)];
-    return sameValue(kept, container) ? [] : [forbidden(PATH, `${said} changed`)];
+    const current = now.get(name);
+    const prefix = `existing ephemeral containers ${JSON.stringify(name)} may not be`;
+    if (current === undefined) return [forbidden(PATH, `${prefix} removed`)];
+    return sameValue(current, container) ? [] : [forbidden(PATH, `${prefix} changed`)];
   });
 }

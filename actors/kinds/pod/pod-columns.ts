@@ -10,17 +10,17 @@ import { ageColumn, column, formatAge, nameColumn, wideColumn } from '../columns
 export const podColumns: readonly Column<'Pod'>[] = [
   nameColumn(),
   column('Ready', 'Ready containers out of all of them.', readyText),
-  column('Status', 'What the pod is at, in one word.', podStatusText),
+  column('Status', 'The status of the pod.', podStatusText),
   column('Restarts', 'How often containers were restarted, and when last.', restartsText),
   ageColumn(),
   wideColumn('IP', 'The address of the pod.', ({ status }) => status?.podIP ?? '<none>'),
   wideColumn('Node', 'The node it is bound to.', ({ spec }) => spec?.nodeName ?? '<none>'),
   wideColumn(
     'Nominated Node',
-    'The node where others make room for it.',
+    'The node on which pods are preempted for it.',
     ({ status }) => status?.nominatedNodeName ?? '<none>',
   ),
-  wideColumn('Readiness Gates', 'Conditions beside its containers.', readinessGatesText),
+  wideColumn('Readiness Gates', 'Additional conditions for its readiness.', readinessGatesText),
 ];
 
 const isSidecar = (pod: Readonly<Pod>, name: string): boolean =>

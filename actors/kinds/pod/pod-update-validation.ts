@@ -57,10 +57,10 @@ function fixedPart(spec: Readonly<PodSpec>, was: Readonly<PodSpec>): PodSpec {
 
 /** The mark cannot change, because the node used it to decide how to run the pod. */
 function validateSingleWriter(next: Readonly<Pod>, old: Readonly<Pod>): readonly FieldError[] {
-  const said = (pod: Readonly<Pod>): string | undefined =>
+  const annotationOf = (pod: Readonly<Pod>): string | undefined =>
     pod.metadata?.annotations?.[SINGLE_WRITER];
-  if (said(next) === said(old)) return [];
-  const detail = 'may not change while the pod exists: delete it and create it anew';
+  if (annotationOf(next) === annotationOf(old)) return [];
+  const detail = 'may not change while the pod exists: delete the pod and create it again';
   return [forbidden(`metadata.annotations[${SINGLE_WRITER}]`, detail)];
 }
 

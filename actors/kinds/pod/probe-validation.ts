@@ -79,26 +79,30 @@ export const validateLifecycle = (
   });
 
 /** There must be exactly one action, and it must be complete. */
-function validateHandler(handler: Handler, path: string, ways: readonly (keyof Handler)[]): Errors {
-  const [way, ...others] = ways.filter((name) => handler[name] !== undefined);
-  if (way === undefined) return [required(path, 'must specify a handler type')];
+function validateHandler(
+  handler: Handler,
+  path: string,
+  handlerTypes: readonly (keyof Handler)[],
+): Errors {
+  const [handlerType, ...others] = handlerTypes.filter((name) => handler[name] !== undefined);
+  if (handlerType === undefined) return [required(path, 'must specify a handler type')];
   return [
     ...others.map((other) =>
       forbidden(`${path}.${other}`, 'may not specify more than 1 handler type'),
     ),
-    ...validateAction(handler, way, `${path}.${way}`),
+    ...validateAction(handler, handlerType, `${path}.${handlerType}`),
   ];
 }
 
-function validateAction(handler: Handler, way: keyof Handler, path: string): Errors {
+function validateAction(handler: Handler, handlerType: keyof Handler, path: string): Errors {
   const { exec, httpGet, tcpSocket, grpc, sleep } = handler;
-  if (way === 'exec') {
+  if (handlerType === 'exec') {
     return (exec?.command ?? []).length === 0 ? [required(`${path}.command`)] : [];
   }
-  if (way === 'tcpSocket') return portNumberOrName(`${path}.port`, tcpSocket?.port);
-  if (way === 'grpc')
+  if (handlerType === 'tcpSocket') return portNumberOrName(`${path}.port`, tcpSocket?.port);
+  if (handlerType === 'grpc')
     return invalidBecause(`${path}.port`, grpc?.port, portProblems(grpc?.port ?? 0));
-  if (way === 'sleep') return notNegative(`${path}.seconds`, sleep?.seconds);
+  if (handlerType === 'sleep') return notNegative(`${path}.seconds`, sleep?.seconds);
   return [
     ...(httpGet?.path === '' ? [required(`${path}.path`)] : []),
     ...portNumberOrName(`${path}.port`, httpGet?.port),

@@ -17,8 +17,10 @@ export const SINGLE_WRITER = 'skein.dev/single-writer';
  */
 export const isSingleWriter = (pod: Readonly<Pod>): boolean => {
   if (isMirror(pod)) return false;
-  const said = pod.metadata?.annotations?.[SINGLE_WRITER];
-  return said === 'true' || (said !== 'false' && controllerOf(pod)?.kind === 'StatefulSet');
+  const annotation = pod.metadata?.annotations?.[SINGLE_WRITER];
+  return (
+    annotation === 'true' || (annotation !== 'false' && controllerOf(pod)?.kind === 'StatefulSet')
+  );
 };
 
 /**

@@ -59,8 +59,8 @@ const RULES: Rules = {
   gcePersistentDisk: ({ partition }, path) =>
     within(`${path}.partition`, partition, 0, NUMBER_LIMIT),
   gitRepo: ({ directory = '' }, path) => validateDescending(`${path}.directory`, directory),
-  hostPath: ({ path: place, type }, path) => [
-    ...validateNoBacksteps(`${path}.path`, place),
+  hostPath: ({ path: sourcePath, type }, path) => [
+    ...validateNoBacksteps(`${path}.path`, sourcePath),
     ...oneOf(`${path}.type`, type, HOST_PATH_TYPES),
   ],
   image: ({ reference = '', pullPolicy }, path) => [
@@ -68,11 +68,11 @@ const RULES: Rules = {
     ...oneOf(`${path}.pullPolicy`, pullPolicy, ['Always', 'IfNotPresent', 'Never']),
   ],
   iscsi: validateIscsi,
-  local: ({ path: place }, path) => validateNoBacksteps(`${path}.path`, place),
-  nfs: ({ path: place }, path) =>
-    place === '' || place.startsWith('/')
+  local: ({ path: sourcePath }, path) => validateNoBacksteps(`${path}.path`, sourcePath),
+  nfs: ({ path: sourcePath }, path) =>
+    sourcePath === '' || sourcePath.startsWith('/')
       ? []
-      : [invalid(`${path}.path`, place, 'must be an absolute path')],
+      : [invalid(`${path}.path`, sourcePath, 'must be an absolute path')],
   quobyte: ({ registry }, path) =>
     registry.split(',').every((pair) => /^(\[[^\]]*\]|[^:]*):[^:]*$/.test(pair))
       ? []

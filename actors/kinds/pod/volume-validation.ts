@@ -83,10 +83,15 @@ function validateProjected(
     errors.push(...fieldsOf(downwardAPI?.items, `${at}.downwardAPI`));
     if (token !== undefined) {
       const { path: file, expirationSeconds: seconds } = token;
-      const place = `${at}.serviceAccountToken`;
+      const tokenPath = `${at}.serviceAccountToken`;
       errors.push(
-        ...within(`${place}.expirationSeconds`, seconds, TOKEN_SECONDS_LEAST, TOKEN_LIMIT_SECONDS),
-        ...(file === '' ? [required(`${place}.path`)] : []),
+        ...within(
+          `${tokenPath}.expirationSeconds`,
+          seconds,
+          TOKEN_SECONDS_LEAST,
+          TOKEN_LIMIT_SECONDS,
+        ),
+        ...(file === '' ? [required(`${tokenPath}.path`)] : []),
       );
     }
     const { clusterTrustBundle: bundle, podCertificate: certificate }: ProjectedSource = source;

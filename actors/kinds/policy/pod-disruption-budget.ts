@@ -27,13 +27,15 @@ export const podDisruptionBudgetKind: KindDefinition<'PodDisruptionBudget'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Min Available', 'Pods that must stay.', ({ spec }) => shareText(spec?.minAvailable)),
-    column('Max Unavailable', 'Pods that may be away.', ({ spec }) =>
+    column('Min Available', 'Pods that must be available.', ({ spec }) =>
+      shareText(spec?.minAvailable),
+    ),
+    column('Max Unavailable', 'Pods that may be unavailable.', ({ spec }) =>
       shareText(spec?.maxUnavailable),
     ),
     column(
       'Allowed Disruptions',
-      'Pods that may be taken away now.',
+      'Pods that may be evicted now.',
       ({ status }) => status?.disruptionsAllowed ?? 0,
       'integer',
     ),

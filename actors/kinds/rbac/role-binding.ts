@@ -34,7 +34,7 @@ const columns = <K extends 'RoleBinding' | 'ClusterRoleBinding'>(): readonly Col
   ageColumn(),
   wideColumn('Users', 'Users that have it.', (it) => named(it, 'User', ({ name }) => name)),
   wideColumn('Groups', 'Groups that have it.', (it) => named(it, 'Group', ({ name }) => name)),
-  wideColumn('ServiceAccounts', 'Accounts that have it.', (it) =>
+  wideColumn('ServiceAccounts', 'ServiceAccounts that have it.', (it) =>
     named(it, 'ServiceAccount', ({ namespace, name }) => `${namespace ?? ''}/${name}`),
   ),
 ];

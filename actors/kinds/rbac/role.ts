@@ -24,7 +24,7 @@ export const roleKind: KindDefinition<'Role'> = {
     nameColumn(),
     column(
       'Created At',
-      'When it was made.',
+      'When it was created.',
       (role) => role.metadata?.creationTimestamp ?? '',
       'date',
     ),
@@ -57,7 +57,7 @@ export const clusterRoleKind: KindDefinition<'ClusterRole'> = {
     nameColumn(),
     column(
       'Created At',
-      'When it was made.',
+      'When it was created.',
       (role) => role.metadata?.creationTimestamp ?? '',
       'date',
     ),

@@ -65,8 +65,8 @@ function validateRange(
 ): Errors {
   if (min === undefined) return [required(`${path}.min`, 'required when validRange is defined')];
   const errors: FieldError[] = [];
-  const check = (field: string, value: string, isWrong: boolean, detail: string): void => {
-    if (isWrong) errors.push(invalid(`${path}.${field}`, value, detail));
+  const check = (field: string, value: string, isInvalid: boolean, detail: string): void => {
+    if (isInvalid) errors.push(invalid(`${path}.${field}`, value, detail));
   };
   const [least, most, chosen] = [nanosOf(min), nanosOf(max ?? whole), nanosOf(usual)];
   check('min', min, least > nanosOf(whole), `min is larger than capacity value: ${whole}`);

@@ -27,10 +27,10 @@ const LIST_LIMIT = 32;
 
 export function setClaimDefaults(spec: ResourceClaimSpec | undefined): void {
   for (const { exactly, firstAvailable = [] } of spec?.devices?.requests ?? []) {
-    for (const wish of [...(exactly === undefined ? [] : [exactly]), ...firstAvailable]) {
-      wish.allocationMode ??= 'ExactCount';
-      if (wish.allocationMode === 'ExactCount') wish.count ??= 1;
-      for (const toleration of wish.tolerations ?? []) toleration.operator ??= 'Equal';
+    for (const option of [...(exactly === undefined ? [] : [exactly]), ...firstAvailable]) {
+      option.allocationMode ??= 'ExactCount';
+      if (option.allocationMode === 'ExactCount') option.count ??= 1;
+      for (const toleration of option.tolerations ?? []) toleration.operator ??= 'Equal';
     }
   }
 }
@@ -106,11 +106,11 @@ function validateRequest(
   ];
 }
 
-function validateRequestOption(wish: DeviceRequestOption, path: string): Errors {
-  const { allocationMode = '', count = 0 } = wish;
+function validateRequestOption(option: DeviceRequestOption, path: string): Errors {
+  const { allocationMode = '', count = 0 } = option;
   const errors: FieldError[] = [
-    ...requiredName(`${path}.deviceClassName`, wish.deviceClassName, subdomainProblems),
-    ...validateSelectors(`${path}.selectors`, wish.selectors),
+    ...requiredName(`${path}.deviceClassName`, option.deviceClassName, subdomainProblems),
+    ...validateSelectors(`${path}.selectors`, option.selectors),
   ];
   if (allocationMode === 'All') {
     if (count !== 0) {
@@ -122,7 +122,7 @@ function validateRequestOption(wish: DeviceRequestOption, path: string): Errors 
   } else if (count <= 0) {
     errors.push(invalid(`${path}.count`, count, 'must be greater than zero'));
   }
-  return [...errors, ...validateTolerations(`${path}.tolerations`, wish.tolerations)];
+  return [...errors, ...validateTolerations(`${path}.tolerations`, option.tolerations)];
 }
 
 function validateConstraint(

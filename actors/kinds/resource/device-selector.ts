@@ -71,7 +71,7 @@ function compile(text: string): CompiledSelector | SelectorProblem {
       const given = { device: seenDevice(driver, device) };
       const result = evaluate(given, new Budget(SELECTOR_COST_LIMIT));
       if (typeof result === 'boolean') return result;
-      throw new Error(`the result is no bool but ${typeof result}`);
+      throw new Error(`the result must be a bool, not ${typeof result}`);
     },
   };
 }

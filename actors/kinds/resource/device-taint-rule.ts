@@ -35,8 +35,10 @@ export const deviceTaintRuleKind: KindDefinition<'DeviceTaintRule'> = {
     nameColumn(),
     column('Key', 'The key of the taint.', ({ spec }) => spec?.taint.key ?? ''),
     column('Value', 'Its value.', ({ spec }) => spec?.taint.value ?? ''),
-    column('Effect', 'What it does to claims.', ({ spec }) => spec?.taint.effect ?? ''),
-    column('TimeAdded', 'Since when.', ({ spec }, nowMs) => ageSince(spec?.taint.timeAdded, nowMs)),
+    column('Effect', 'Its effect on claims.', ({ spec }) => spec?.taint.effect ?? ''),
+    column('TimeAdded', 'When the taint was added.', ({ spec }, nowMs) =>
+      ageSince(spec?.taint.timeAdded, nowMs),
+    ),
     ageColumn(),
   ],
   selectableFields: {},

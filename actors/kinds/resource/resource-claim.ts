@@ -22,7 +22,7 @@ export const resourceClaimKind: KindDefinition<'ResourceClaim'> = {
   },
   schema: 'resource.v1.ResourceClaim',
   subresources: ['status'],
-  columns: [nameColumn(), column('State', 'How far it is.', stateOf), ageColumn()],
+  columns: [nameColumn(), column('State', 'The state of the claim.', stateOf), ageColumn()],
   selectableFields: {},
   strategy: {
     nameProblems: subdomainProblems,

@@ -104,14 +104,14 @@ function validateReach(
     if (value !== false) continue;
     errors.push(invalid(`${path}.${field}`, false, 'must be either unset or set to true'));
   }
-  const said = Object.entries({ nodeName, nodeSelector, ...flags }).flatMap(([field, value]) =>
+  const specified = Object.entries({ nodeName, nodeSelector, ...flags }).flatMap(([field, value]) =>
     value === undefined || value === false || value === '' ? [] : [`\`${field}\``],
   );
   const fields = ['nodeName', 'nodeSelector', ...Object.keys(flags)].map((one) => `\`${one}\``);
   const rule = `exactly one of ${fields.join(', ')} is required`;
-  if (said.length === 0) errors.push(required(path, rule));
-  if (said.length > 1) {
-    errors.push(invalid(path, `{${said.join(', ')}}`, `${rule}, but multiple fields are set`));
+  if (specified.length === 0) errors.push(required(path, rule));
+  if (specified.length > 1) {
+    errors.push(invalid(path, `{${specified.join(', ')}}`, `${rule}, but multiple fields are set`));
   }
   return errors;
 }

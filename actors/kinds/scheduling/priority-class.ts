@@ -42,17 +42,17 @@ export const priorityClassKind: KindDefinition<'PriorityClass'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('Value', 'The higher, the more its pods matter.', ({ value }) => value ?? 0, 'integer'),
+    column('Value', 'The priority of its pods.', ({ value }) => value ?? 0, 'integer'),
     column(
       'Global-Default',
-      'Whether pods without a class have it.',
+      'Whether it applies to pods without a class.',
       ({ globalDefault }) => globalDefault === true,
       'boolean',
     ),
     ageColumn(),
     column(
       'PreemptionPolicy',
-      'Whether its pods take the place of others.',
+      'Whether its pods preempt others.',
       ({ preemptionPolicy }) => preemptionPolicy ?? '',
     ),
   ],

@@ -47,9 +47,9 @@ export const schemaDefinitions = (): readonly string[] => Object.keys(DEFINITION
 function parseField(text: string): SchemaField {
   const [head, ...words] = text.split(' ');
   const [, type, shape, mark] = /^(.+?)(\[\]|\{\})?([!?])?$/.exec(head!)!;
-  const said = new Map(words.map((word) => word.split('=') as [string, string]));
-  const list = said.get('list') ?? 'atomic';
-  const mergeKey = said.get('key');
+  const attributes = new Map(words.map((word) => word.split('=') as [string, string]));
+  const list = attributes.get('list') ?? 'atomic';
+  const mergeKey = attributes.get('key');
   return {
     type: type!,
     shape: shape === '[]' ? 'list' : shape === '{}' ? 'map' : 'one',
@@ -57,8 +57,8 @@ function parseField(text: string): SchemaField {
     omitsZero: mark === '?',
     listType: list.startsWith('map:') ? 'map' : (list as 'atomic' | 'set'),
     listKeys: list.startsWith('map:') ? list.slice('map:'.length).split(',') : [],
-    patchStrategies: (said.get('patch')?.split(',') ?? []) as SchemaField['patchStrategies'],
+    patchStrategies: (attributes.get('patch')?.split(',') ?? []) as SchemaField['patchStrategies'],
     ...(mergeKey === undefined ? {} : { mergeKey }),
-    atomic: said.get('map') === 'atomic',
+    atomic: attributes.get('map') === 'atomic',
   };
 }

@@ -41,17 +41,17 @@ export const alertReceiverKind: KindDefinition<'AlertReceiver'> = {
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Type', 'How it is told.', ({ spec }) => spec?.type ?? ''),
-    column('Severity', 'How bad an alert must be.', ({ spec }) => spec?.severity ?? ''),
+    column('Type', 'The type of the receiver.', ({ spec }) => spec?.type ?? ''),
+    column('Severity', 'The minimum severity of alerts.', ({ spec }) => spec?.severity ?? ''),
     column(
       'Reached',
-      'Whether it was reached the last time.',
+      'Whether the last delivery succeeded.',
       ({ status }) => findCondition(status?.conditions, REACHED)?.status ?? 'Unknown',
     ),
     ageColumn(),
     wideColumn(
       'Message',
-      'Why it was not reached.',
+      'Why the last delivery failed.',
       ({ status }) => findCondition(status?.conditions, REACHED)?.message ?? '',
     ),
   ],
@@ -78,7 +78,7 @@ function validateSpec(spec: Readonly<AlertReceiverSpec>): readonly FieldError[] 
     ...oneOf('spec.severity', severity, ['warning', 'critical']),
     ...(isNamed ? [] : [invalid('spec.secret', secret, 'must be NAMESPACE/NAME')]),
     ...(url === undefined && secret === undefined
-      ? [required('spec.url', 'or name a Secret that has it in the key `url`')]
+      ? [required('spec.url', 'or specify a Secret that has it in the key `url`')]
       : []),
     ...(url === undefined ? [] : validateUrl(url, type)),
     ...(type === 'email' ? validateEmail(spec) : []),
@@ -93,7 +93,12 @@ function validateUrl(text: string, type: ReceiverType | undefined): readonly Fie
   // The object can be read by more people than a Secret.
   return username === '' && password === ''
     ? []
-    : [invalidWithout(path, 'names a user: put `username` and `password` into the Secret')];
+    : [
+        invalidWithout(
+          path,
+          'must not contain credentials: put `username` and `password` into the Secret',
+        ),
+      ];
 }
 
 /** What is wrong with an address, without repeating it: it may be secret. */
@@ -103,20 +108,20 @@ export function receiverUrlProblem(
 ): string | undefined {
   const schemes = type === 'email' ? ['smtps:', 'smtp:'] : ['https:', 'http:'];
   const wanted = `must begin with ${schemes.map((scheme) => `${scheme}//`).join(' or ')}`;
-  if (!URL.canParse(text)) return `is no address: it ${wanted}`;
+  if (!URL.canParse(text)) return `is not a valid URL: it ${wanted}`;
   const { protocol, hostname } = new URL(text);
   return schemes.includes(protocol) && hostname !== '' ? undefined : wanted;
 }
 
 function validateEmail({ to = [], from }: Readonly<AlertReceiverSpec>): readonly FieldError[] {
-  const wrong = (path: string, address: string): readonly FieldError[] =>
+  const checkAddress = (path: string, address: string): readonly FieldError[] =>
     ADDRESS.test(address)
       ? []
       : [invalid(path, address, 'must be an address such as anna@example.org')];
-  if (to.length === 0) return [required('spec.to', 'who gets the e-mail')];
+  if (to.length === 0) return [required('spec.to', 'the recipients of the e-mail')];
   if (to.length > ADDRESSES_LIMIT) return [tooMany('spec.to', to.length, ADDRESSES_LIMIT)];
   return [
-    ...to.flatMap((address, i) => wrong(`spec.to[${i}]`, address)),
-    ...(from === undefined ? [] : wrong('spec.from', from)),
+    ...to.flatMap((address, i) => checkAddress(`spec.to[${i}]`, address)),
+    ...(from === undefined ? [] : checkAddress('spec.from', from)),
   ];
 }

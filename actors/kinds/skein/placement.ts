@@ -28,7 +28,7 @@ export const adoptsAt = (placement: KubernetesObject | undefined, zone: string):
 /** Why a namespace cannot be spread; undefined when it can. */
 export const whyNotSpread = (namespace: string): string | undefined =>
   namespace.startsWith('kube-')
-    ? `${namespace} belongs to each zone alone: only namespaces without the prefix kube- can be spread`
+    ? `${namespace} is local to each zone: only namespaces without the prefix kube- can be spread`
     : undefined;
 
 export const placementKind: KindDefinition<'Placement'> = {
@@ -49,15 +49,27 @@ export const placementKind: KindDefinition<'Placement'> = {
     column('Zones', 'The zones that have the namespace.', ({ spec }) =>
       spec?.zones === undefined ? 'all' : spec.zones.join(','),
     ),
-    column('Prefer', 'Where the next copy goes.', ({ spec }) => spec?.prefer ?? ''),
-    column('Home', 'The zone that writes the namespace.', ({ status }) => status?.home ?? ''),
+    column(
+      'Prefer',
+      'Which zones are preferred for new replicas.',
+      ({ spec }) => spec?.prefer ?? '',
+    ),
+    column(
+      'Home',
+      'The home zone, which accepts writes for the namespace.',
+      ({ status }) => status?.home ?? '',
+    ),
     column(
       'Ready',
-      'Whether all its zones have what the namespace holds.',
+      'Whether all its zones mirror the namespace.',
       ({ status }) => readiness(status)?.status ?? 'Unknown',
     ),
     ageColumn(),
-    wideColumn('Message', 'What is missing.', ({ status }) => readiness(status)?.message ?? ''),
+    wideColumn(
+      'Message',
+      'The message of the Ready condition.',
+      ({ status }) => readiness(status)?.message ?? '',
+    ),
   ],
   selectableFields: {},
   since: 'zones',
@@ -99,7 +111,7 @@ function validateSpec({
     ...(zones === undefined ? [] : validateZones(zones)),
     ...oneOf('spec.prefer', prefer, ['cheapest', 'even', 'order']),
     ...(prefer === 'order' && zones === undefined
-      ? [required('spec.zones', "their order counts when `prefer` is 'order'")]
+      ? [required('spec.zones', "the order of zones is needed when `prefer` is 'order'")]
       : []),
     ...within('spec.atLeast', atLeast, 1, ZONES_LIMIT),
     ...oneOf('spec.singleWriters', singleWriters, ['stay', 'move']),

@@ -35,13 +35,13 @@ export const csiDriverKind: KindDefinition<'CSIDriver'> = {
     ),
     column(
       'PodInfoOnMount',
-      'Whether it is told of the pod.',
+      'Whether it gets pod information on mount.',
       ({ spec }) => spec?.podInfoOnMount ?? false,
       'boolean',
     ),
     column(
       'StorageCapacity',
-      'Whether it says how much room there is.',
+      'Whether it reports storage capacity.',
       ({ spec }) => spec?.storageCapacity ?? false,
       'boolean',
     ),
@@ -51,11 +51,11 @@ export const csiDriverKind: KindDefinition<'CSIDriver'> = {
     }),
     column(
       'RequiresRepublish',
-      'Whether it is asked again and again.',
+      'Whether volumes are republished periodically.',
       ({ spec }) => spec?.requiresRepublish ?? false,
       'boolean',
     ),
-    column('Modes', 'Lives that volumes may have.', ({ spec }) =>
+    column('Modes', 'The supported volume lifecycle modes.', ({ spec }) =>
       (spec?.volumeLifecycleModes ?? []).join(','),
     ),
     ageColumn(),

@@ -27,12 +27,7 @@ export const csiNodeKind: KindDefinition<'CSINode'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column(
-      'Drivers',
-      'How many drivers it has.',
-      ({ spec }) => spec?.drivers.length ?? 0,
-      'integer',
-    ),
+    column('Drivers', 'The number of drivers.', ({ spec }) => spec?.drivers.length ?? 0, 'integer'),
     ageColumn(),
   ],
   selectableFields: {},
@@ -82,7 +77,8 @@ function validateNodeUpdate(
   next: Readonly<CSINode>,
   old: Readonly<CSINode>,
 ): readonly FieldError[] {
-  const fixed = ({ allocatable: _room, ...driver }: Readonly<CSINodeDriver>): object => driver;
+  const fixed = ({ allocatable: _allocatable, ...driver }: Readonly<CSINodeDriver>): object =>
+    driver;
   const before = new Map(old.spec?.drivers?.map((driver) => [driver.name, driver]));
   return (next.spec?.drivers ?? []).flatMap((driver, i) => {
     const was = before.get(driver.name);

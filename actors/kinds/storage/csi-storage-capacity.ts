@@ -24,8 +24,12 @@ export const csiStorageCapacityKind: KindDefinition<'CSIStorageCapacity'> = {
   subresources: [],
   columns: [
     nameColumn(),
-    column('StorageClassName', 'The class.', ({ storageClassName }) => storageClassName ?? ''),
-    column('Capacity', 'The room.', ({ capacity }) => capacity ?? '<unset>'),
+    column(
+      'StorageClassName',
+      'The storage class.',
+      ({ storageClassName }) => storageClassName ?? '',
+    ),
+    column('Capacity', 'The available capacity.', ({ capacity }) => capacity ?? '<unset>'),
   ],
   selectableFields: {},
   strategy: {
@@ -42,18 +46,18 @@ export const csiStorageCapacityKind: KindDefinition<'CSIStorageCapacity'> = {
   },
 };
 
-function validateCapacity(room: Readonly<CSIStorageCapacity>): readonly FieldError[] {
+function validateCapacity(object: Readonly<CSIStorageCapacity>): readonly FieldError[] {
   const amounts = (['capacity', 'maximumVolumeSize'] as const).flatMap((field) => {
-    const amount = room[field];
+    const amount = object[field];
     return amount !== undefined && (parseQuantity(amount)?.nanos ?? 0n) < 0n
       ? [invalid(field, amount, 'must be greater than or equal to 0')]
       : [];
   });
   return [
-    ...requiredName('storageClassName', room.storageClassName, subdomainProblems),
-    ...(room.nodeTopology === undefined
+    ...requiredName('storageClassName', object.storageClassName, subdomainProblems),
+    ...(object.nodeTopology === undefined
       ? []
-      : validateLabelSelector('nodeTopology', room.nodeTopology)),
+      : validateLabelSelector('nodeTopology', object.nodeTopology)),
     ...amounts,
   ];
 }

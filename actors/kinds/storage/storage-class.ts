@@ -41,20 +41,24 @@ export const storageClassKind: KindDefinition<'StorageClass'> = {
       }),
       format: 'name',
     },
-    column('Provisioner', 'What makes the volumes.', ({ provisioner }) => provisioner ?? ''),
+    column(
+      'Provisioner',
+      'The provisioner of the volumes.',
+      ({ provisioner }) => provisioner ?? '',
+    ),
     column(
       'ReclaimPolicy',
-      'What becomes of a volume without a claim.',
+      'What happens to a volume when its claim is deleted.',
       ({ reclaimPolicy }) => reclaimPolicy ?? 'Delete',
     ),
     column(
       'VolumeBindingMode',
-      'When a volume is made.',
+      'When a volume is provisioned and bound.',
       ({ volumeBindingMode }) => volumeBindingMode ?? 'Immediate',
     ),
     column(
       'AllowVolumeExpansion',
-      'Whether volumes may grow.',
+      'Whether volumes can be expanded.',
       ({ allowVolumeExpansion }) => allowVolumeExpansion === true,
       'boolean',
     ),

@@ -29,7 +29,12 @@ export const volumeAttachmentKind: KindDefinition<'VolumeAttachment'> = {
     column('Attacher', 'The driver.', ({ spec }) => spec?.attacher ?? ''),
     column('PV', 'The volume.', ({ spec }) => spec?.source.persistentVolumeName ?? ''),
     column('Node', 'The node.', ({ spec }) => spec?.nodeName ?? ''),
-    column('Attached', 'Whether it is done.', ({ status }) => status?.attached ?? false, 'boolean'),
+    column(
+      'Attached',
+      'Whether the volume is attached.',
+      ({ status }) => status?.attached ?? false,
+      'boolean',
+    ),
     ageColumn(),
   ],
   selectableFields: {},

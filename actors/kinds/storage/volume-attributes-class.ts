@@ -25,7 +25,7 @@ export const volumeAttributesClassKind: KindDefinition<'VolumeAttributesClass'> 
     nameColumn(),
     column(
       'DriverName',
-      'The driver that knows the settings.',
+      'The driver to which the parameters apply.',
       ({ driverName }) => driverName ?? '',
     ),
     ageColumn(),

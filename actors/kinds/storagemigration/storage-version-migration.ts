@@ -38,8 +38,8 @@ export const storageVersionMigrationKind: KindDefinition<'StorageVersionMigratio
   subresources: ['status'],
   columns: [
     nameColumn(),
-    column('Resource', 'Whose objects are written again.', resourceText),
-    column('Status', 'How far it is.', stateOf),
+    column('Resource', 'The resource that is migrated.', resourceText),
+    column('Status', 'The status of the migration.', stateOf),
     ageColumn(),
   ],
   selectableFields: {},

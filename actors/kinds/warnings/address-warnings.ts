@@ -22,19 +22,19 @@ const plainText = (address: Address): string =>
 export function addressWarnings(text: string | undefined, path: string): Warnings {
   const address = parseAddress(text ?? '');
   if (address === undefined) return [];
-  const told = JSON.stringify(text);
+  const quoted = JSON.stringify(text);
   const better = plainText(address);
   if (!isIpAddress(text!) || isMapped(address)) {
-    return [`${path}: non-standard IP address ${told} ${INVALID_SOON}: use "${better}"`];
+    return [`${path}: non-standard IP address ${quoted} ${INVALID_SOON}: use "${better}"`];
   }
-  return better === text ? [] : [`${path}: IPv6 address ${told} ${CANONICAL} ("${better}")`];
+  return better === text ? [] : [`${path}: IPv6 address ${quoted} ${CANONICAL} ("${better}")`];
 }
 
 /** The same for a range such as `10.0.0.0/8`. */
 export function rangeWarnings(text: string | undefined, path: string): Warnings {
   const range = parseCidr(text ?? '');
   if (range === undefined) return [];
-  const told = JSON.stringify(text);
+  const quoted = JSON.stringify(text);
   const first = firstAddress(range);
   const [own, network] = [plainText(range.address), plainText(first)];
   const better = `${network}/${range.bits - (isMapped(first) ? MAPPED_BITS : 0)}`;
@@ -42,13 +42,13 @@ export function rangeWarnings(text: string | undefined, path: string): Warnings 
   if (own !== network) {
     const single = `${own}/${range.address.toByteArray().length * 8}`;
     const choice = `(should be "${better}" or "${single}"?)`;
-    found.push(`${path}: CIDR value ${told} is ambiguous in this context ${choice}`);
+    found.push(`${path}: CIDR value ${quoted} is ambiguous in this context ${choice}`);
   }
   const [address = '', bits] = text!.split('/');
   if (!isIpAddress(address) || bits !== String(range.bits) || isMapped(range.address)) {
-    found.push(`${path}: non-standard CIDR value ${told} ${INVALID_SOON}: use "${better}"`);
+    found.push(`${path}: non-standard CIDR value ${quoted} ${INVALID_SOON}: use "${better}"`);
   }
   return found.length > 0 || better === text
     ? found
-    : [`${path}: IPv6 CIDR value ${told} ${CANONICAL} ("${better}")`];
+    : [`${path}: IPv6 CIDR value ${quoted} ${CANONICAL} ("${better}")`];
 }

@@ -28,8 +28,8 @@ function variableWarnings({ env = [] }: Container, path: string): Warnings {
     const earlier = `$(${name})`;
     const adds = valueFrom === undefined && value !== earlier && value.includes(earlier);
     if (isNew || adds) return [];
-    const words = 'hides previous definition of';
-    return [`${path}.env[${i}]: ${words} "${name}", which may be dropped when using apply`];
+    const text = 'hides previous definition of';
+    return [`${path}.env[${i}]: ${text} "${name}", which may be dropped when using apply`];
   });
 }
 
@@ -61,7 +61,7 @@ function portWarnings(ports: readonly Port[]): Warnings {
     const key = `${one.port.containerPort}/${one.port.protocol ?? 'TCP'}`;
     const others = alike.get(key) ?? [];
     if (others.length < ALIKE_LIMIT) alike.set(key, [...others, one]);
-    return others.flatMap((other) => between(one, other).map((words) => `${one.path}: ${words}`));
+    return others.flatMap((other) => between(one, other).map((text) => `${one.path}: ${text}`));
   });
   const portNames = ports.map(({ port }) => port.name);
   const hosts = ports.flatMap(({ port, path }) => {

@@ -68,8 +68,8 @@ export const selectorWarnings = (selector: LabelSelector | undefined, path: stri
 export const annotationWarnings = (
   annotations: Readonly<Record<string, string>> | undefined,
   path: string,
-  words: Readonly<Record<string, string>>,
+  messages: Readonly<Record<string, string>>,
 ): Warnings =>
-  Object.entries(words).flatMap(([name, why]) =>
+  Object.entries(messages).flatMap(([name, why]) =>
     annotations?.[name] === undefined ? [] : [`${path}[${name}]: ${why}`],
   );

@@ -82,18 +82,18 @@ interface WithMetadata {
 
 /** Controllers update such objects often, so a warning is only repeated after a change of the spec. */
 const onSpecs =
-  <T extends WithMetadata>(tell: (object: Readonly<T>) => Warnings): WarningRule<T> =>
+  <T extends WithMetadata>(warn: (object: Readonly<T>) => Warnings): WarningRule<T> =>
   (object, old) =>
     old !== undefined && old.metadata?.generation === object.metadata?.generation
       ? []
-      : tell(object);
+      : warn(object);
 
 /** The name counts only once, because it cannot change. */
 const withName =
-  <T extends WithMetadata>(tell: WarningRule<T>, whose = PODS): WarningRule<T> =>
+  <T extends WithMetadata>(warn: WarningRule<T>, whose = PODS): WarningRule<T> =>
   (object, old) => [
     ...(old === undefined ? nameWarnings(object.metadata?.name, whose) : []),
-    ...tell(object, old),
+    ...warn(object, old),
   ];
 
 interface WithTemplate extends WithMetadata {

@@ -63,8 +63,10 @@ function placementWarnings(spec: PodSpec, path: string): Warnings {
 }
 
 /** If two items have the same name, the warning is about the second one. */
-const repeated = (names: readonly string[], tell: (name: string, i: number) => string): Warnings =>
-  names.flatMap((name, i) => (firstIndex(names, name) < i ? [tell(name, i)] : []));
+const repeated = (
+  names: readonly string[],
+  describe: (name: string, i: number) => string,
+): Warnings => names.flatMap((name, i) => (firstIndex(names, name) < i ? [describe(name, i)] : []));
 
 function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: string): Warnings {
   const without = containersOf(spec, '').filter(
@@ -78,8 +80,8 @@ function seccompWarnings({ metadata }: PodTemplateSpec, spec: PodSpec, path: str
       ({ container }) => `container.seccomp.security.alpha.kubernetes.io/${container.name}`,
     ),
   ];
-  const words = Object.fromEntries(names.map((name) => [name, SECCOMP]));
-  return annotationWarnings(metadata?.annotations, path, words);
+  const messages = Object.fromEntries(names.map((name) => [name, SECCOMP]));
+  return annotationWarnings(metadata?.annotations, path, messages);
 }
 
 /** `prefix` is empty for a pod, and `spec.template.` for a template. */

@@ -63,7 +63,7 @@ function overlapsOf(files: readonly File[]): Warnings {
 }
 
 function fileWarnings({ name, configMap, secret, downwardAPI, projected }: Volume): Warnings {
-  const told = (what: string, files: readonly File[]): Warnings =>
+  const overlaps = (what: string, files: readonly File[]): Warnings =>
     overlapsOf(files).map((pair) => `volume "${name}" (${what}): overlapping paths: ${pair}`);
   const sources = (projected?.sources ?? []).flatMap((source) => [
     ...filesOf(source.configMap?.items, `ConfigMap "${source.configMap?.name ?? ''}"`),
@@ -81,10 +81,10 @@ function fileWarnings({ name, configMap, secret, downwardAPI, projected }: Volum
   const empty = (projected?.sources ?? []).filter((source) => Object.keys(source).length === 0);
   return [
     ...empty.map(() => `volume "${name}" (Projected) has no sources provided`),
-    ...told(`ConfigMap "${configMap?.name ?? ''}"`, filesOf(configMap?.items, '')),
-    ...told(`Secret "${secret?.secretName ?? ''}"`, filesOf(secret?.items, '')),
-    ...told('DownwardAPI', filesOf(downwardAPI?.items, '')),
-    ...told('Projected', sources),
+    ...overlaps(`ConfigMap "${configMap?.name ?? ''}"`, filesOf(configMap?.items, '')),
+    ...overlaps(`Secret "${secret?.secretName ?? ''}"`, filesOf(secret?.items, '')),
+    ...overlaps('DownwardAPI', filesOf(downwardAPI?.items, '')),
+    ...overlaps('Projected', sources),
   ];
 }
 

@@ -24,7 +24,7 @@ const reductions: Readonly<Record<string, (values: Float64Array, parameter: numb
   group: () => 1,
   stddev: (values) => Math.sqrt(exactVariance(values.length, (index) => values[index]!)),
   stdvar: (values) => exactVariance(values.length, (index) => values[index]!),
-  quantile: (values, share) => quantileOf(share, values),
+  quantile: (values, quantile) => quantileOf(quantile, values),
 };
 
 async function reduced(
@@ -34,11 +34,11 @@ async function reduced(
   reduce: (values: Float64Array, step: number) => number,
 ): Promise<Row> {
   const values = emptyValues(count);
-  const room = new Float64Array(rows.length);
+  const scratch = new Float64Array(rows.length);
   for (let step = 0; step < count; step++) {
     const rest = budget.spend(rows.length);
     if (rest !== undefined) await rest;
-    const present = presentAt(rows, step, room);
+    const present = presentAt(rows, step, scratch);
     if (present.length > 0) values[step] = reduce(present, step);
   }
   return { labels, values, nameless: rows.some(({ nameless }) => nameless) };
@@ -70,7 +70,7 @@ async function countedValues(
       counts.set(key, known);
       if (counts.size > limit) {
         throw new QueryError(
-          `count_values finds more than ${limit} values: round them, or ask for a shorter time`,
+          `count_values finds more than ${limit} values: round them, or query a shorter time range`,
         );
       }
       known.values[step] = known.values[step] === NO_VALUE ? 1 : known.values[step]! + 1;
@@ -115,9 +115,9 @@ export function planAggregation(planner: Planner, node: AggregationNode): Later<
       return chosen;
     }
     if (name === 'quantile' && groups.length > 0) {
-      const wrong = given!.find((share) => !(share >= 0 && share <= 1));
-      if (wrong !== undefined) {
-        evaluation.warn(node.at, `a quantile lies between 0 and 1, and this is ${wrong}`);
+      const invalid = given!.find((quantile) => !(quantile >= 0 && quantile <= 1));
+      if (invalid !== undefined) {
+        evaluation.warn(node.at, `a quantile must be between 0 and 1, got ${invalid}`);
       }
     }
     const reduce: (typeof reductions)[string] = folded?.reduce ?? reductions[name]!;

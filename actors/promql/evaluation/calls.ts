@@ -64,8 +64,8 @@ export function planSelector(
   const { evaluation } = planner;
   const steps = stepsOf(planner, moment);
   const leaf = { matchers, apply, rangeMs: evaluation.lookbackMs, numbers: [], fold };
-  const answer = evaluation.ask(leaf, steps);
-  return async () => rowsOfLeaf(planner, await answer(), apply === 'newest_time');
+  const result = evaluation.ask(leaf, steps);
+  return async () => rowsOfLeaf(planner, await result(), apply === 'newest_time');
 }
 
 /** Functions of the value, and perhaps of numbers that all series share. */

@@ -14,13 +14,13 @@ export const isChoice = (name: string): boolean => choices.includes(name);
 
 /** Orders by value at a step; NaN comes last in both directions. */
 export const byValueAt =
-  (step: number, way: 1 | -1) =>
+  (step: number, direction: 1 | -1) =>
   (a: Row, b: Row): number => {
     const x = a.values[step]!;
     const y = b.values[step]!;
     if (Number.isNaN(x)) return Number.isNaN(y) ? 0 : 1;
     if (Number.isNaN(y)) return -1;
-    return x === y ? 0 : x < y ? -way : way;
+    return x === y ? 0 : x < y ? -direction : direction;
   };
 
 /** Beyond this number it is quicker to sort everything. */
@@ -36,8 +36,8 @@ function firstOf(
   const first: Row[] = [];
   for (const row of rows) {
     if (first.length === size && order(row, first.at(-1)!) >= 0) continue;
-    const place = first.findIndex((one) => order(row, one) < 0);
-    first.splice(place === -1 ? first.length : place, 0, row);
+    const position = first.findIndex((one) => order(row, one) < 0);
+    first.splice(position === -1 ? first.length : position, 0, row);
     if (first.length > size) first.pop();
   }
   return first;
@@ -46,8 +46,8 @@ function firstOf(
 /** A hash of the labels between 0 and 1, independent of other series. */
 function hashFractionOf(labels: Labels): number {
   let hash = 2_166_136_261;
-  for (const letter of labelsKey(labels)) {
-    hash = Math.imul(hash ^ letter.codePointAt(0)!, 16_777_619);
+  for (const character of labelsKey(labels)) {
+    hash = Math.imul(hash ^ character.codePointAt(0)!, 16_777_619);
   }
   // The last characters have affected only the low bits so far.
   hash = Math.imul(hash ^ (hash >>> 15), 2_246_822_519);
@@ -55,17 +55,17 @@ function hashFractionOf(labels: Labels): number {
 }
 
 /** Whether the hash is within the ratio from 0 on or, for a negative ratio, in the complement. */
-const isInShare = (place: number, share: number): boolean =>
-  share >= 0 ? place < share : place >= 1 + share;
+const isInShare = (position: number, ratio: number): boolean =>
+  ratio >= 0 ? position < ratio : position >= 1 + ratio;
 
 function chosenAt(
   name: string,
   rows: readonly Row[],
   step: number,
   wanted: number,
-  places: ReadonlyMap<Row, number>,
+  positions: ReadonlyMap<Row, number>,
 ): readonly Row[] {
-  if (name === 'limit_ratio') return rows.filter((row) => isInShare(places.get(row)!, wanted));
+  if (name === 'limit_ratio') return rows.filter((row) => isInShare(positions.get(row)!, wanted));
   if (!(wanted >= 1)) return [];
   const size = Math.floor(wanted);
   if (name === 'limitk') return rows.slice(0, size);
@@ -88,7 +88,7 @@ export async function chosenRows(
   const results = new Map<Row, Float64Array>();
   const hashed = name === 'limit_ratio' ? rows : [];
   const hashWork = (row: Row): number => 8 * seriesWork(row);
-  const places = new Map(
+  const positions = new Map(
     await budget.each(hashed, hashWork, (row) => [row, hashFractionOf(row.labels)]),
   );
   for (let step = 0; step < count; step++) {
@@ -99,9 +99,9 @@ export async function chosenRows(
     if (present.length === 0) continue;
     const number = wanted[step]!;
     if (name === 'limit_ratio' && Math.abs(number) > 1) {
-      evaluation.warn(at, `a ratio lies between -1 and 1, and this is ${number}`);
+      evaluation.warn(at, `a ratio must be between -1 and 1, got ${number}`);
     }
-    for (const row of chosenAt(name, present, step, number, places)) {
+    for (const row of chosenAt(name, present, step, number, positions)) {
       const values = results.get(row) ?? emptyValues(count);
       values[step] = row.values[step]!;
       results.set(row, values);

@@ -48,17 +48,17 @@ export interface Notes {
 }
 
 /** Merges several peers' results for one series: the first that has a value wins. */
-function joinedAnswers(answers: readonly LeafSeries[]): LeafSeries {
-  const [first] = answers;
-  if (answers.length === 1) return first!;
+function joinedAnswers(results: readonly LeafSeries[]): LeafSeries {
+  const [first] = results;
+  if (results.length === 1) return first!;
   if (first!.times === undefined) {
     const values = first!.values.map(
-      (_, step) => answers.find((one) => one.values[step] !== NO_VALUE)?.values[step] ?? NO_VALUE,
+      (_, step) => results.find((one) => one.values[step] !== NO_VALUE)?.values[step] ?? NO_VALUE,
     );
     return { labels: first!.labels, values };
   }
   const samples = new Map<number, number>();
-  for (const { times, values } of answers) {
+  for (const { times, values } of results) {
     for (const [at, time] of times!.entries()) {
       if (!samples.has(time)) samples.set(time, values[at]!);
     }
@@ -97,27 +97,27 @@ export class Evaluation {
   /** Sends a leaf query to the peers. Identical leaves are sent once. */
   ask(leaf: Leaf, steps: Steps): Later<readonly LeafSeries[]> {
     const keys = this.#options.readable.map((readable) => {
-      const question = { leaf: { ...leaf, matchers: [...leaf.matchers, ...readable] }, steps };
+      const query = { leaf: { ...leaf, matchers: [...leaf.matchers, ...readable] }, steps };
       // JSON knows neither NaN nor infinite numbers.
-      const key = JSON.stringify(question, (_, value: unknown) =>
+      const key = JSON.stringify(query, (_, value: unknown) =>
         typeof value === 'number' ? String(value) : value,
       );
       this.budget.hold(2 * key.length);
-      this.#questions.set(key, question);
+      this.#questions.set(key, query);
       return key;
     });
     return async () => {
-      const answers = keys.flatMap((key) => this.#answers.get(key)!);
+      const results = keys.flatMap((key) => this.#answers.get(key)!);
       // Each peer's result for a group counts, although all have the same labels.
-      const series = leaf.fold === undefined ? await this.#joined(answers) : answers;
+      const series = leaf.fold === undefined ? await this.#joined(results) : results;
       return sortedByLabels(this.budget, series);
     };
   }
 
   /** Each series once. */
-  async #joined(answers: readonly LeafSeries[]): Promise<readonly LeafSeries[]> {
+  async #joined(results: readonly LeafSeries[]): Promise<readonly LeafSeries[]> {
     const known = new Map<string, LeafSeries[]>();
-    await this.budget.each(answers, seriesWork, (series) => {
+    await this.budget.each(results, seriesWork, (series) => {
       const key = labelsKey(series.labels);
       const same = known.get(key);
       if (same === undefined) known.set(key, [series]);
@@ -161,7 +161,7 @@ export class Evaluation {
     const count = stepCount(steps);
     if (count > STEPS_LIMIT) {
       throw new QueryError(
-        `${count} steps are too many, ${STEPS_LIMIT} are the limit: take larger steps or a shorter time`,
+        `${count} steps are too many, the limit is ${STEPS_LIMIT}: use a larger step or a shorter time range`,
       );
     }
     return count;

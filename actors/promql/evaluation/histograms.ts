@@ -39,7 +39,7 @@ async function histogramsOf(
     if (Number.isNaN(bound)) {
       planner.evaluation.warn(
         at,
-        'series without a number in their label "le" are no buckets, and left out',
+        'series without a number in their label "le" are not buckets, and were ignored',
       );
       continue;
     }
@@ -75,13 +75,13 @@ function bucketsAt({ buckets }: Histogram, step: number): { buckets: Bucket[]; m
 }
 
 /** Values are taken as evenly spread within their bucket. */
-function quantileOfBuckets(share: number, buckets: readonly Bucket[]): number {
-  if (Number.isNaN(share)) return NaN;
-  if (share < 0) return -Infinity;
-  if (share > 1) return Infinity;
+function quantileOfBuckets(quantile: number, buckets: readonly Bucket[]): number {
+  if (Number.isNaN(quantile)) return NaN;
+  if (quantile < 0) return -Infinity;
+  if (quantile > 1) return Infinity;
   const last = buckets.at(-1);
   if (buckets.length < 2 || last!.bound !== Infinity || last!.count === 0) return NaN;
-  const rank = share * last!.count;
+  const rank = quantile * last!.count;
   const found = buckets.findIndex(({ count }) => count >= rank);
   const index = found === -1 ? buckets.length - 1 : found;
   // The last bucket has no finite upper bound.
@@ -116,13 +116,13 @@ function shareOfBuckets(lower: number, upper: number, buckets: readonly Bucket[]
 }
 
 /** As the label `quantile` of summaries has it: `0.5`, `1.0`. */
-const shareText = (share: number): string =>
-  Number.isInteger(share) ? `${numberText(share)}.0` : numberText(share);
+const shareText = (quantile: number): string =>
+  Number.isInteger(quantile) ? `${numberText(quantile)}.0` : numberText(quantile);
 
-function checkShare({ evaluation }: Planner, at: number, shares: Float64Array): void {
-  const wrong = shares.find((share) => !(share >= 0 && share <= 1));
-  if (wrong !== undefined) {
-    evaluation.warn(at, `a quantile lies between 0 and 1, and this is ${wrong}`);
+function checkShare({ evaluation }: Planner, at: number, quantiles: Float64Array): void {
+  const invalid = quantiles.find((quantile) => !(quantile >= 0 && quantile <= 1));
+  if (invalid !== undefined) {
+    evaluation.warn(at, `a quantile must be between 0 and 1, got ${invalid}`);
   }
 }
 
@@ -143,10 +143,7 @@ async function worked(
       const { buckets, mended } = bucketsAt(histogram, step);
       if (buckets.length === 0) continue;
       if (mended) {
-        evaluation.inform(
-          at,
-          'counts of some buckets fell where they have to rise, and were mended',
-        );
+        evaluation.inform(at, 'some bucket counts were not monotonic, and were corrected');
       }
       values[step] = work(buckets, step);
     }
@@ -175,13 +172,13 @@ export function planHistogram(planner: Planner, node: CallNode): Later<readonly 
     const found = await rows();
     const all: Row[] = [];
     for (const [at, values] of numbers) {
-      const shares = await values();
-      checkShare(planner, at, shares);
+      const quantiles = await values();
+      checkShare(planner, at, quantiles);
       const results = await worked(planner, found, vector.at, (buckets, step) =>
-        quantileOfBuckets(shares[step]!, buckets),
+        quantileOfBuckets(quantiles[step]!, buckets),
       );
       if (label === undefined) return results;
-      const text = shareText(shares[0]!);
+      const text = shareText(quantiles[0]!);
       requireRows(all.length + results.length);
       await planner.budget.each(results, seriesWork, (row) => {
         const labels = withLabel(row.labels, label, text);

@@ -66,7 +66,7 @@ function jointed(node: CallNode, budget: QueryBudget): (labels: Labels) => strin
 export function planLabelFunction(planner: Planner, node: CallNode): Later<readonly Row[]> {
   const rows = planner.vector(node.arguments[0]!);
   const [target] = textsOf(node);
-  if (target === '') throw new QueryError(`${node.name} needs the name of a label to write into`);
+  if (target === '') throw new QueryError(`${node.name} needs the name of a destination label`);
   const { budget } = planner;
   const valueOf = (node.name === 'label_replace' ? replaced : jointed)(node, budget);
   return async () => {

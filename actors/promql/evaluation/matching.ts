@@ -57,9 +57,9 @@ async function requireSingle(
     const found = rows.filter((row) => isThere(row, step));
     if (found.length < 2) continue;
     const names = found.slice(0, 2).map((row) => labelsText(row.labels));
-    const way = on ? `on(${labels.join(', ')})` : `ignoring(${labels.join(', ')})`;
+    const clause = on ? `on(${labels.join(', ')})` : `ignoring(${labels.join(', ')})`;
     throw new QueryError(
-      `${names.join(' and ')} both match by ${way}: add labels that tell them apart, or sum them up first`,
+      `${names.join(' and ')} both match by ${clause}: add labels that distinguish them, or aggregate them first`,
     );
   }
 }

@@ -12,25 +12,30 @@ import { meanLabelWork, sorted } from './sorting.ts';
 /** Numbers within texts count as numbers: `node-9` comes before `node-10`. */
 const natural = new Intl.Collator('en', { numeric: true });
 
-function byLabels(labels: readonly string[], way: 1 | -1): (a: Row, b: Row) => number {
+function byLabels(labels: readonly string[], direction: 1 | -1): (a: Row, b: Row) => number {
   return (a, b) => {
     for (const label of labels) {
       const order = natural.compare(labelValue(a.labels, label), labelValue(b.labels, label));
-      if (order !== 0) return order * way;
+      if (order !== 0) return order * direction;
     }
-    return compareLabels(a.labels, b.labels) * way;
+    return compareLabels(a.labels, b.labels) * direction;
   };
 }
 
 export function planOrdering(planner: Planner, node: CallNode): Later<readonly Row[]> {
   const { evaluation, budget, count } = planner;
   const rows = planner.vector(node.arguments[0]!);
-  const way = node.name.endsWith('_desc') ? -1 : 1;
+  const direction = node.name.endsWith('_desc') ? -1 : 1;
   const labels = node.arguments.flatMap((one) => (one.kind === 'string' ? [one.value] : []));
-  const order = node.name.startsWith('sort_by_label') ? byLabels(labels, way) : byValueAt(0, way);
+  const order = node.name.startsWith('sort_by_label')
+    ? byLabels(labels, direction)
+    : byValueAt(0, direction);
   return async () => {
     if (count > 1) {
-      evaluation.warn(node.at, `${node.name} does nothing over several steps: they have no order`);
+      evaluation.warn(
+        node.at,
+        `${node.name} has no effect in a range query: its results have no order`,
+      );
       return rows();
     }
     const present = (await rows()).filter(({ values }) => values[0] !== NO_VALUE);

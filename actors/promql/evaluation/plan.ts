@@ -97,7 +97,7 @@ function planVector(planner: Planner, node: Expression): Later<readonly Row[]> {
   if (node.kind === 'call') return planCall(planner, node);
   if (node.kind === 'aggregation') return planAggregation(planner, node);
   if (node.kind === 'operation') return planOperation(planner, node);
-  if (node.kind !== 'negation') throw new Error(`${node.kind} is no instant vector`);
+  if (node.kind !== 'negation') throw new Error(`${node.kind} is not an instant vector`);
   const rows = planner.vector(node.inner);
   return async () =>
     planner.budget.each(await rows(), planner.count, (row) => mapped(row, (value) => -value));
@@ -133,7 +133,7 @@ export function plannerOf(evaluation: Evaluation, steps: Steps): Planner {
 
 /** An operator between two numbers. */
 function planNumbers(planner: Planner, node: Expression): Later<Float64Array> {
-  if (node.kind !== 'operation') throw new Error(`${node.kind} is no scalar`);
+  if (node.kind !== 'operation') throw new Error(`${node.kind} is not a scalar`);
   const [left, right] = [planner.scalar(node.left), planner.scalar(node.right)];
   const work = workOf(node.operator, true, NO_VALUE);
   return async () => {

@@ -33,12 +33,12 @@ export function planSamples(planner: Planner, node: RangeNode): Later<readonly R
   const steps = stepsOf(planner, node.moment);
   if (node.kind === 'selector') {
     const { matchers, rangeMs } = node;
-    const answer = planner.evaluation.ask(
+    const result = planner.evaluation.ask(
       { matchers, apply: 'samples', rangeMs, numbers: [] },
       steps,
     );
     return async () =>
-      (await answer()).map(({ labels, times, values }) => ({
+      (await result()).map(({ labels, times, values }) => ({
         labels,
         samples: { times: times!, values },
         nameless: false,
@@ -84,21 +84,21 @@ function checkNames(
   for (const { labels } of rows) {
     const name = labelValue(labels, METRIC_NAME);
     if (name === '' || isCounterName(name)) continue;
-    const sentence = `${name} may not be a counter: its name ends in none of _total, _sum, _count and _bucket`;
+    const sentence = `${name} might not be a counter: its name does not end in _total, _sum, _count or _bucket`;
     planner.evaluation.inform(node.arguments[0]!.at, sentence);
   }
 }
 
 function checkNumbers(planner: Planner, node: CallNode, numbers: readonly number[]): void {
   if (node.name === 'quantile_over_time' && !(numbers[0]! >= 0 && numbers[0]! <= 1)) {
-    planner.evaluation.warn(node.at, `a quantile lies between 0 and 1, and this is ${numbers[0]}`);
+    planner.evaluation.warn(node.at, `a quantile must be between 0 and 1, got ${numbers[0]}`);
   }
   if (node.name === 'integral' && ![undefined, 0, 1, 2].includes(numbers[0])) {
-    const ways = '0 for the left one of two samples, 1 for the right one, 2 for what lies between';
-    planner.evaluation.warn(node.at, `integral takes ${ways}; ${numbers[0]} counts as 2`);
+    const strategies = '0 for the left of two samples, 1 for the right, 2 for their average';
+    planner.evaluation.warn(node.at, `integral takes ${strategies}; ${numbers[0]} counts as 2`);
   }
   if (node.name === 'double_exponential_smoothing' && !numbers.every((one) => one > 0 && one < 1)) {
-    throw new QueryError('both factors of double_exponential_smoothing lie between 0 and 1');
+    throw new QueryError('both factors of double_exponential_smoothing must be between 0 and 1');
   }
 }
 
@@ -166,12 +166,12 @@ function planThere(
   const steps = stepsOf(planner, range.moment);
   const { matchers, rangeMs } = range;
   checkNumbers(planner, node, numbers);
-  const answer = planner.evaluation.ask(
+  const result = planner.evaluation.ask(
     { matchers, apply: node.name as LeafFunction, rangeMs, numbers, fold },
     steps,
   );
   return async (): Promise<readonly Row[]> => {
-    const found = await answer();
+    const found = await result();
     checkNames(planner, node, found);
     return rowsOfLeaf(planner, found, !isOwnValue(node.name));
   };

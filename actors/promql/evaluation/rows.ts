@@ -45,7 +45,7 @@ function join(into: Float64Array, row: Row): void {
     if (value === NO_VALUE) continue;
     if (into[step] !== NO_VALUE) {
       throw new QueryError(
-        `the answer would have two series ${labelsText(row.labels)}: ask for fewer metrics at once, or add labels`,
+        `the result would have two series ${labelsText(row.labels)}: query fewer metrics at once, or add labels`,
       );
     }
     into[step] = value;

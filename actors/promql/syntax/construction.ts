@@ -23,24 +23,24 @@ function requireType(cursor: Cursor, node: Expression, wanted: ValueType, where:
     wanted === 'range' && node.type === 'vector'
       ? ': add a range, such as [5m]'
       : wanted === 'vector' && node.type === 'range'
-        ? ': take its range away, or use a function such as rate'
+        ? ': remove its range, or use a function such as rate'
         : wanted === 'vector' && node.type === 'scalar'
           ? ': write vector(...) around it'
           : '';
   cursor.refuse(
-    `${where} takes ${typeWords[wanted]} here, and this is ${typeWords[node.type]}${remedy}`,
+    `${where} takes ${typeWords[wanted]} here, got ${typeWords[node.type]}${remedy}`,
     node.at,
   );
 }
 
 const isMath = ({ type }: Expression): boolean => type === 'scalar' || type === 'vector';
 
-const nativeOnly = 'it is for native histograms, which are not kept';
+const nativeOnly = 'it is for native histograms, which are not stored';
 
 /** Prometheus functions that are not implemented, with what to write instead. */
 const otherwise: ReadonlyMap<string, string> = new Map([
-  ['histogram_count', `${nativeOnly}: take the series whose name ends in _count`],
-  ['histogram_sum', `${nativeOnly}: take the series whose name ends in _sum`],
+  ['histogram_count', `${nativeOnly}: use the series whose name ends in _count`],
+  ['histogram_sum', `${nativeOnly}: use the series whose name ends in _sum`],
   ['histogram_avg', `${nativeOnly}: divide the series that ends in _sum by the one in _count`],
   ['holt_winters', 'it is called double_exponential_smoothing now'],
   ['info', 'join the series by on (...) group_left (...) instead'],
@@ -51,7 +51,7 @@ function suggestion(name: string): string {
   const known = otherwise.get(name);
   if (known !== undefined) return `: ${known}`;
   const near = functionNames().find((one) => one.startsWith(name.toLowerCase().slice(0, 4)));
-  return near === undefined ? '' : `. Do you mean ${near}?`;
+  return near === undefined ? '' : `. Did you mean ${near}?`;
 }
 
 export function call(
@@ -69,7 +69,7 @@ export function call(
       : least === takes.length
         ? `${least}`
         : `${least} to ${takes.length}`;
-    cursor.refuse(`${name} takes ${wanted} arguments, and this has ${given.length}`, at);
+    cursor.refuse(`${name} takes ${wanted} arguments, got ${given.length}`, at);
   }
   for (const [index, node] of given.entries()) {
     requireType(cursor, node, takes[Math.min(index, takes.length - 1)]!, name);
@@ -89,7 +89,7 @@ export function aggregation(
   const wanted = parameterOf(name);
   const count = wanted === undefined ? 1 : 2;
   if (given.length !== count) {
-    cursor.refuse(`${name} takes ${count} arguments, and this has ${given.length}`, at);
+    cursor.refuse(`${name} takes ${count} arguments, got ${given.length}`, at);
   }
   const inner = given.at(-1)!;
   requireType(cursor, inner, 'vector', name);
@@ -118,9 +118,9 @@ export function negation(
 export function operation(
   cursor: Cursor,
   at: number,
-  parts: Pick<OperationNode, 'operator' | 'returnsBool' | 'matching' | 'left' | 'right'>,
+  fields: Pick<OperationNode, 'operator' | 'returnsBool' | 'matching' | 'left' | 'right'>,
 ): Expression {
-  const { operator, returnsBool, matching, left, right } = parts;
+  const { operator, returnsBool, matching, left, right } = fields;
   for (const side of [left, right]) {
     if (isMath(side)) continue;
     cursor.refuse(
@@ -129,11 +129,11 @@ export function operation(
     );
   }
   if (returnsBool && !isComparison(operator)) {
-    cursor.refuse(`bool belongs behind comparisons, not behind "${operator}"`, at);
+    cursor.refuse(`bool is only allowed after comparisons, not after "${operator}"`, at);
   }
   const vectors = [left, right].filter(({ type }) => type === 'vector').length;
   if (vectors === 0 && isComparison(operator) && !returnsBool) {
-    cursor.refuse(`two numbers are compared with "${operator} bool"`, at);
+    cursor.refuse(`comparing two numbers needs "${operator} bool"`, at);
   }
   const isFilled = matching.fillLeft !== undefined || matching.fillRight !== undefined;
   if (vectors < 2) {
@@ -148,7 +148,7 @@ export function operation(
   }
   const twice = matching.on && matching.include.find((label) => matching.labels.includes(label));
   if (typeof twice === 'string') {
-    cursor.refuse(`the label "${twice}" is in on and in the group: leave it out of the group`, at);
+    cursor.refuse(`the label "${twice}" is in both on and the group: remove it from the group`, at);
   }
-  return { kind: 'operation', type: vectors === 0 ? 'scalar' : 'vector', at, ...parts };
+  return { kind: 'operation', type: vectors === 0 ? 'scalar' : 'vector', at, ...fields };
 }

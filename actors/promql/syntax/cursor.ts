@@ -76,9 +76,7 @@ export class Cursor {
   /** Counts one more node of the query. */
   deeper(): void {
     if (++this.#parts > PARTS_LIMIT) {
-      this.refuse(
-        `more than ${PARTS_LIMIT} operators, calls and parentheses: ask in several questions`,
-      );
+      this.refuse(`more than ${PARTS_LIMIT} operators, calls and parentheses: split the query`);
     }
   }
 

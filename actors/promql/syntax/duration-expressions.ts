@@ -88,7 +88,7 @@ function readAny(cursor: Cursor, least = 1): number {
 
 function inMs(cursor: Cursor, seconds: number, at: number): number {
   const ms = Math.round(seconds * 1000);
-  if (!Number.isSafeInteger(ms)) cursor.refuse(`${seconds} seconds are no duration`, at);
+  if (!Number.isSafeInteger(ms)) cursor.refuse(`${seconds} seconds is not a valid duration`, at);
   return ms;
 }
 

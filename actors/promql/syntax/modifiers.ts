@@ -22,14 +22,17 @@ function ranged(cursor: Cursor, node: Expression, isBare: boolean, at: number): 
     const stepMs = cursor.isSign(']') ? SUBQUERY_STEP_MS : readRange(cursor);
     cursor.expectSign(']', 'after the step');
     if (node.type !== 'vector') {
-      cursor.refuse(`a subquery asks for an instant vector, not for ${typeWords[node.type]}`, at);
+      cursor.refuse(`a subquery needs an instant vector, not ${typeWords[node.type]}`, at);
     }
     const moment = { offsetMs: 0 };
     return { kind: 'subquery', type: 'range', at: node.at, inner: node, rangeMs, stepMs, moment };
   }
   cursor.expectSign(']', 'after the range');
   if (node.kind !== 'selector' || node.type === 'range' || !isBare) {
-    cursor.refuse('a range belongs behind a selector: write [5m:1m] behind anything else', at);
+    cursor.refuse(
+      'a range is only allowed after a selector: after anything else, write a subquery such as [5m:1m]',
+      at,
+    );
   }
   if (node.moment.offsetMs !== 0 || node.moment.fixed !== undefined) {
     cursor.refuse('the range comes first: x[5m] offset 1h, x[5m] @ 1700000000', at);
@@ -58,7 +61,7 @@ export function withModifiers(cursor: Cursor, start: Expression, isBare: boolean
   let node = start;
   const moved = (change: (moment: Moment) => Moment, at: number): void => {
     if ((node.kind !== 'selector' && node.kind !== 'subquery') || !isBare) {
-      cursor.refuse('offset and @ belong behind a selector or a subquery', at);
+      cursor.refuse('offset and @ are only allowed after a selector or a subquery', at);
     }
     node = { ...node, moment: change(node.moment) };
   };
@@ -71,13 +74,13 @@ export function withModifiers(cursor: Cursor, start: Expression, isBare: boolean
     } else if (cursor.takeWord('offset')) {
       const offsetMs = readOffset(cursor);
       moved((moment) => {
-        if (moment.offsetMs !== 0) cursor.refuse('there is an offset already', at);
+        if (moment.offsetMs !== 0) cursor.refuse('offset may be given only once', at);
         return { ...moment, offsetMs };
       }, at);
     } else if (cursor.takeSign('@')) {
       const fixed = readFixed(cursor);
       moved((moment) => {
-        if (moment.fixed !== undefined) cursor.refuse('there is an @ already', at);
+        if (moment.fixed !== undefined) cursor.refuse('@ may be given only once', at);
         return { ...moment, fixed };
       }, at);
     } else return node;

@@ -40,7 +40,7 @@ const strengthOf = (operator: string): number =>
 
 function readLabels(cursor: Cursor): string[] {
   const labels: string[] = [];
-  cursor.expectSign('(', 'before the names of labels');
+  cursor.expectSign('(', 'before the label names');
   while (!cursor.takeSign(')')) {
     const { kind, text } = cursor.next;
     if (text === '' || (kind !== 'name' && kind !== 'string')) {
@@ -63,13 +63,13 @@ function takeModifier(cursor: Cursor, word: string): boolean {
 }
 
 function readFill(cursor: Cursor): number {
-  cursor.expectSign('(', 'before what is filled in');
+  cursor.expectSign('(', 'before the fill value');
   const sign = cursor.takeSign('-') ? '-' : '';
   cursor.takeSign('+');
   const { text, at } = cursor.take();
   const value = numberOf(sign + text);
   if (Number.isNaN(value) && !isNumberWord(text)) cursor.refuse('expected a number', at);
-  cursor.expectSign(')', 'after what is filled in');
+  cursor.expectSign(')', 'after the fill value');
   return value;
 }
 
@@ -194,8 +194,7 @@ function readExpression(cursor: Cursor, least = 1): Expression {
 /** Throws a `QueryError` that names the position. */
 export function parseQuery(text: string, steps: Steps): Expression {
   const cursor = new Cursor(text, steps);
-  if (cursor.next.kind === 'end')
-    cursor.refuse('the question is empty: ask for a metric, such as up');
+  if (cursor.next.kind === 'end') cursor.refuse('the query is empty: specify a metric, such as up');
   const expression = readExpression(cursor);
   if (cursor.next.kind !== 'end') {
     cursor.refuse(`expected an operator or the end, found ${cursor.found}`);

@@ -68,7 +68,7 @@ export function readSelector(cursor: Cursor): SelectorNode {
     matchers.unshift({ label: METRIC_NAME, operator: '=', value: name });
   }
   if (name === undefined && selectsAll) {
-    cursor.refuse('this selects all series: name a metric, or a label with a value', at);
+    cursor.refuse('this selects all series: specify a metric, or a label with a value', at);
   }
   return { kind: 'selector', type: 'vector', at, matchers, rangeMs: 0, moment: { offsetMs: 0 } };
 }

@@ -38,7 +38,7 @@ function escaped(text: string, at: number, quote: string): Piece {
   const found = letter.exec(text);
   const point = parseInt(found?.[1] ?? found?.[2] ?? '', 16);
   if (found === null || point > 0x10ffff || (point >= 0xd800 && point < 0xe000)) {
-    throw errorAt(text, at - 1, `\\${next} is no escape: write \\\\ for a backslash`);
+    throw errorAt(text, at - 1, `\\${next} is not a valid escape: write \\\\ for a backslash`);
   }
   return { bytes: [...utf8.encode(String.fromCodePoint(point))], length: found[0].length };
 }

@@ -29,11 +29,7 @@ function matchAt(pattern: RegExp, text: string, at: number): string {
 
 export function tokensOf(text: string): readonly Token[] {
   if (text.length > TEXT_LIMIT) {
-    throw errorAt(
-      text,
-      0,
-      `the question has ${text.length} letters, at most ${TEXT_LIMIT} are read`,
-    );
+    throw errorAt(text, 0, `the query has ${text.length} characters, the limit is ${TEXT_LIMIT}`);
   }
   const tokens: Token[] = [];
   let inRange = false;
@@ -55,7 +51,7 @@ export function tokensOf(text: string): readonly Token[] {
       !take('name', matchAt(inRange ? nameInRange : name, text, at)) &&
       !take('sign', matchAt(sign, text, at))
     ) {
-      throw errorAt(text, at, `${JSON.stringify(text[at])} has no meaning here`);
+      throw errorAt(text, at, `unexpected character ${JSON.stringify(text[at])}`);
     }
     const last = tokens.at(-1)!;
     if (last.kind === 'sign' && '[]'.includes(last.text)) inRange = last.text === '[';

@@ -46,8 +46,8 @@ async function verdictFor(
   service: Stored<'APIService'>,
 ): Promise<AvailabilityVerdict> {
   const path = discoveryPath(service);
-  const question = requestToServer(view, service, path, PROBE_TIMEOUT_MS);
-  return question === undefined ? LOCAL : verdictOn(path, await ask(question));
+  const request = requestToServer(view, service, path, PROBE_TIMEOUT_MS);
+  return request === undefined ? LOCAL : verdictOn(path, await ask(request));
 }
 
 async function probe(

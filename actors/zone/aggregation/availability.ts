@@ -18,19 +18,19 @@ export const LOCAL: AvailabilityVerdict = {
   message: 'Local APIServices are always available',
 };
 
-export function verdictOn(path: string, answer: Result<ServiceResponse>): AvailabilityVerdict {
+export function verdictOn(path: string, response: Result<ServiceResponse>): AvailabilityVerdict {
   const failed = (message: string, reason = 'FailedDiscoveryCheck'): AvailabilityVerdict => ({
     status: 'False',
     reason,
     message,
   });
-  if (answer.ok) {
-    const { status } = answer.value;
+  if (response.ok) {
+    const { status } = response.value;
     return status >= 200 && status < 300
       ? { status: 'True', reason: 'Passed', message: 'all checks passed' }
       : failed(`bad status from ${path}: ${status}`);
   }
-  const { message, details } = answer.error;
+  const { message, details } = response.error;
   // The backend lookup has a more precise reason why there is no pod behind the Service.
   return typeof details['reason'] === 'string'
     ? failed(message, details['reason'])

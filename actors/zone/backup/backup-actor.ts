@@ -118,25 +118,35 @@ async function makeBackup(
 ): Promise<Result<MadeBackup>> {
   const { open, objects, store, fence, readClaim } = work;
   try {
-    const place = open(schedule.to, accessIn(objects, schedule.secret), signal);
+    const destination = open(schedule.to, accessIn(objects, schedule.secret), signal);
     const begun = reportIn(store.view)?.making;
-    const isWritten = begun !== undefined && (await place.list()).includes(begun.name);
+    const isWritten = begun !== undefined && (await destination.list()).includes(begun.name);
     if (isWritten && begun.label === undefined) return ok(begun);
     // Some buckets forbid this cleanup, which only wastes space.
-    if (begun !== undefined) await place.clear(begun.name).catch(() => undefined);
+    if (begun !== undefined) await destination.clear(begun.name).catch(() => undefined);
     // Missing volumes are added until the next backup is due.
     const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
-    const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, place);
+    const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, destination);
     if (!made.ok) return made;
     const { name, label } = made.value;
     if (label !== undefined) {
       const also = { compare: [fenceCompare(fence)], success: [] };
       const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
       const { view } = objects;
-      await saveVolumes({ name, label, schedule, place, view, readClaim, write, signal });
+      await saveVolumes({
+        name,
+        label,
+        schedule,
+        place: destination,
+        view,
+        readClaim,
+        write,
+        signal,
+      });
     }
     const cluster = name.slice(0, name.lastIndexOf('-'));
-    for (const old of outdated(await place.list(), cluster, schedule.keep)) await place.remove(old);
+    for (const old of outdated(await destination.list(), cluster, schedule.keep))
+      await destination.remove(old);
     return made;
   } catch (error) {
     return failed(asSkeinError(error));
@@ -147,7 +157,7 @@ async function writeState(
   work: BackupArguments,
   kv: KeyValue,
   { lock, volumes }: BackupSchedule,
-  place: BackupDestination,
+  destination: BackupDestination,
 ): Promise<Result<MadeBackup>> {
   const taken = await work.take(lock);
   if (!taken.ok) return taken;
@@ -161,18 +171,21 @@ async function writeState(
   });
   if (!noted.ok) return noted;
   if (!noted.value.succeeded) return failed(overtaken());
-  await place.write(making.name, bytes);
+  await destination.write(making.name, bytes);
   return ok(making);
 }
 
 const overtaken = (): SkeinError =>
-  new SkeinError('conflict', 'the schedule was changed, or another peer makes the backups now');
+  new SkeinError(
+    'conflict',
+    'the backup schedule has changed, or another peer now makes the backups',
+  );
 
 function accessIn({ view }: BackupArguments['objects'], secret: string | undefined): BucketAccess {
   if (secret === undefined) return {};
   const [namespace = '', name = ''] = secret.split('/');
   const found = view.get('Secret', namespace, name);
-  if (found === undefined) throw new Error(`there is no Secret ${secret}`);
+  if (found === undefined) throw new Error(`Secret ${secret} not found`);
   const texts = Object.entries(found.data ?? {}).map(([key, value]) => [
     key,
     Buffer.from(value, 'base64').toString().trim(),
@@ -195,10 +208,10 @@ function done(
     () => CHECK,
   );
   if (outcome.ok) {
-    ctx.log.info('a backup is made', { name: outcome.value.name });
+    ctx.log.info('backup completed', { name: outcome.value.name });
     return { ...state, isBusy: false, failures: 0 };
   }
-  ctx.log.warn('a backup failed, and is tried again', { why: outcome.error.message });
+  ctx.log.warn('backup failed; retrying', { why: outcome.error.message });
   const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** state.failures);
   const restsUntilMs = ctx.clock.monotonicMs() + restMs;
   return { ...state, isBusy: false, failures: state.failures + 1, restsUntilMs };

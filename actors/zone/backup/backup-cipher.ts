@@ -40,8 +40,10 @@ const ALPHABET = 'abcdefghjkmnpqrstuvwxyz23456789';
 
 /** Twenty random characters in groups: 99 bits. */
 export function newPassphrase(): string {
-  const letters = Array.from({ length: 20 }, () => ALPHABET[randomInt(ALPHABET.length)]!).join('');
-  return letters.match(/.{5}/g)!.join('-');
+  const characters = Array.from({ length: 20 }, () => ALPHABET[randomInt(ALPHABET.length)]!).join(
+    '',
+  );
+  return characters.match(/.{5}/g)!.join('-');
 }
 
 /** Derives the lock (public key and salt) that this passphrase opens. Throws `invalid` for a short passphrase. */
@@ -49,7 +51,7 @@ export async function lockFor(passphrase: string): Promise<BackupLock> {
   if (passphrase.length < PASSPHRASE_MIN_LENGTH) {
     throw new SkeinError(
       'invalid',
-      `the passphrase has ${passphrase.length} characters: take at least ${PASSPHRASE_MIN_LENGTH}, since whoever has a backup can try as many as he likes`,
+      `the passphrase has ${passphrase.length} characters: use at least ${PASSPHRASE_MIN_LENGTH}, because anyone who has a backup can try passphrases offline`,
     );
   }
   const salt = randomBytes(SALT_BYTES);
@@ -98,7 +100,7 @@ export async function openFileKey(
 ): Promise<ChunkCipher> {
   const own = await keyOf(passphrase, bytesOf(lock.salt));
   if (text(own.publicKey) !== lock.publicKey) {
-    throw new SkeinError('unauthorized', 'the passphrase is not the one of this backup');
+    throw new SkeinError('unauthorized', 'wrong passphrase for this backup');
   }
   const key = unseal(own, PURPOSE, bytesOf(sealed));
   if (!key.ok) throw key.error;

@@ -61,12 +61,12 @@ export async function* writeBackup(
 }
 
 function preambleOf(header: Header): Buffer {
-  const said = Buffer.from(JSON.stringify(header));
+  const headerBytes = Buffer.from(JSON.stringify(header));
   const prefix = Buffer.alloc(PREFIX_BYTES);
   MAGIC.copy(prefix);
   prefix.writeUInt32LE(BACKUP_VERSION, MAGIC.length);
-  prefix.writeUInt32LE(said.length, MAGIC.length + 4);
-  return Buffer.concat([prefix, said]);
+  prefix.writeUInt32LE(headerBytes.length, MAGIC.length + 4);
+  return Buffer.concat([prefix, headerBytes]);
 }
 
 function framed(chunk: Uint8Array): Buffer {
@@ -131,24 +131,25 @@ async function readHeader(
 ): Promise<{ readonly header: Header; readonly preamble: Buffer }> {
   const prefix = Buffer.from(await file.read(0, PREFIX_BYTES));
   if (!prefix.subarray(0, MAGIC.length).equals(MAGIC)) {
-    throw new SkeinError('invalid', `${path} is no backup: \`skein backup\` makes one`);
+    throw new SkeinError('invalid', `${path} is not a backup: create one with \`skein backup\``);
   }
-  if (prefix.length < PREFIX_BYTES) throw damaged(path, 0, 'it ends early');
+  if (prefix.length < PREFIX_BYTES) throw damaged(path, 0, 'the file is truncated');
   const version = prefix.readUInt32LE(MAGIC.length);
   if (version !== BACKUP_VERSION) {
     throw new SkeinError(
       'unsupported',
-      `${path} has version ${version} of the format, and this program reads version ${BACKUP_VERSION}: take the program that wrote it, or a newer one`,
+      `${path} has format version ${version}, but this release reads version ${BACKUP_VERSION}: use the release that wrote it, or a newer one`,
     );
   }
   const length = prefix.readUInt32LE(MAGIC.length + 4);
-  if (length > HEADER_LIMIT_BYTES) throw damaged(path, MAGIC.length + 4, 'a length is absurd');
-  const said = Buffer.from(await file.read(PREFIX_BYTES, length));
-  if (said.length < length) throw damaged(path, PREFIX_BYTES, 'it ends early');
+  if (length > HEADER_LIMIT_BYTES)
+    throw damaged(path, MAGIC.length + 4, 'the header length is invalid');
+  const headerBytes = Buffer.from(await file.read(PREFIX_BYTES, length));
+  if (headerBytes.length < length) throw damaged(path, PREFIX_BYTES, 'the file is truncated');
   try {
     return {
-      header: header.parse(JSON.parse(said.toString())),
-      preamble: Buffer.concat([prefix, said]),
+      header: header.parse(JSON.parse(headerBytes.toString())),
+      preamble: Buffer.concat([prefix, headerBytes]),
     };
   } catch (error) {
     throw damaged(path, PREFIX_BYTES, 'its header is not readable', error);
@@ -164,16 +165,16 @@ async function* readChunks(
   let offset = from;
   for (;;) {
     const length = Buffer.from(await file.read(offset, LENGTH_BYTES));
-    if (length.length < LENGTH_BYTES) throw damaged(path, offset, 'it ends early');
+    if (length.length < LENGTH_BYTES) throw damaged(path, offset, 'the file is truncated');
     const bytes = length.readUInt32LE();
     if (bytes < TAG_BYTES || bytes > CHUNK_LIMIT_BYTES) {
-      throw damaged(path, offset, 'a length is absurd');
+      throw damaged(path, offset, 'the header length is invalid');
     }
     const sealed = await file.read(offset + LENGTH_BYTES, bytes);
-    if (sealed.length < bytes) throw damaged(path, offset, 'it ends early');
+    if (sealed.length < bytes) throw damaged(path, offset, 'the file is truncated');
     const isLast = bytes === TAG_BYTES;
     const chunk = await open(sealed, isLast).catch((error: unknown) => {
-      throw damaged(path, offset, 'a chunk fails its check', error);
+      throw damaged(path, offset, 'a chunk failed its integrity check', error);
     });
     offset += LENGTH_BYTES + bytes;
     if (!isLast) {
@@ -181,7 +182,7 @@ async function* readChunks(
       continue;
     }
     if ((await file.read(offset, 1)).length > 0)
-      throw damaged(path, offset, 'more follows its end');
+      throw damaged(path, offset, 'there is data after the last chunk');
     return;
   }
 }
@@ -189,7 +190,7 @@ async function* readChunks(
 const damaged = (path: string, offset: number, what: string, cause?: unknown): SkeinError =>
   new SkeinError(
     'corrupt',
-    `the backup ${path} is damaged at offset ${offset}: ${what}; copy it again, or take another one`,
+    `the backup ${path} is damaged at offset ${offset}: ${what}; copy it again, or use another backup`,
     { path, offset },
     cause,
   );

@@ -143,6 +143,6 @@ export const backupRule: RecordRule = {
   refuse: ({ key }, { behalf }) => {
     const isSetting = behalf?.type === 'user' && behalf.deed.resource === SCHEDULES;
     const isReport = behalf?.type === 'duty' && behalf.duty === BACKUP_DUTY && key === reportKey;
-    return isSetting || isReport ? undefined : 'the schedule is set by administrators';
+    return isSetting || isReport ? undefined : 'only administrators may set the backup schedule';
   },
 };

@@ -49,7 +49,9 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
     if (saved.has(file) || deletionTimestamp !== undefined) continue;
     if (isRestorePending(claim)) {
       // Otherwise this backup would count as complete, and retention would remove those that have the data.
-      failures.push(`${qualifiedName(claim)}: it waits for skein restore FILE --volumes`);
+      failures.push(
+        `${qualifiedName(claim)}: the claim is waiting for skein restore FILE --volumes`,
+      );
     } else if (hasFiles) {
       signal.throwIfAborted();
       const files = inLargeChunks(readClaim({ claim, freeze, write, signal }));

@@ -28,7 +28,7 @@ export const bootstrapRule = ({
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === duty
       ? undefined
-      : `the duty ${duty} alone writes it`,
+      : `only the duty ${duty} may write it`,
 });
 
 export const bootstrapController = <K extends KindName>(

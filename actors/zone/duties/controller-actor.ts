@@ -116,11 +116,11 @@ function write(
   const isOurs = fenceCompare(fence);
   const proposed = ({ writes, notes = [], also }: Plan): ProposedWrite => {
     const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
-    const told = noteWrites(objects.view, notes, controller.name, moment).filter(
+    const eventWrites = noteWrites(objects.view, notes, controller.name, moment).filter(
       (note) => !createsInTerminatingNamespace(note, objects.view),
     );
     const compare = [isOurs, ...(also?.compare ?? [])];
-    return { writes: [...writes, ...told], also: { compare, success: also?.success ?? [] } };
+    return { writes: [...writes, ...eventWrites], also: { compare, success: also?.success ?? [] } };
   };
   let plan = decided;
   const { writes, also } = proposed(plan);
@@ -135,9 +135,9 @@ function write(
       const written = await objects.write(writes, also, behalf, { waits, without });
       const refusals = written.ok ? [] : refusalNotes(written.error, plan.writes, objects.view);
       const now = { nowMs: ctx.clock.wallMs(), random: ctx.random };
-      const told = noteWrites(objects.view, refusals, controller.name, now);
-      if (told.length > 0) {
-        await objects.write(told, { compare: [isOurs], success: [] }, behalf);
+      const eventWrites = noteWrites(objects.view, refusals, controller.name, now);
+      if (eventWrites.length > 0) {
+        await objects.write(eventWrites, { compare: [isOurs], success: [] }, behalf);
       }
       return written;
     },
@@ -175,7 +175,7 @@ function decideOrReport(
     return ctx.processing(key, decide);
   } catch (thrown) {
     const { message, stack } = thrown instanceof Error ? thrown : new Error(String(thrown));
-    ctx.log.error('a controller failed on an object', { key, why: message, stack });
+    ctx.log.error('a controller failed to reconcile an object', { key, why: message, stack });
     state.queue.done(key);
     requeue(key, state.queue.backoffMs(key, ctx.random), ctx);
     reportFailure(state, key, message, ctx);
@@ -242,8 +242,8 @@ function written(
     const delayMs = state.queue.backoffMs(key, ctx.random);
     const { code, message: error } = outcome.error;
     const isOld = code === 'conflict' || code === 'not-found';
-    if (isOld) ctx.log.debug('decided from an old revision', { key, delayMs });
-    else ctx.log.warn('a plan was not written', { key, code, why: error, delayMs });
+    if (isOld) ctx.log.debug('reconciled from a stale revision', { key, delayMs });
+    else ctx.log.warn("failed to write a controller's changes", { key, code, why: error, delayMs });
     if (code === 'too-large') {
       const count = (state.tooLarge.get(key) ?? 0) + 1;
       state.tooLarge.set(key, count);

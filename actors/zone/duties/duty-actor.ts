@@ -116,7 +116,8 @@ const renewAfter = (delayMs: number, leaseId: number, ctx: DutyContext): void =>
 function holdWith(state: DutyState, leases: readonly Tenure[], ctx: DutyContext): DutyState {
   const untilMs = Math.min(...leases.map(({ validUntilMs }) => validUntilMs));
   const leftMs = untilMs - ctx.clock.monotonicMs();
-  if (leftMs <= 0) return retry(giveUp({ ...state, leases }, 'renewed too late', ctx), ctx);
+  if (leftMs <= 0)
+    return retry(giveUp({ ...state, leases }, 'the lease was renewed too late', ctx), ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
   return { ...state, leases };
 }
@@ -134,7 +135,7 @@ function giveUp(state: DutyState, reason: string, ctx: DutyContext): DutyState {
   if (state.work !== undefined) ctx.stop(state.work);
   ctx.cancel('expired');
   if (state.fence !== undefined) {
-    ctx.log.info('duty given up', { duty: state.seat.definition.name, why: reason });
+    ctx.log.info('duty released', { duty: state.seat.definition.name, why: reason });
   }
   for (const { id } of state.leases) revoke(state, id, ctx);
   return idle(state);
@@ -159,12 +160,12 @@ const acquire = (state: DutyState, ctx: DutyContext): DutyState =>
 
 /** Binds the lock to a lease if the comparisons hold. */
 function lockTransaction(
-  seat: DutyArguments,
+  args: DutyArguments,
   leaseId: number,
   compare: readonly Compare[],
 ): Transaction {
-  const value = JSON.stringify({ peer: seat.mesh.self, leaseId });
-  const key = dutyKey(seat.definition.name);
+  const value = JSON.stringify({ peer: args.mesh.self, leaseId });
+  const key = dutyKey(args.definition.name);
   return { compare, success: [{ type: 'put', key, value, lease: leaseId }] };
 }
 
@@ -202,7 +203,7 @@ function checkLock(state: DutyState, ctx: DutyContext): DutyState {
   if (state.phase === 'holding') {
     const isOurs = lock !== undefined && lock.createRevision === state.fence?.createRevision;
     if (isOurs) return finishMove(state, lock.lease, ctx);
-    return checkLock(giveUp(state, 'the lock was taken away', ctx), ctx);
+    return checkLock(giveUp(state, 'the lock was lost', ctx), ctx);
   }
   if (state.phase !== 'idle') return state;
   if (lock === undefined) return checkFreeLock(state, ctx);
@@ -252,7 +253,7 @@ function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState 
   const lock = seat.store.view.get(key);
   const isOurs = wasFree && lock?.lease === tenure.id;
   const leftMs = tenure.validUntilMs - ctx.clock.monotonicMs();
-  if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not taken', ctx), ctx);
+  if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not acquired', ctx), ctx);
   const fence = { key, createRevision: lock.createRevision };
   const work = seat.definition.spawn(ctx.spawn, fence);
   renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
@@ -286,7 +287,7 @@ function renewed(
   if (index === -1) return state;
   if (!outcome.ok) {
     if (outcome.error.code === 'not-found') {
-      return retry(giveUp(state, 'the lease has ended', ctx), ctx);
+      return retry(giveUp(state, 'the lease has expired', ctx), ctx);
     }
     renewAfter(RETRY_MS, leaseId, ctx);
     return state;
@@ -305,22 +306,22 @@ function retry(state: DutyState, ctx: DutyContext): DutyState {
 
 /** Competes for one duty on this peer. Start one for each duty on every peer. */
 export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
-  start: (seat, ctx) => {
+  start: (args, ctx) => {
     const wake = (): void => ctx.self.tell(CHECK);
-    const key = dutyKey(seat.definition.name);
-    const view = seat.store.view;
-    const stopWatch = seat.store.watch(key, `${key}\0`, view.revision(), {
+    const key = dutyKey(args.definition.name);
+    const view = args.store.view;
+    const stopWatch = args.store.watch(key, `${key}\0`, view.revision(), {
       events: wake,
       ended: wake,
     });
-    const stopMembers = seat.mesh.onMember((event) => {
+    const stopMembers = args.mesh.onMember((event) => {
       // A lock that is held stays with its holder, whichever peers join or leave.
       if (event.type === 'status' && view.get(key) === undefined) wake();
     });
-    const stopNeed = seat.definition.need?.watch(wake);
+    const stopNeed = args.definition.need?.watch(wake);
     wake();
     return {
-      seat,
+      seat: args,
       phase: 'idle',
       leases: [],
       isGranting: false,
@@ -361,7 +362,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
       case 'resign':
         ctx.cancel('look');
         ctx.cancel('stand-in');
-        return { ...giveUp(state, 'this peer resigns', ctx), phase: 'resigned' };
+        return { ...giveUp(state, 'this peer is resigning', ctx), phase: 'resigned' };
       default:
         return unreachable(message);
     }

@@ -23,6 +23,6 @@ export const INITIAL_TERM: LeaseTerm = { ttlMs: DUTY_LEASE_MS, neededAtMs: 0 };
 /** A term grows at once and shrinks late. */
 export function nextLeaseTerm(term: LeaseTerm, lagMs: number, nowMs: number): LeaseTerm {
   const ttlMs = LONG_TERMS.find(({ fromLagMs }) => lagMs >= fromLagMs)?.ttlMs ?? DUTY_LEASE_MS;
-  const isKept = ttlMs < term.ttlMs && nowMs - term.neededAtMs < SHORTEN_AFTER_MS;
-  return isKept ? term : { ttlMs, neededAtMs: nowMs };
+  const keepsTerm = ttlMs < term.ttlMs && nowMs - term.neededAtMs < SHORTEN_AFTER_MS;
+  return keepsTerm ? term : { ttlMs, neededAtMs: nowMs };
 }

@@ -167,5 +167,5 @@ export const firingRule = (duties: readonly string[]): RecordRule => ({
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && duties.includes(behalf.duty)
       ? undefined
-      : 'only the duties that find alerts write them',
+      : 'only the duties that raise alerts may write them',
 });

@@ -113,10 +113,10 @@ const shortened = (text: string): string =>
 
 /** The record of a symptom that has lasted. */
 export function alertOf(symptom: Symptom, sinceMs: number, firedAtMs: number): Alert {
-  const { afterMs: _after, untilMs: _until, ...trouble } = symptom;
-  const { title, why, remedy } = trouble;
+  const { afterMs: _after, untilMs: _until, ...problem } = symptom;
+  const { title, why, remedy } = problem;
   return {
-    ...trouble,
+    ...problem,
     title: shortened(title),
     ...(why !== undefined && { why: shortened(why) }),
     ...(remedy !== undefined && { remedy: shortened(remedy) }),

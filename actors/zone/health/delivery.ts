@@ -62,48 +62,48 @@ export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[
 
 /** Without a notification, the receiver gets only a heartbeat. */
 export async function deliver(
-  teller: Notifier,
+  notifier: Notifier,
   name: string,
-  news: PendingNotification | undefined,
+  pending: PendingNotification | undefined,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<void>> {
-  const { objects, tell, place, readLog } = teller;
+  const { objects, tell, place, readLog } = notifier;
   const object = objects.view.get('AlertReceiver', '', name);
   if (object === undefined) return ok(undefined);
   const receiver = receiverOf(object, objects.view);
-  const details = news && (await detailsOf(news.firing, objects.view, readLog, clock));
-  const notice = news && details && notificationOf(news, place(), details, clock.wallMs());
-  const told = receiver.ok ? await tell(receiver.value, notice, signal) : receiver;
-  await recordReachability(teller, name, told, clock);
-  if (told.ok && news !== undefined) await recordDelivery(teller, news, clock, signal);
-  return told;
+  const details = pending && (await detailsOf(pending.firing, objects.view, readLog, clock));
+  const notice = pending && details && notificationOf(pending, place(), details, clock.wallMs());
+  const sent = receiver.ok ? await tell(receiver.value, notice, signal) : receiver;
+  await recordReachability(notifier, name, sent, clock);
+  if (sent.ok && pending !== undefined) await recordDelivery(notifier, pending, clock, signal);
+  return sent;
 }
 
 /** Records a delivery. A write that fails at first must not cause the notification to be sent again. */
 async function recordDelivery(
-  teller: Notifier,
-  news: PendingNotification,
+  notifier: Notifier,
+  pending: PendingNotification,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
   while (!signal.aborted) {
-    const receivers = new Set(listenersOf(teller.objects).map(({ name }) => name));
-    const after = deliveriesAfter(news, deliveriesIn(teller.store), receivers, clock.wallMs());
+    const receivers = new Set(listenersOf(notifier.objects).map(({ name }) => name));
+    const after = deliveriesAfter(pending, deliveriesIn(notifier.store), receivers, clock.wallMs());
     const operations = [...after].map(([id, record]): Operation => {
       const key = `${deliveriesPrefix}${id}`;
       return record === undefined
         ? { type: 'delete', key }
         : { type: 'put', key, value: JSON.stringify(record) };
     });
-    if (await writeAll(teller, operations)) return;
+    if (await writeAll(notifier, operations)) return;
     await wait(clock, RECORD_RETRY_MS);
   }
 }
 
-async function writeAll(teller: Notifier, all: readonly Operation[]): Promise<boolean> {
+async function writeAll(notifier: Notifier, all: readonly Operation[]): Promise<boolean> {
   for (let from = 0; from < all.length; from += WRITES_LIMIT) {
-    const written = await write(teller, all.slice(from, from + WRITES_LIMIT));
+    const written = await write(notifier, all.slice(from, from + WRITES_LIMIT));
     if (!written.ok) return false;
   }
   return true;
@@ -120,11 +120,11 @@ const write = (
 
 /** Removes as many records as fit in a transaction; the rest are removed later. */
 export const remove = (
-  teller: Notifier,
+  notifier: Notifier,
   keys: readonly string[],
 ): Promise<Result<TransactionResult>> =>
   write(
-    teller,
+    notifier,
     keys.slice(0, WRITES_LIMIT).map((key) => ({ type: 'delete', key })),
   );
 
@@ -149,5 +149,5 @@ export const deliveryRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === NOTIFIER_DUTY
       ? undefined
-      : 'only the duty that tells receivers notes what they know',
+      : 'only the notifier duty may record deliveries',
 };

@@ -63,7 +63,7 @@ function found(
 ): ExaminationState {
   const { store, fence, objects } = state;
   if (!outcome.ok) {
-    ctx.log.warn('the doctor could not examine the cluster', { why: outcome.error.message });
+    ctx.log.warn('failed to run the doctor checks', { why: outcome.error.message });
     ctx.after('look', EXAMINATION_INTERVAL_MS, CHECK);
     return { ...state, isBusy: false };
   }
@@ -91,7 +91,7 @@ const examinationActor: Actor<ExaminationMessage, ExaminationState, ExaminationA
         return found(state, message.outcome, ctx);
       case 'written':
         if (!message.outcome.ok) {
-          ctx.log.warn('alerts were not written', { why: message.outcome.error.message });
+          ctx.log.warn('failed to write alerts', { why: message.outcome.error.message });
           ctx.after('look', RETRY_MS, CHECK);
         }
         return { ...state, isBusy: false };

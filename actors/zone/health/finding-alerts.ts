@@ -77,8 +77,8 @@ export const seenBefore = (
     [...firing]
       .filter(([, { kind }]) => kind === DOCTOR)
       .map(([id, alert]) => {
-        const { sinceMs, firedAtMs: _, ...trouble } = alert;
-        return [id, { trouble, sinceMs, afterMs: 0, misses: 0 }];
+        const { sinceMs, firedAtMs: _, ...problem } = alert;
+        return [id, { trouble: problem, sinceMs, afterMs: 0, misses: 0 }];
       }),
   );
 

@@ -60,9 +60,9 @@ function topicText(
   const follows = [...followers.map(({ title }) => title), ...consequences];
   return [
     ...(why === '' ? [] : [plain(why)]),
-    ...(lastLines.length === 0 ? [] : ['Its last lines:']),
+    ...(lastLines.length === 0 ? [] : ['Last log lines:']),
     ...lastLines.map((line) => `> ${plain(line)}`),
-    ...(follows.length === 0 ? [] : ['What follows from it:']),
+    ...(follows.length === 0 ? [] : ['Consequences:']),
     ...listed(follows, FOLLOWERS_LIMIT).map((line) => `- ${line}`),
     ...(remedy === '' ? [] : [`To do: ${remedy}`]),
     `Since ${timestamp(sinceMs)}`,
@@ -70,15 +70,15 @@ function topicText(
 }
 
 const resolvedText = ({ sinceMs }: Alert, atMs: number): string =>
-  `It began at ${timestamp(sinceMs)} and was over at ${timestamp(atMs)}, or shortly before.`;
+  `Started at ${timestamp(sinceMs)}, resolved by ${timestamp(atMs)}.`;
 
 export function notificationOf(
   { group, firing, over, known }: PendingNotification,
-  place: NotificationSource,
+  source: NotificationSource,
   details: ReadonlyMap<string, Details>,
   atMs: number,
 ): AlertNotification {
-  const told = firing.map((topic) => ({
+  const fired = firing.map((topic) => ({
     id: topic.id,
     alert: topic.alert,
     text: topicText(topic, details.get(topic.id)),
@@ -91,27 +91,29 @@ export function notificationOf(
     text: topicText(topic),
     isOver: false,
   }));
-  const news = [...told, ...ended];
+  const updates = [...fired, ...ended];
   const heading = ({ alert, isOver }: NotifiedAlert): string =>
     `${isOver ? 'Over: ' : ''}${alert.title}`;
-  const [first] = news;
-  const more = news.length === 1 ? '' : `, and ${news.length - 1} more`;
-  const texts = news.map((one) => (news.length === 1 ? one.text : `${heading(one)}\n${one.text}`));
+  const [first] = updates;
+  const more = updates.length === 1 ? '' : `, and ${updates.length - 1} more`;
+  const texts = updates.map((one) =>
+    updates.length === 1 ? one.text : `${heading(one)}\n${one.text}`,
+  );
   return {
-    ...place,
-    title: `[${place.cluster}] ${first === undefined ? '' : heading(first)}${more}`,
+    ...source,
+    title: `[${source.cluster}] ${first === undefined ? '' : heading(first)}${more}`,
     text: listed(texts, LISTED_ALERTS_LIMIT).join('\n\n'),
     severity: firing.some(({ severity }) => severity === 'critical') ? 'critical' : 'warning',
-    isOver: told.length === 0 && going.length === 0,
+    isOver: fired.length === 0 && going.length === 0,
     group,
     atMs,
-    alerts: [...news, ...going],
+    alerts: [...updates, ...going],
   };
 }
 
 /** What `skein alerts test` sends. */
 export function testNotification(
-  place: NotificationSource,
+  source: NotificationSource,
   by: string,
   atMs: number,
 ): AlertNotification {
@@ -121,18 +123,18 @@ export function testNotification(
     kind: 'AlertReceiver',
     namespace: '',
     name: 'test',
-    title: 'This is a test: alerts arrive here',
-    why: `${by} asked for it. Nothing is wrong.`,
+    title: 'Test notification: this receiver gets alerts',
+    why: `Requested by ${by}. Nothing is wrong.`,
     sinceMs: atMs,
     firedAtMs: atMs,
   };
   const topic: Topic = { id: 'test', alert, followers: [], severity: 'warning' };
-  const news: PendingNotification = {
+  const pending: PendingNotification = {
     receiver: '',
     group: 'test/',
     firing: [topic],
     over: [],
     known: [],
   };
-  return notificationOf(news, place, new Map(), atMs);
+  return notificationOf(pending, source, new Map(), atMs);
 }

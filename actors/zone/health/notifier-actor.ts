@@ -104,7 +104,7 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
 /** Deletes the records that have ended and no longer concern any receiver. */
 function tidy(
   state: NotifierState,
-  standing: AlertSnapshot,
+  snapshot: AlertSnapshot,
   nowMs: number,
   ctx: NotifierContext,
 ): void {
@@ -112,7 +112,7 @@ function tidy(
   if (state.busy.size > 0) return;
   const receivers = new Set(listenersOf(objects).map(({ name }) => name));
   const keys = [
-    ...staleDeliveries(standing, receivers).map((id) => `${deliveriesPrefix}${id}`),
+    ...staleDeliveries(snapshot, receivers).map((id) => `${deliveriesPrefix}${id}`),
     ...[...silencesIn(store.view)]
       .filter(([, { untilMs }]) => untilMs <= nowMs)
       .map(([name]) => silenceKey(name)),
@@ -148,13 +148,13 @@ function handleDelivery(
   busy.delete(receiver);
   if (outcome.ok) {
     if (rests.delete(key) && !isBackingOff(state, receiver))
-      ctx.log.info('a receiver of alerts is reached again', { receiver });
+      ctx.log.info('an alert receiver is reachable again', { receiver });
   } else {
     const isNew = !isBackingOff(state, receiver);
     const rest = backoffAfter(rests.get(key), ctx.clock.monotonicMs());
     rests.set(key, rest);
     if (isNew) {
-      ctx.log.warn('a receiver of alerts is not reached, and is tried again', {
+      ctx.log.warn('failed to notify an alert receiver; retrying', {
         receiver,
         why: outcome.error.message,
       });

@@ -75,11 +75,15 @@ export interface Listener {
 export const groupOf = ({ rule, namespace }: Alert): string => `${rule}/${namespace}`;
 
 /** The id of the alert that explains this one. */
-function causeOf(id: string, alert: Alert, heard: ReadonlyMap<string, Alert>): string | undefined {
-  const named = alert.because?.find((one) => one !== id && heard.has(one));
+function causeOf(
+  id: string,
+  alert: Alert,
+  unsilenced: ReadonlyMap<string, Alert>,
+): string | undefined {
+  const named = alert.because?.find((one) => one !== id && unsilenced.has(one));
   if (named !== undefined) return named;
   if (alert.rule === MACHINE_LOST) return undefined;
-  for (const [lostId, lost] of heard) {
+  for (const [lostId, lost] of unsilenced) {
     if (lost.rule !== MACHINE_LOST) continue;
     const laterMs = alert.sinceMs - lost.sinceMs;
     const isSoonAfter = laterMs >= -BEFORE_MS && laterMs <= FOLLOWS_MS;
@@ -94,26 +98,26 @@ export function topicsOf({
   firing,
   isSilenced,
 }: Pick<AlertSnapshot, 'firing' | 'isSilenced'>): readonly Topic[] {
-  const heard = new Map([...firing].filter(([, alert]) => !isSilenced(alert)));
+  const unsilenced = new Map([...firing].filter(([, alert]) => !isSilenced(alert)));
   const followers = new Map<string, Alert[]>();
   /** The end of the chain of causes. In a cycle, the first alert by name is the root. */
   const rootOf = (id: string): string => {
     const passed = [id];
     for (;;) {
       const last = passed.at(-1)!;
-      const cause = causeOf(last, heard.get(last)!, heard);
+      const cause = causeOf(last, unsilenced.get(last)!, unsilenced);
       if (cause === undefined) return last;
       const at = passed.indexOf(cause);
       if (at >= 0) return passed.slice(at).sort()[0]!;
       passed.push(cause);
     }
   };
-  for (const [id, alert] of heard) {
+  for (const [id, alert] of unsilenced) {
     const root = rootOf(id);
     if (root !== id) followers.set(root, [...(followers.get(root) ?? []), alert]);
   }
   const followed = new Set([...followers.values()].flat());
-  return [...heard]
+  return [...unsilenced]
     .filter(([, alert]) => !followed.has(alert))
     .map(([id, alert]) => {
       const its = followers.get(id) ?? [];
@@ -138,53 +142,55 @@ interface Due {
 }
 
 export function pendingNotifications(
-  standing: AlertSnapshot,
+  snapshot: AlertSnapshot,
   listeners: readonly Listener[],
   nowMs: number,
 ): Due {
-  const topics = topicsOf(standing);
-  const gone = [...standing.told].filter(([id]) => !standing.firing.has(id));
+  const topics = topicsOf(snapshot);
+  const gone = [...snapshot.told].filter(([id]) => !snapshot.firing.has(id));
   let nextMs = Infinity;
-  const news = listeners.flatMap(({ name: receiver, severity }): readonly PendingNotification[] => {
-    const groups = new Map<
-      string,
-      { firing: Topic[]; known: Topic[]; over: PendingNotification['over'][number][] }
-    >();
-    const groupFor = (alert: Alert) => {
-      const group = groupOf(alert);
-      const known = groups.get(group) ?? { firing: [], known: [], over: [] };
-      groups.set(group, known);
-      return known;
-    };
-    const due = new Set<string>();
-    for (const topic of topics) {
-      if (isWorse(severity, topic.severity)) continue;
-      const last = standing.told.get(topic.id)?.by[receiver];
-      // A machine that was short of memory may have been lost since.
-      const isNew =
-        last === undefined ||
-        isWorse(topic.severity, last.severity) ||
-        (last.rule ?? topic.alert.rule) !== topic.alert.rule;
-      const dueMs = isNew
-        ? (standing.aloneMs.get(topic.id) ?? nowMs) + GROUP_WAIT_MS
-        : last.atMs + REPEAT_INTERVAL_MS;
-      const its = groupFor(topic.alert);
-      if (dueMs <= nowMs) due.add(groupOf(topic.alert));
-      else nextMs = Math.min(nextMs, dueMs);
-      // All other new topics are sent with it.
-      if (isNew || dueMs <= nowMs) its.firing.push(topic);
-      else its.known.push(topic);
-    }
-    for (const [id, { alert, by }] of gone) {
-      if (by[receiver] === undefined) continue;
-      groupFor(alert).over.push({ id, alert });
-      due.add(groupOf(alert));
-    }
-    return [...groups]
-      .filter(([group]) => due.has(group))
-      .map(([group, its]) => ({ receiver, group, ...its }));
-  });
-  return { news, nextMs };
+  const pending = listeners.flatMap(
+    ({ name: receiver, severity }): readonly PendingNotification[] => {
+      const groups = new Map<
+        string,
+        { firing: Topic[]; known: Topic[]; over: PendingNotification['over'][number][] }
+      >();
+      const groupFor = (alert: Alert) => {
+        const group = groupOf(alert);
+        const known = groups.get(group) ?? { firing: [], known: [], over: [] };
+        groups.set(group, known);
+        return known;
+      };
+      const due = new Set<string>();
+      for (const topic of topics) {
+        if (isWorse(severity, topic.severity)) continue;
+        const last = snapshot.told.get(topic.id)?.by[receiver];
+        // A machine that was short of memory may have been lost since.
+        const isNew =
+          last === undefined ||
+          isWorse(topic.severity, last.severity) ||
+          (last.rule ?? topic.alert.rule) !== topic.alert.rule;
+        const dueMs = isNew
+          ? (snapshot.aloneMs.get(topic.id) ?? nowMs) + GROUP_WAIT_MS
+          : last.atMs + REPEAT_INTERVAL_MS;
+        const its = groupFor(topic.alert);
+        if (dueMs <= nowMs) due.add(groupOf(topic.alert));
+        else nextMs = Math.min(nextMs, dueMs);
+        // All other new topics are sent with it.
+        if (isNew || dueMs <= nowMs) its.firing.push(topic);
+        else its.known.push(topic);
+      }
+      for (const [id, { alert, by }] of gone) {
+        if (by[receiver] === undefined) continue;
+        groupFor(alert).over.push({ id, alert });
+        due.add(groupOf(alert));
+      }
+      return [...groups]
+        .filter(([group]) => due.has(group))
+        .map(([group, its]) => ({ receiver, group, ...its }));
+    },
+  );
+  return { news: pending, nextMs };
 }
 
 /**
@@ -192,17 +198,20 @@ export function pendingNotifications(
  */
 export function deliveriesAfter(
   { receiver, firing, over }: PendingNotification,
-  told: ReadonlyMap<string, AlertDelivery>,
+  deliveries: ReadonlyMap<string, AlertDelivery>,
   receivers: ReadonlySet<string>,
   nowMs: number,
 ): ReadonlyMap<string, AlertDelivery | undefined> {
   const next = new Map<string, AlertDelivery | undefined>();
   for (const { id, alert, severity } of firing) {
-    const by = { ...told.get(id)?.by, [receiver]: { atMs: nowMs, severity, rule: alert.rule } };
+    const by = {
+      ...deliveries.get(id)?.by,
+      [receiver]: { atMs: nowMs, severity, rule: alert.rule },
+    };
     next.set(id, { alert, by });
   }
   for (const { id, alert } of over) {
-    const left = Object.entries(told.get(id)?.by ?? {}).filter(
+    const left = Object.entries(deliveries.get(id)?.by ?? {}).filter(
       ([name]) => name !== receiver && receivers.has(name),
     );
     next.set(id, left.length === 0 ? undefined : { alert, by: Object.fromEntries(left) });

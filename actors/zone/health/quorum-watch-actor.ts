@@ -63,7 +63,7 @@ export function quorumAlert(
   const { voters } = store.status();
   const missing = voters.filter((peer) => mesh.member(peer)?.status !== 'alive').map(nameOf);
   const self = nameOf(mesh.self);
-  const heard = voters.length - missing.length;
+  const reachable = voters.length - missing.length;
   return {
     rule: 'no-quorum',
     severity: 'critical',
@@ -71,9 +71,9 @@ export function quorumAlert(
     namespace: '',
     name: self,
     machines: missing,
-    title: `Nothing can be changed: ${self} reaches no quorum`,
-    why: `it hears ${heard} of ${voters.length} voters${missing.length === 0 ? '' : `, and not ${missing.join(', ')}`}. What runs goes on, and nothing lost is replaced`,
-    remedy: `Start ${missing.length === 0 ? 'the others' : missing.join(', ')}, or mend the network. If most voters are lost for good, run on each survivor: systemctl stop skein; skein recover --dry-run`,
+    title: `Nothing can be changed: ${self} has lost quorum`,
+    why: `${reachable} of ${voters.length} voters are reachable${missing.length === 0 ? '' : `; unreachable: ${missing.join(', ')}`}. Running pods keep running, but lost pods are not replaced`,
+    remedy: `Start ${missing.length === 0 ? 'the other voters' : missing.join(', ')}, or fix the network. If most voters are permanently lost, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     sinceMs,
     firedAtMs: nowMs,
   };
@@ -173,8 +173,16 @@ export const quorumWatchActor: Actor<WatchMessage, WatchState, WatchArguments> =
     const wake = (): void => ctx.self.tell({ type: 'look' });
     const stop = args.view.watch(['AlertReceiver'], wake);
     wake();
-    const [told, busy] = [new Set<string>(), new Set<string>()];
-    return { args, sinceMs: undefined, alert: undefined, told, busy, rests: new Map(), stop };
+    const [notified, busy] = [new Set<string>(), new Set<string>()];
+    return {
+      args,
+      sinceMs: undefined,
+      alert: undefined,
+      told: notified,
+      busy,
+      rests: new Map(),
+      stop,
+    };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'look') {

@@ -24,7 +24,10 @@ export const silenceRequest = z.object({
   name: text(253).optional(),
   /** A selector over the labels of alerts. */
   selector: text(1_024)
-    .refine((said) => parseLabelSelector(said).ok, 'must be a selector such as namespace=shop')
+    .refine(
+      (selector) => parseLabelSelector(selector).ok,
+      'must be a selector such as namespace=shop',
+    )
     .optional(),
   seconds: z.number().int().min(60).max(LONGEST_SECONDS),
   why: text(500).min(1),
@@ -51,8 +54,8 @@ export const silencesIn = (records: Pick<StoreView, 'range'>): ReadonlyMap<strin
   );
 
 /** An alert's labels, as selectors and receiving programs see them. */
-export const labelsOf = (trouble: AlertProblem): Readonly<Record<string, string>> => {
-  const { rule, severity, kind, namespace, name, machines = [] } = trouble;
+export const labelsOf = (problem: AlertProblem): Readonly<Record<string, string>> => {
+  const { rule, severity, kind, namespace, name, machines = [] } = problem;
   return {
     alertname: rule,
     severity,
@@ -66,16 +69,16 @@ export const labelsOf = (trouble: AlertProblem): Readonly<Record<string, string>
 /** Each silence is compared with every alert. */
 const selectors = new WeakMap<Silence, ReturnType<typeof parseLabelSelector>>();
 
-const matchesSilence = (silence: Silence, trouble: AlertProblem): boolean => {
+const matchesSilence = (silence: Silence, problem: AlertProblem): boolean => {
   const { rule, name, selector } = silence;
-  const names = [trouble.name, ...(trouble.machines ?? [])];
+  const names = [problem.name, ...(problem.machines ?? [])];
   const read = selectors.get(silence) ?? parseLabelSelector(selector ?? '');
   selectors.set(silence, read);
   return (
-    (rule === undefined || rule === trouble.rule) &&
+    (rule === undefined || rule === problem.rule) &&
     (name === undefined || names.includes(name)) &&
     read.ok &&
-    matchesLabels(read.value, labelsOf(trouble))
+    matchesLabels(read.value, labelsOf(problem))
   );
 };
 
@@ -89,21 +92,21 @@ export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<st
 
 /** Why an alert is silenced; undefined if it is not. */
 export function silencedBy(
-  trouble: AlertProblem,
+  problem: AlertProblem,
   silences: Iterable<Silence>,
   withdrawn: ReadonlySet<string>,
   nowMs: number,
 ): string | undefined {
   for (const silence of silences) {
-    if (silence.untilMs > nowMs && matchesSilence(silence, trouble)) {
+    if (silence.untilMs > nowMs && matchesSilence(silence, problem)) {
       return `${silence.by}: ${silence.why}`;
     }
   }
-  const { machines = [] } = trouble;
-  const isOfMachines = trouble.namespace === '' && machines.length > 0;
+  const { machines = [] } = problem;
+  const isOfMachines = problem.namespace === '' && machines.length > 0;
   // The alert is still sent if it also concerns a machine that is in service.
   return isOfMachines && machines.every((name) => withdrawn.has(name))
-    ? `${machines.join(', ')} takes no pods: somebody works on it`
+    ? `${machines.join(', ')} is cordoned for maintenance`
     : undefined;
 }
 
@@ -113,6 +116,6 @@ export const silenceRule = (duty: string): RecordRule => ({
   refuse: ({ value }, { behalf }) => {
     const isSetting = behalf?.type === 'user' && behalf.deed.resource === SILENCES;
     const isTidying = behalf?.type === 'duty' && behalf.duty === duty && value === undefined;
-    return isSetting || isTidying ? undefined : 'silences are set by users';
+    return isSetting || isTidying ? undefined : 'only users may set silences';
   },
 });

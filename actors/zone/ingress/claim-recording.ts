@@ -21,7 +21,7 @@ export const hostClaimsRule: RecordRule = {
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && behalf.duty === GATEWAY_DUTY
       ? undefined
-      : `only the duty ${GATEWAY_DUTY} records the order of host claims`,
+      : `only the duty ${GATEWAY_DUTY} may record the order of host claims`,
 };
 
 /** The most records in one transaction. Each write wakes the duty again for the rest. */

@@ -73,7 +73,7 @@ export function ingressNotes(routes: RouteWatch): Controller {
         ...(unasked === undefined ? [] : [note('CertificateNotAsked', unasked)]),
         ...(closed.length === 0
           ? []
-          : [note('NotAnswered', `no machine answers for it: ${describeNodes(closed)}`)]),
+          : [note('NotAnswered', `no machine serves it: ${describeNodes(closed)}`)]),
       ],
     };
   };

@@ -36,11 +36,11 @@ function reconcile(view: ObjectView, key: string, ports: PortWatch, routes: Rout
   const problems = routes.table().problemsOf({ kind: 'Ingress', namespace, name });
   const nodes = problems.some(({ reason }) => reason === 'OverBudget') ? [] : view.list('Node');
   const port = (ingress.spec?.tls ?? []).length > 0 ? 443 : 80;
-  const places = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table())).map((ip) => ({
+  const addresses = addressesFor(nodes, [port], portsOfOthers(nodes, ports.table())).map((ip) => ({
     ip,
   }));
-  if (sameValue(places, ingress.status?.loadBalancer?.ingress ?? [])) return NO_PLAN;
-  const status = { loadBalancer: places.length === 0 ? {} : { ingress: places } };
+  if (sameValue(addresses, ingress.status?.loadBalancer?.ingress ?? [])) return NO_PLAN;
+  const status = { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
   return { writes: [{ type: 'update', kind: 'Ingress', object: { ...ingress, status } }] };
 }
 

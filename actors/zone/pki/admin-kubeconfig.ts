@@ -15,8 +15,8 @@ export interface KubeconfigFields {
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-export function adminKubeconfig(parts: KubeconfigFields): string {
-  const { cluster, name, server, apiAuthority, client } = parts;
+export function adminKubeconfig(fields: KubeconfigFields): string {
+  const { cluster, name, server, apiAuthority, client } = fields;
   const user = `${cluster}-admin`;
   return writeYaml({
     apiVersion: 'v1',

@@ -77,7 +77,7 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
   let held = options.founded;
   /** The revision of this peer's copy in the log. A founder has the authority before the log does. */
   let boxedAt = 0;
-  const underWay = new Set<string>();
+  const inProgress = new Set<string>();
   let again: Timer | undefined;
   let isStopped = false;
 
@@ -93,25 +93,29 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     const opened = unseal(sealingKey, authorityPurpose, Buffer.from(box.value, 'base64'));
     const authority = opened.ok ? decodeAuthority(opened.value) : opened;
     if (authority.ok) held = authority.value;
-    else log.error('the authority cannot be opened', { why: authority.error.message });
+    else
+      log.error('failed to decrypt the certificate authority keys', {
+        why: authority.error.message,
+      });
   };
 
   const write = (peer: PeerId, as: 'authority' | 'leader', transaction: Transaction): void => {
-    underWay.add(peer);
+    inProgress.add(peer);
     void store.transact(transaction, inNameOf({ type: as })).then((written) => {
-      underWay.delete(peer);
+      inProgress.delete(peer);
       if ((written.ok && written.value.succeeded) || isStopped) return;
       again?.cancel();
-      again = clock.setTimer(SHARE_RETRY_MS, look);
+      again = clock.setTimer(SHARE_RETRY_MS, check);
     });
   };
 
-  const share = (): void => {
+  const distribute = (): void => {
     if (held === undefined) return;
     for (const peer of holdersOf(store.status())) {
       const key = sealedAuthorityKey(peer);
       const record = store.view.get(peerKey(peer));
-      if (record === undefined || underWay.has(peer) || store.view.get(key) !== undefined) continue;
+      if (record === undefined || inProgress.has(peer) || store.view.get(key) !== undefined)
+        continue;
       const parsed = parsePeer(record.value);
       const box = parsed.endedAtMs === undefined ? sealedTo(parsed, held) : undefined;
       if (box === undefined) continue;
@@ -139,7 +143,7 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     if (!holders.every((peer) => boxed.includes(peer))) return;
     for (const { key, modRevision } of boxes) {
       const peer = key.slice(authorityPrefix.length);
-      if (holders.includes(peer) || underWay.has(peer)) continue;
+      if (holders.includes(peer) || inProgress.has(peer)) continue;
       write(peer, 'leader', {
         compare: [{ target: 'mod', key, is: '=', to: modRevision }],
         success: [{ type: 'delete', key }],
@@ -152,23 +156,26 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     try {
       return seal(Buffer.from(key, 'base64'), authorityPurpose, encodeAuthority(authority));
     } catch (error) {
-      log.error('the authority cannot be sealed to a voter', { peer, why: String(error) });
+      log.error('failed to encrypt the certificate authority keys for a voter', {
+        peer,
+        why: String(error),
+      });
       return undefined;
     }
   };
 
-  const look = (): void => {
+  const check = (): void => {
     open();
-    share();
+    distribute();
     takeAway();
   };
-  const watcher = { events: look, skipped: look };
+  const watcher = { events: check, skipped: check };
   const stops = [
-    store.onStatus(look),
+    store.onStatus(check),
     watchAlways(store, peersPrefix, peersEnd, watcher),
     watchAlways(store, authorityPrefix, authorityEnd, watcher),
   ];
-  look();
+  check();
   return {
     current: () => held,
     stop: () => {

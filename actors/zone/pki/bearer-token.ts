@@ -40,4 +40,4 @@ export function readBearerToken(text: string, verify: Verify, nowMs: number): Re
 }
 
 const refused = (): Result<never> =>
-  failed(new SkeinError('unauthorized', 'the bearer token is not valid, or no longer'));
+  failed(new SkeinError('unauthorized', 'the bearer token is invalid or has expired'));

@@ -162,6 +162,6 @@ const put = (key: string, value: string): Operation => ({ type: 'put', key, valu
 
 function creation(kind: KindName, given: object, nowMs: number, uid: string): ObjectWrite {
   const prepared = prepareCreate(kind, given, { nowMs, uid });
-  if (!prepared.ok) throw new Error(`a first object is not valid: ${prepared.message}`);
+  if (!prepared.ok) throw new Error(`a bootstrap object is not valid: ${prepared.message}`);
   return { type: 'create', kind, object: prepared.object };
 }

@@ -36,16 +36,18 @@ export function decodeAuthority(bytes: Uint8Array): Result<Authority> {
   try {
     value = JSON.parse(Buffer.from(bytes).toString('utf8')) as Record<string, unknown>;
   } catch (error) {
-    return failed(new SkeinError('corrupt', 'the sealed authority is not readable', {}, error));
+    return failed(
+      new SkeinError('corrupt', 'the encrypted certificate authority is not readable', {}, error),
+    );
   }
   if (value['version'] !== version) {
-    const sentence = `the sealed authority has version ${String(value['version'])}, this program knows ${version}`;
+    const sentence = `the encrypted certificate authority has version ${String(value['version'])}, but this release supports ${version}`;
     return failed(new SkeinError('unsupported', sentence));
   }
   const present = keysIn(value);
   const next = value['next'] === undefined ? undefined : keysIn(value['next'] as typeof value);
   if (present === undefined || (value['next'] !== undefined && next === undefined)) {
-    return failed(new SkeinError('corrupt', 'the sealed authority lacks a key'));
+    return failed(new SkeinError('corrupt', 'the encrypted certificate authority lacks a key'));
   }
   return ok({ ...present, ...(next !== undefined && { next }) });
 }

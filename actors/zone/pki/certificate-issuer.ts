@@ -68,7 +68,7 @@ export interface Issuer {
     authority: AuthorityKeys,
     request: string,
     subject: ClientSubject,
-    lifeMs?: number,
+    lifetimeMs?: number,
   ) => Promise<Result<string>>;
 }
 
@@ -104,8 +104,8 @@ export function createIssuer(
         signServing(authority.api, servingRequest, name, [apiAddress, ...hosts], period),
       );
     },
-    client: (authority, request, subject, lifeMs = Infinity) => {
-      const period = validity(clock.wallMs(), Math.min(lifeMs, lifetimes.clientMs));
+    client: (authority, request, subject, lifetimeMs = Infinity) => {
+      const period = validity(clock.wallMs(), Math.min(lifetimeMs, lifetimes.clientMs));
       return signed(signClient(authority.api, request, subject, period));
     },
   };

@@ -43,29 +43,29 @@ export function keepRenewed(
   { clock, random, log }: { readonly clock: Clock; readonly random: Random; readonly log: Logger },
 ): Renewing {
   const { what } = renewable;
-  const share = LEFT_WHEN_RENEWED * (1 + spread * (random.float() - 0.5));
+  const fraction = LEFT_WHEN_RENEWED * (1 + spread * (random.float() - 0.5));
   let timer: Timer | undefined;
   let failures = 0;
   let isStopped = false;
   let asking: Promise<void> | undefined;
 
-  const lookIn = (delayMs: number): void => {
+  const scheduleCheck = (delayMs: number): void => {
     timer?.cancel();
-    if (!isStopped) timer = clock.setTimer(delayMs, look);
+    if (!isStopped) timer = clock.setTimer(delayMs, check);
   };
 
   /** How long until the renewal; 0 when it is due. */
   const leftIn = ({ notBeforeMs, notAfterMs }: ReturnType<Renewable['period']>): number => {
     const nowMs = clock.wallMs();
-    const leftMs = notAfterMs - share * (notAfterMs - notBeforeMs) - nowMs;
+    const leftMs = notAfterMs - fraction * (notAfterMs - notBeforeMs) - nowMs;
     return nowMs >= notBeforeMs ? Math.max(0, leftMs) : 0;
   };
 
-  const look = (): void => {
+  const check = (): void => {
     const period = renewable.period();
     const { notBeforeMs, notAfterMs } = period;
     const leftMs = leftIn(period);
-    if (leftMs > 0) return lookIn(Math.min(leftMs, CHECK_INTERVAL_MS));
+    if (leftMs > 0) return scheduleCheck(Math.min(leftMs, CHECK_INTERVAL_MS));
     asking ??= attempt(renewable).then((renewed) => {
       asking = undefined;
       if (isStopped) return;
@@ -74,19 +74,19 @@ export function keepRenewed(
         const next = renewable.period();
         log.info('renewed', { what, until: new Date(next.notAfterMs).toISOString() });
         // Wait even if the new certificate is due at once, which happens when the signer's clock is far off.
-        return lookIn(retryPauseMs(1, next.notAfterMs - next.notBeforeMs, random));
+        return scheduleCheck(retryPauseMs(1, next.notAfterMs - next.notBeforeMs, random));
       }
       failures += 1;
       const { code, message } = renewed.error;
-      log.warn('not renewed yet', { what, failures, code, why: message });
-      lookIn(retryPauseMs(failures, notAfterMs - notBeforeMs, random));
+      log.warn('failed to renew a certificate; retrying', { what, failures, code, why: message });
+      scheduleCheck(retryPauseMs(failures, notAfterMs - notBeforeMs, random));
     });
   };
 
-  look();
+  check();
   return {
     hurry: async () => {
-      look();
+      check();
       await asking;
       return leftIn(renewable.period()) > 0;
     },
@@ -101,8 +101,8 @@ export function keepRenewed(
  * The pause before attempt number `failures` + 1 for a certificate with this lifetime, between half and one and a half
  * times the nominal one.
  */
-function retryPauseMs(failures: number, lifeMs: number, random: Random): number {
-  const longestMs = Math.max(SHORTEST_RETRY_MS, Math.min(LONGEST_RETRY_MS, lifeMs / 20));
+function retryPauseMs(failures: number, lifetimeMs: number, random: Random): number {
+  const longestMs = Math.max(SHORTEST_RETRY_MS, Math.min(LONGEST_RETRY_MS, lifetimeMs / 20));
   const nominalMs = Math.min(longestMs, FIRST_RETRY_MS * 2 ** Math.min(failures - 1, 16));
   return nominalMs * (0.5 + random.float());
 }

@@ -27,15 +27,15 @@ export function watchEndedMembers(
       ended(record);
     }
   };
-  const lookAll = (): void => {
+  const checkAll = (): void => {
     for (const { value } of store.view.range(peersPrefix, peersEnd).kvs) take(value);
   };
   const stop = watchAlways(store, peersPrefix, peersEnd, {
     events: (events) => {
       for (const { type, kv } of events) if (type === 'put') take(kv.value);
     },
-    skipped: lookAll,
+    skipped: checkAll,
   });
-  lookAll();
+  checkAll();
   return { has: (peer) => known.has(peer), stop };
 }

@@ -34,7 +34,7 @@ export function decideFederation(
   const { tokenId: id, name } = request;
   const entry = readEntry(request.entry);
   if (entry === undefined) {
-    return failed(new SkeinError('invalid', `zone ${name} does not say who it is`));
+    return failed(new SkeinError('invalid', `zone ${name} did not send a valid identity`));
   }
   const known = found && (JSON.parse(found.value) as TokenRecord).newZone;
   const isRepeated = known?.tied.includes(entry.cluster) === true;
@@ -43,7 +43,7 @@ export function decideFederation(
   if (!token.ok) return token;
   const { newZone, usesLeft } = token.value;
   if (newZone === undefined) {
-    const sentence = `the token ${id} lets machines into a zone, and no new zone: skein token create --new-zone ${name} makes one that does`;
+    const sentence = `the token ${id} is for joining machines to a zone, not for a new zone: create one with skein token create --new-zone ${name}`;
     return failed(new SkeinError('forbidden', sentence));
   }
   const { isWitness } = newZone;
@@ -64,13 +64,13 @@ export function decideFederation(
 
 /** A zone may state its own identity, but not its role among the other zones. */
 function readEntry(text: string): ZoneEntry | undefined {
-  let said: Partial<ZoneEntry> | null;
+  let parsed: Partial<ZoneEntry> | null;
   try {
-    said = JSON.parse(text) as typeof said;
+    parsed = JSON.parse(text) as typeof parsed;
   } catch {
     return undefined;
   }
-  const { cluster, membershipKey, apiAuthority, addresses } = said ?? {};
+  const { cluster, membershipKey, apiAuthority, addresses } = parsed ?? {};
   const isWhole =
     [cluster, membershipKey, apiAuthority].every((one) => typeof one === 'string') &&
     Array.isArray(addresses) &&

@@ -56,7 +56,7 @@ export async function readCredentials(path: string): Promise<Credentials | undef
   } catch (error) {
     throw new SkeinError(
       'corrupt',
-      `the credentials in ${path} are damaged: restore them from a copy, or join again with a new data directory`,
+      `the credentials in ${path} are damaged: restore them from a backup, or join again with a new data directory`,
       { path },
       error,
     );

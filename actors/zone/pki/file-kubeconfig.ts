@@ -28,25 +28,25 @@ export interface KubeconfigLocation {
  * a certificate only the first time. Errors: those of signClient.
  */
 export async function ensureAdminKubeconfig(
-  place: KubeconfigLocation,
+  location: KubeconfigLocation,
   admission: Pick<JoiningService, 'signClient'>,
 ): Promise<Result<void>> {
-  const client = readClient(clientPathOf(place));
-  return client === undefined ? renewAdminKubeconfig(place, admission) : write(place, client);
+  const client = readClient(clientPathOf(location));
+  return client === undefined ? renewAdminKubeconfig(location, admission) : write(location, client);
 }
 
 /** Gets a new certificate and writes the kubeconfig with it. Errors: those of signClient. Rejects with unavailable. */
 export async function renewAdminKubeconfig(
-  place: KubeconfigLocation,
+  location: KubeconfigLocation,
   admission: Pick<JoiningService, 'signClient'>,
 ): Promise<Result<void>> {
-  const subject = administratorOf(place.name);
+  const subject = administratorOf(location.name);
   const { request, key } = await createRequest(subject.user);
   const signed = await admission.signClient(request, subject);
   if (!signed.ok) return signed;
   const client = { certificate: signed.value, key };
-  await writePrivateFile(clientPathOf(place), JSON.stringify(client));
-  return write(place, client);
+  await writePrivateFile(clientPathOf(location), JSON.stringify(client));
+  return write(location, client);
 }
 
 /**
@@ -54,13 +54,13 @@ export async function renewAdminKubeconfig(
  * has become an administrator since, or if another authority than this one (PEM) has signed it.
  */
 export function adminPeriod(
-  place: Pick<KubeconfigLocation, 'path' | 'name'>,
+  location: Pick<KubeconfigLocation, 'path' | 'name'>,
   rights: MemberRights,
   authority: string,
 ): Validity {
   try {
-    const { certificate } = readClient(clientPathOf(place))!;
-    const isOfNode = isFor(certificate, nodeUser(place.name));
+    const { certificate } = readClient(clientPathOf(location))!;
+    const isOfNode = isFor(certificate, nodeUser(location.name));
     const isOld = (rights === 'administrator' && isOfNode) || !isSignedBy(certificate, authority);
     return isOld ? LONG_EXPIRED : periodOf(certificate);
   } catch {
@@ -70,9 +70,12 @@ export function adminPeriod(
 
 const clientPathOf = ({ path }: Pick<KubeconfigLocation, 'path'>): string => `${path}.client.json`;
 
-async function write(place: KubeconfigLocation, client: KeyedCertificate): Promise<Result<void>> {
-  const text = adminKubeconfig({ ...place, client });
-  if (textOf(place.path) !== text) await writePrivateFile(place.path, text);
+async function write(
+  location: KubeconfigLocation,
+  client: KeyedCertificate,
+): Promise<Result<void>> {
+  const text = adminKubeconfig({ ...location, client });
+  if (textOf(location.path) !== text) await writePrivateFile(location.path, text);
   return ok(undefined);
 }
 

@@ -47,18 +47,18 @@ export async function createJoinToken(
   store: Store,
   clock: Clock,
   authorityHash: Uint8Array,
-  wish: TokenRequest,
+  request: TokenRequest,
 ): Promise<Result<NewToken>> {
   if (store.view.count(tokensPrefix, tokensEnd) >= TOKENS_LIMIT) {
-    const sentence = `the log holds ${TOKENS_LIMIT} join tokens, and no more: use one that is there (skein token list), or wait until some are collected, a week after they expire`;
+    const sentence = `the limit of ${TOKENS_LIMIT} join tokens is reached: use an existing one (skein token list), or wait until some are deleted, a week after they expire`;
     return failed(new SkeinError('overloaded', sentence));
   }
-  const { newZone } = wish;
+  const { newZone } = request;
   const generated = generateToken(authorityHash);
-  const token = newZone === undefined ? generated : { ...generated, newZone: wish.zone };
+  const token = newZone === undefined ? generated : { ...generated, newZone: request.zone };
   const createdAtMs = clock.wallMs();
-  const expiresAtMs = createdAtMs + wish.ttlMs;
-  const { uses, zone, rights, createdBy } = wish;
+  const expiresAtMs = createdAtMs + request.ttlMs;
+  const { uses, zone, rights, createdBy } = request;
   const record: TokenRecord = {
     publicKey: base64(keyOfSecret(token.secret).publicKey),
     zone,
@@ -77,10 +77,10 @@ export async function createJoinToken(
     compare: [{ target: 'create', key, is: '=', to: 0 }],
     success: [{ type: 'put', key, value: JSON.stringify(record) }],
   };
-  const written = await store.transact(transaction, inNameOf(wish.behalf));
+  const written = await store.transact(transaction, inNameOf(request.behalf));
   if (!written.ok) return written;
   if (written.value.succeeded) return ok({ token: formatToken(token), expiresAtMs });
-  return failed(new SkeinError('conflict', 'a token of this id exists already: ask again'));
+  return failed(new SkeinError('conflict', 'a token with this id already exists: try again'));
 }
 
 /** All tokens in the log, by id. */
@@ -111,7 +111,9 @@ export async function revokeJoinToken(
     if (!written.ok) return written;
     if (written.value.succeeded) return ok(noteOf({ key, value }, clock.wallMs()));
   }
-  return failed(new SkeinError('conflict', `many peers join with the token ${id}: ask again`));
+  return failed(
+    new SkeinError('conflict', `too many peers are joining with the token ${id}: try again`),
+  );
 }
 
 function noteOf({ key, value }: Pick<KeyValue, 'key' | 'value'>, nowMs: number): TokenSummary {

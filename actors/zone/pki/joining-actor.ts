@@ -42,7 +42,7 @@ function answer(
   message: JoiningMessage,
 ): Promise<Result<unknown>> {
   // Rights are checked for the peer that receives the response, whichever peer sent the request.
-  const asker = parseAddress(message.replyTo.address)?.peer ?? '';
+  const requester = parseAddress(message.replyTo.address)?.peer ?? '';
   switch (message.type) {
     case 'redeem':
       return admission.redeem(message.request);
@@ -51,13 +51,13 @@ function answer(
     case 'renew':
       return admission.renew(message.wish);
     case 'secret-keys':
-      return Promise.resolve(desk.secretKeys(asker));
+      return Promise.resolve(desk.secretKeys(requester));
     case 'sign-bearer':
-      return desk.bearer(asker, message.claims);
+      return desk.bearer(requester, message.claims);
     case 'sign-account':
-      return desk.account(asker, message.claims, message.proof);
+      return desk.account(requester, message.claims, message.proof);
     case 'sign-client':
-      return desk.client(asker, message.request, message.subject, message.lifeMs);
+      return desk.client(requester, message.request, message.subject, message.lifeMs);
   }
 }
 

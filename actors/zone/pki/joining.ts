@@ -83,7 +83,7 @@ export interface JoiningService extends Omit<MembershipAuthority, 'redeemTie'> {
   readonly signClient: (
     request: string,
     subject: ClientSubject,
-    lifeMs?: number,
+    lifetimeMs?: number,
   ) => Promise<Result<string>>;
 }
 
@@ -123,10 +123,10 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
       if (!written.ok) return written;
       if (written.value.succeeded) return ok(undefined);
     }
-    return failed(new SkeinError('overloaded', 'many peers join at once: ask again'));
+    return failed(new SkeinError('overloaded', 'too many peers are joining at once: try again'));
   };
 
-  const redeemTieHere = async (request: TieRequest): Promise<Result<NewZone>> => {
+  const redeemFederationHere = async (request: TieRequest): Promise<Result<NewZone>> => {
     const current = await store.barrier(FORWARD_TIMEOUT_MS);
     if (!current.ok) return current;
     for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
@@ -139,7 +139,9 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
       if (!written.ok) return written;
       if (written.value.succeeded) return ok(zone);
     }
-    return failed(new SkeinError('unavailable', 'many zones use this token at once: ask again'));
+    return failed(
+      new SkeinError('unavailable', 'too many zones are using this token at once: try again'),
+    );
   };
 
   const apiAddress = (): string => apiAddressOf(networkOf(store.view));
@@ -174,22 +176,22 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
   };
 
   const renewHere = async (
-    wish: RenewalRequest,
+    renewal: RenewalRequest,
     authority: Authority,
   ): Promise<Result<Renewal>> => {
     const cluster = store.view.get(clusterKey);
-    const kv = store.view.get(peerKey(wish.peer));
+    const kv = store.view.get(peerKey(renewal.peer));
     if (cluster === undefined || kv === undefined) return failed(notReady());
     const { zone, name, admittedAtMs, endedAtMs } = parsePeer(kv.value);
-    if (endedAtMs !== undefined) return failed(endedMembership(wish.peer));
+    if (endedAtMs !== undefined) return failed(endedMembership(renewal.peer));
     const membership = options.issuer.membership(authority, {
       cluster: parseCluster(cluster.value).name,
-      peer: wish.peer,
+      peer: renewal.peer,
       zone,
       notBeforeMs: admittedAtMs,
     });
-    if (wish.serving === undefined) return ok({ membership });
-    const { request: servingRequest, addresses } = wish.serving;
+    if (renewal.serving === undefined) return ok({ membership });
+    const { request: servingRequest, addresses } = renewal.serving;
     const serving = await options.issuer.serving(
       options.apiKeys?.() ?? authority,
       { name, addresses, servingRequest },
@@ -202,28 +204,28 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
    * Redeems the token through another peer. The answer waits until this peer's replica lists the joiner, which will
    * dial this peer next.
    */
-  const redeemElsewhere = async (request: JoinRequest): Promise<Result<JoinGrant>> => {
-    const granted = await elsewhere<JoinGrant>((replyTo) => ({ type: 'redeem', request, replyTo }));
+  const redeemRemotely = async (request: JoinRequest): Promise<Result<JoinGrant>> => {
+    const granted = await askHolder<JoinGrant>((replyTo) => ({ type: 'redeem', request, replyTo }));
     if (granted.ok) await store.barrier(FORWARD_TIMEOUT_MS);
     return granted;
   };
 
   /** Asks the peers with the authority, one after the other, until one answers. */
-  const elsewhere = async <T>(
-    question: (replyTo: ActorRef<Result<T>>) => JoiningMessage,
+  const askHolder = async <T>(
+    makeRequest: (replyTo: ActorRef<Result<T>>) => JoiningMessage,
   ): Promise<Result<T>> => {
     let last: Result<T> = failed(notReady());
     for (const peer of options.holders().slice(0, FORWARDS_LIMIT)) {
       const ref = options.system.ref<JoiningMessage>(
         formatAddress({ peer, path: joiningProtocol.path }),
       );
-      const answer = await options.system.ask<JoiningMessage, Result<T>>(
+      const response = await options.system.ask<JoiningMessage, Result<T>>(
         ref,
-        question,
+        makeRequest,
         FORWARD_TIMEOUT_MS,
       );
-      if (answer.ok) return restored(answer.value);
-      last = answer;
+      if (response.ok) return restored(response.value);
+      last = response;
     }
     return last;
   };
@@ -231,34 +233,34 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
   return {
     redeem: (request) => {
       const authority = options.authority();
-      return authority === undefined ? redeemElsewhere(request) : redeemHere(request, authority);
+      return authority === undefined ? redeemRemotely(request) : redeemHere(request, authority);
     },
     redeemTie: (request) =>
       options.authority() === undefined
-        ? elsewhere((replyTo) => ({ type: 'redeem-tie', request, replyTo }))
-        : redeemTieHere(request),
-    renew: (wish) => {
+        ? askHolder((replyTo) => ({ type: 'redeem-tie', request, replyTo }))
+        : redeemFederationHere(request),
+    renew: (renewal) => {
       const authority = options.authority();
       return authority === undefined
-        ? elsewhere((replyTo) => ({ type: 'renew', wish, replyTo }))
-        : renewHere(wish, authority);
+        ? askHolder((replyTo) => ({ type: 'renew', wish: renewal, replyTo }))
+        : renewHere(renewal, authority);
     },
-    secretKeys: () => elsewhere((replyTo) => ({ type: 'secret-keys', replyTo })),
+    secretKeys: () => askHolder((replyTo) => ({ type: 'secret-keys', replyTo })),
     signBearer: (claims) =>
       options.authority() === undefined
-        ? elsewhere((replyTo) => ({ type: 'sign-bearer', claims, replyTo }))
+        ? askHolder((replyTo) => ({ type: 'sign-bearer', claims, replyTo }))
         : options.desk.bearer(self, claims),
     signAccount: (claims, proof) => {
       const proven = proof === undefined ? {} : { proof };
       return options.authority() === undefined
-        ? elsewhere((replyTo) => ({ type: 'sign-account', claims, ...proven, replyTo }))
+        ? askHolder((replyTo) => ({ type: 'sign-account', claims, ...proven, replyTo }))
         : options.desk.account(self, claims, proof);
     },
-    signClient: (request, subject, lifeMs) => {
-      const life = lifeMs === undefined ? {} : { lifeMs };
+    signClient: (request, subject, lifetimeMs) => {
+      const lifetime = lifetimeMs === undefined ? {} : { lifeMs: lifetimeMs };
       return options.authority() === undefined
-        ? elsewhere((replyTo) => ({ type: 'sign-client', request, subject, ...life, replyTo }))
-        : options.desk.client(self, request, subject, lifeMs);
+        ? askHolder((replyTo) => ({ type: 'sign-client', request, subject, ...lifetime, replyTo }))
+        : options.desk.client(self, request, subject, lifetimeMs);
     },
     standing: (peer, certifiedAtMs) => lookUpMembership(store, peer, certifiedAtMs),
   };

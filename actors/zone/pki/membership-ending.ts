@@ -19,7 +19,7 @@ export function endMemberships(
   mesh: Pick<Mesh, 'members' | 'onMember'>,
   clock: Clock,
 ): () => void {
-  const underWay = new Set<string>();
+  const inProgress = new Set<string>();
   let again: Timer | undefined;
   let isStopped = false;
 
@@ -38,25 +38,25 @@ export function endMemberships(
     return written.ok && written.value.succeeded;
   };
 
-  const look = (): void => {
+  const check = (): void => {
     if (store.status().role !== 'leader') return;
     for (const member of mesh.members()) {
       const { peer, status } = member;
-      if (status !== 'left' || underWay.has(peer)) continue;
-      underWay.add(peer);
+      if (status !== 'left' || inProgress.has(peer)) continue;
+      inProgress.add(peer);
       void end(member).then((isDone) => {
-        underWay.delete(peer);
+        inProgress.delete(peer);
         if (isDone || isStopped) return;
         again?.cancel();
-        again = clock.setTimer(RETRY_MS, look);
+        again = clock.setTimer(RETRY_MS, check);
       });
     }
   };
   const stops = [
     mesh.onMember(({ type }) => {
-      if (type === 'status') look();
+      if (type === 'status') check();
     }),
-    store.onStatus(look),
+    store.onStatus(check),
   ];
   return () => {
     isStopped = true;

@@ -5,5 +5,5 @@ import { SkeinError } from '../../../runtime/index.ts';
 export const notReady = (): SkeinError =>
   new SkeinError(
     'unavailable',
-    'no peer that holds the authority of the cluster can be reached right now: ask again',
+    "no peer that holds the cluster's certificate authority is reachable right now: try again",
   );

@@ -50,7 +50,7 @@ export function refuseRemoval(peer: PeerId, zone: ZoneView): SkeinError | undefi
   }
   if (peer === zone.self) {
     return refuse(
-      `${name} is the peer that was asked, and would end before it could answer: ask another one with --peer, or let it leave in order: skein leave --peer ${name}`,
+      `${name} is serving this request, and would stop before it could respond: use another peer with --peer, or let it leave gracefully: skein leave --peer ${name}`,
     );
   }
   if (!voters.includes(peer)) return undefined;
@@ -60,14 +60,14 @@ export function refuseRemoval(peer: PeerId, zone: ZoneView): SkeinError | undefi
   if (living.length >= quorum) return undefined;
   if (staying.length === 0) {
     return refuse(
-      `${name} holds the only vote of its zone: let it leave in order, which hands the vote on: skein leave --peer ${name}`,
+      `${name} is the only voter of its zone: let it leave gracefully, which transfers the vote: skein leave --peer ${name}`,
     );
   }
   const dead = staying.filter((voter) => !isAlive(voter)).map(nameOf);
   const all = voters.map(nameOf).join(', ');
   const missing = dead.length === 0 ? 'join another peer' : `bring back ${dead.join(', ')}`;
   return refuse(
-    `removing ${name} now would cost the zone its quorum: of its voters ${all}, ${quorum} must stay alive and ${living.length} would; ${missing} first`,
+    `removing ${name} now would cost the zone its quorum: of its voters ${all}, ${quorum} must stay alive, but only ${living.length} would; ${missing} first`,
   );
 }
 

@@ -23,10 +23,14 @@ import {
 type NodeOf = (peer: string) => string | undefined;
 
 /** Returns why this record cannot be written, although the user's request is allowed. */
-type RefuseUser = (deed: UserAction, record: ProposedRecord, nodeOf: NodeOf) => string | undefined;
+type RefuseUser = (
+  action: UserAction,
+  record: ProposedRecord,
+  nodeOf: NodeOf,
+) => string | undefined;
 
 const unless = (isSo: boolean): string | undefined =>
-  isSo ? undefined : 'it is not what was asked for';
+  isSo ? undefined : 'the write does not match the request';
 
 const isRemovalOf = ({ resource, verb, name }: UserAction, member: string | undefined): boolean =>
   resource === 'peers' && verb === 'delete' && name !== '' && name === member;
@@ -46,11 +50,11 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
   [
     peersPrefix,
     true,
-    (deed, { before, value, isPinned }) =>
+    (action, { before, value, isPinned }) =>
       unless(
         isPinned &&
           before !== undefined &&
-          isRemovalOf(deed, parsePeer(before.value).name) &&
+          isRemovalOf(action, parsePeer(before.value).name) &&
           value !== undefined &&
           parsePeer(value).endedAtMs !== undefined,
       ),
@@ -58,21 +62,23 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
   [
     nameKey(''),
     true,
-    (deed, { key, value }) =>
-      unless(value === undefined && isRemovalOf(deed, key.slice(nameKey('').length))),
+    (action, { key, value }) =>
+      unless(value === undefined && isRemovalOf(action, key.slice(nameKey('').length))),
   ],
   [
     authorityPrefix,
     true,
-    (deed, { key, value }, nodeOf) =>
-      unless(value === undefined && isRemovalOf(deed, nodeOf(key.slice(authorityPrefix.length)))),
+    (action, { key, value }, nodeOf) =>
+      unless(value === undefined && isRemovalOf(action, nodeOf(key.slice(authorityPrefix.length)))),
   ],
   [
     replicasPrefix,
     false,
-    (deed, { before, value }, nodeOf) => {
+    (action, { before, value }, nodeOf) => {
       const peer = before && (JSON.parse(before.value) as { readonly peer: string }).peer;
-      return unless(value === undefined && (peer === undefined || isRemovalOf(deed, nodeOf(peer))));
+      return unless(
+        value === undefined && (peer === undefined || isRemovalOf(action, nodeOf(peer))),
+      );
     },
   ],
   [
@@ -89,7 +95,9 @@ const rules: readonly (readonly [string, isOfAdmission: boolean, RefuseUser])[] 
 const stepRule: RecordRule = {
   prefix: stepsPrefix,
   refuse: ({ key }, { behalf, peer }) =>
-    behalf === undefined && key === `${stepsPrefix}${peer}` ? undefined : 'it is of another peer',
+    behalf === undefined && key === `${stepsPrefix}${peer}`
+      ? undefined
+      : 'it belongs to another peer',
 };
 
 /** A member has the rights that its token grants, whichever peer admitted it. */
@@ -117,11 +125,14 @@ export const pkiRules = (
     prefix,
     refuse: (record, { behalf, records }) => {
       if (behalf?.type === 'authority' && isOfAdmission) {
-        return hasMore(record, records) ? 'its token is not for administrators' : undefined;
+        return hasMore(record, records)
+          ? "the member's token does not grant administrator rights"
+          : undefined;
       }
-      if (behalf?.type !== 'user') return 'only who lets peers in writes it';
+      if (behalf?.type !== 'user')
+        return 'only a user or a holder of the certificate authority may write it';
       if (isForAdministrators(record) && !mayAll(behalf.user)) {
-        return 'a token that lets administrators in is made by those who may do everything';
+        return 'only a user with full cluster rights may create a token for administrators';
       }
       return refuseUser(behalf.deed, record, nodeOf);
     },

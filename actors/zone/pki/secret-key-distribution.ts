@@ -88,7 +88,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     if (box === undefined) return undefined;
     const key = unseal(sealingKey, SECRET_KEY_PURPOSE, Buffer.from(box.value, 'base64'));
     if (key.ok) return { id, key: key.value };
-    log.error('a key of Secrets cannot be opened', { id, why: key.error.message });
+    log.error('failed to decrypt an encryption key for Secrets', { id, why: key.error.message });
     return undefined;
   };
 
@@ -99,9 +99,9 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   };
 
   const learn = (): Promise<void> =>
-    (asking ??= ask().then((answer) => {
+    (asking ??= ask().then((response) => {
       asking = undefined;
-      if (answer.ok) for (const key of answer.value) known.set(key.id, key);
+      if (response.ok) for (const key of response.value) known.set(key.id, key);
     }));
 
   const hasAll = (record: NewestKey | undefined): boolean =>
@@ -144,12 +144,12 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
       before === undefined ? record : { ...record, next: key.id },
       ...boxes,
     );
-    if (isWritten) log.info('Secrets get a new key', { id: key.id });
+    if (isWritten) log.info('rotating the encryption key for Secrets', { id: key.id });
     return isWritten;
   };
 
   /** Gives each key that this peer has to every peer that should store the keys. */
-  const share = (): Promise<boolean> => {
+  const distribute = (): Promise<boolean> => {
     const keepers = keyHoldersOf(view, store.status());
     const boxes = keyIdsIn(view).flatMap((id) => {
       const key = find(id);
@@ -187,7 +187,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   const withoutKey = async (record: NewestKey): Promise<number> => {
     lostSinceMs ??= clock.monotonicMs();
     if (clock.monotonicMs() - lostSinceMs < LOST_MS) return RETRY_MS;
-    log.warn('nobody here can open the Secrets of this zone: start a former voter', {
+    log.warn("no running peer can decrypt this zone's Secrets: start a former voter", {
       id: record.id,
     });
     return (await makeKey(record)) ? 0 : RETRY_MS;
@@ -207,11 +207,11 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     if (key === undefined) return withoutKey(record);
     lostSinceMs = undefined;
     if (keyIdsIn(view).some((id) => find(id) === undefined)) await learn();
-    if (!(await share())) return RETRY_MS;
+    if (!(await distribute())) return RETRY_MS;
     return (await sealSome(key)) ? 0 : IDLE_INTERVAL_MS;
   };
 
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     if (isLooking || isStopped) return;
     isLooking = true;
     let pauseMs = IDLE_INTERVAL_MS;
@@ -222,18 +222,18 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
         pauseMs = Math.min(pauseMs, await lead());
       }
     } catch (error) {
-      log.error('the keys of Secrets cannot be kept', { why: String(error) });
+      log.error('failed to maintain the encryption keys for Secrets', { why: String(error) });
     }
     isLooking = false;
-    lookIn(pauseMs);
+    scheduleCheck(pauseMs);
   };
 
-  const lookIn = (delayMs: number): void => {
+  const scheduleCheck = (delayMs: number): void => {
     timer?.cancel();
-    if (!isStopped) timer = clock.setTimer(delayMs, () => void look());
+    if (!isStopped) timer = clock.setTimer(delayMs, () => void check());
   };
 
-  const soon = (): void => lookIn(0);
+  const soon = (): void => scheduleCheck(0);
   const stops: (() => void)[] = [];
   return {
     find,

@@ -43,18 +43,18 @@ export interface SignerOptions {
 /** `asker` is the peer that gets the answer. Errors: unavailable (this peer has no authority), forbidden, invalid. */
 export interface Signer {
   /** The keys that decrypt Secrets: each member needs them for its pods. */
-  readonly secretKeys: (asker: PeerId) => Result<readonly SecretKey[]>;
-  readonly bearer: (asker: PeerId, claims: BearerClaims) => Promise<Result<string>>;
+  readonly secretKeys: (requester: PeerId) => Result<readonly SecretKey[]>;
+  readonly bearer: (requester: PeerId, claims: BearerClaims) => Promise<Result<string>>;
   readonly account: (
-    asker: PeerId,
+    requester: PeerId,
     claims: AccountClaims,
     proof: string | undefined,
   ) => Promise<Result<string>>;
   readonly client: (
-    asker: PeerId,
+    requester: PeerId,
     request: string,
     subject: ClientSubject,
-    lifeMs: number | undefined,
+    lifetimeMs: number | undefined,
   ) => Promise<Result<string>>;
 }
 
@@ -75,10 +75,10 @@ export function createSigner(options: SignerOptions): Signer {
   };
 
   /** A user's request at the asking peer cannot be verified here, so only an administrator peer is trusted. */
-  const isTrusted = (asker: PeerId): Promise<boolean> =>
+  const isTrusted = (requester: PeerId): Promise<boolean> =>
     holdsSoon(() => {
-      const member = memberOf(asker);
-      return asker === self || (member !== undefined && rightsOf(member) === 'administrator');
+      const member = memberOf(requester);
+      return requester === self || (member !== undefined && rightsOf(member) === 'administrator');
     });
 
   const isApproved = (request: string): boolean =>
@@ -89,13 +89,13 @@ export function createSigner(options: SignerOptions): Signer {
 
   /** Other peers get a certificate for themselves, or for the subject of an approved request. */
   const subjectFor = async (
-    asker: PeerId,
+    requester: PeerId,
     request: string,
     asked: ClientSubject,
   ): Promise<Result<ClientSubject>> => {
-    await holdsSoon(() => memberOf(asker) !== undefined);
-    const member = memberOf(asker);
-    if (member === undefined) return failed(refusal(asker, 'is no member of this cluster'));
+    await holdsSoon(() => memberOf(requester) !== undefined);
+    const member = memberOf(requester);
+    if (member === undefined) return failed(refusal(requester, 'is not a member of this cluster'));
     const granted = grantedSubject(member, asked);
     if (granted !== undefined) return ok(granted);
     if (await holdsSoon(() => isApproved(request))) {
@@ -106,39 +106,39 @@ export function createSigner(options: SignerOptions): Signer {
   };
 
   return {
-    secretKeys: (asker) => {
-      if (memberOf(asker) === undefined)
-        return failed(refusal(asker, 'is no member of this cluster'));
+    secretKeys: (requester) => {
+      if (memberOf(requester) === undefined)
+        return failed(refusal(requester, 'is not a member of this cluster'));
       const keys = options.secretKeys?.() ?? [];
       return keys.length === 0 ? failed(notReady()) : ok(keys);
     },
-    bearer: async (asker, claims) => {
+    bearer: async (requester, claims) => {
       const held = authority();
       if (held === undefined) return failed(notReady());
-      return (await isTrusted(asker))
+      return (await isTrusted(requester))
         ? ok(issuer.bearer(held, claims))
-        : failed(notForUsers(memberOf(asker)?.name ?? asker));
+        : failed(notForUsers(memberOf(requester)?.name ?? requester));
     },
-    account: async (asker, claims, proof) => {
+    account: async (requester, claims, proof) => {
       const held = authority();
       if (held === undefined) return failed(notReady());
       const isOwn = (): boolean => {
-        const member = memberOf(asker);
+        const member = memberOf(requester);
         const podAt = (namespace: string, name: string) => objects.get('Pod', namespace, name);
         return member !== undefined && isForOwnPod(member, claims, podAt);
       };
       const isAllowed =
-        (await isTrusted(asker)) ||
+        (await isTrusted(requester)) ||
         (await holdsSoon(isOwn)) ||
         (proof !== undefined && (await options.mayMakeTokens(proof, claims)));
-      if (!isAllowed) return failed(notForUsers(memberOf(asker)?.name ?? asker));
+      if (!isAllowed) return failed(notForUsers(memberOf(requester)?.name ?? requester));
       return ok(issuer.account(held, claims, options.accountAlgorithm?.() ?? 'EdDSA'));
     },
-    client: async (asker, request, subject, lifeMs) => {
+    client: async (requester, request, subject, lifetimeMs) => {
       const held = authority();
       if (held === undefined) return failed(notReady());
-      const granted = await subjectFor(asker, request, subject);
-      return granted.ok ? issuer.client(held, request, granted.value, lifeMs) : granted;
+      const granted = await subjectFor(requester, request, subject);
+      return granted.ok ? issuer.client(held, request, granted.value, lifetimeMs) : granted;
     },
   };
 }
@@ -149,5 +149,5 @@ const refusal = (name: string, why: string): SkeinError =>
 const notForUsers = (name: string): SkeinError =>
   new SkeinError(
     'forbidden',
-    `${name} joined as a node, and cannot have tokens made for users with a client certificate: ask an administrator's peer, with --peer NAME`,
+    `${name} joined as a node, and cannot obtain tokens for users with a client certificate: use an administrator's peer, with --peer NAME`,
   );

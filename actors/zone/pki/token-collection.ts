@@ -21,19 +21,19 @@ export function collectTokens(store: Store, clock: Clock): () => void {
   let isDeleting = false;
   let isStopped = false;
 
-  const lookIn = (delayMs: number): void => {
+  const scheduleCheck = (delayMs: number): void => {
     timer?.cancel();
-    timer = clock.setTimer(delayMs, look);
+    timer = clock.setTimer(delayMs, check);
   };
 
-  const look = (): void => {
+  const check = (): void => {
     if (isStopped || isDeleting || store.status().role !== 'leader') return;
     const nowMs = clock.wallMs();
     const all = store.view.range(tokensPrefix, tokensEnd).kvs;
     const dueMs = all.map(({ value }) => parseToken(value).expiresAtMs + RETENTION_MS);
     const due = all.filter((_, i) => dueMs[i]! <= nowMs).slice(0, DELETED_AT_ONCE);
     if (due.length === 0) {
-      if (all.length > 0) lookIn(Math.min(CHECK_INTERVAL_MS, Math.min(...dueMs) - nowMs));
+      if (all.length > 0) scheduleCheck(Math.min(CHECK_INTERVAL_MS, Math.min(...dueMs) - nowMs));
       return;
     }
     isDeleting = true;
@@ -41,15 +41,15 @@ export function collectTokens(store: Store, clock: Clock): () => void {
     const deletion = { compare: [], success };
     void store.transact(deletion, inNameOf({ type: 'leader' })).then((deleted) => {
       isDeleting = false;
-      if (!isStopped) lookIn(deleted.ok ? 0 : RETRY_MS);
+      if (!isStopped) scheduleCheck(deleted.ok ? 0 : RETRY_MS);
     });
   };
 
   const stops = [
-    store.onStatus(look),
-    watchAlways(store, tokensPrefix, tokensEnd, { events: look, skipped: look }),
+    store.onStatus(check),
+    watchAlways(store, tokensPrefix, tokensEnd, { events: check, skipped: check }),
   ];
-  look();
+  check();
   return () => {
     isStopped = true;
     timer?.cancel();

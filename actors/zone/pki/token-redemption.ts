@@ -26,7 +26,7 @@ const nameShape = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 /** The size of an X25519 key. */
 const SEALING_KEY_BYTES = 32;
 
-const remedy = 'ask a member for a new one: skein token create';
+const remedy = 'create a new token on a member: skein token create';
 
 /**
  * Counts a use of the token and records the peer. A present member may repeat its request with the same token without
@@ -85,13 +85,13 @@ export function usableToken(
   const unauthorized = (sentence: string) => failed(new SkeinError('unauthorized', sentence));
   if (found === undefined) {
     return unauthorized(
-      `the token ${id} is not known here: it was never made in this cluster, or expired long ago; ${remedy}`,
+      `the token ${id} is unknown: it was not created in this cluster, or expired long ago; ${remedy}`,
     );
   }
   const token = parseToken(found.value);
   if (!isProven(Buffer.from(token.publicKey, 'base64'))) {
     return unauthorized(
-      `the token ${id} was not proven: its secret is wrong, or the proof was made for another conversation; copy the whole token, or ${remedy}`,
+      `the token ${id} failed verification: its secret is wrong, or the proof was made for another handshake; copy the whole token, or ${remedy}`,
     );
   }
   if (token.revokedAtMs !== undefined) {
@@ -123,13 +123,13 @@ function refusalOf(
   if (level < found.level) {
     return new SkeinError(
       'forbidden',
-      `the program on this machine is too old for this cluster: it speaks level ${level}, and the cluster is at level ${found.level}; install the version that its peers run (skein peers), then join again with the same token`,
+      `the skein release on this machine is too old for this cluster: it supports format level ${level}, and the cluster is at level ${found.level}; install the version that its peers run (skein peers), then join again with the same token`,
     );
   }
   if (request.zone !== '' && token.zone !== request.zone) {
     return new SkeinError(
       'forbidden',
-      `the token admits to zone ${token.zone}, not ${request.zone}; leave out --zone or ask for a token of that zone`,
+      `the token is for zone ${token.zone}, not ${request.zone}; omit --zone, or use a token for that zone`,
     );
   }
   // Name and key are used in certificates, in keys of the log and for encryption, so they are checked here regardless
@@ -137,16 +137,16 @@ function refusalOf(
   if (!nameShape.test(request.name)) {
     return new SkeinError(
       'invalid',
-      `${JSON.stringify(request.name)} is no name for a peer: lower-case letters, digits and "-" inside, at most 63; choose another with --name`,
+      `${JSON.stringify(request.name)} is not a valid peer name: use at most 63 lower-case letters, digits and inner "-"; choose another with --name`,
     );
   }
   if (request.sealingKey.length !== SEALING_KEY_BYTES) {
-    return new SkeinError('invalid', `a sealing key has ${SEALING_KEY_BYTES} bytes`);
+    return new SkeinError('invalid', `a sealing key must have ${SEALING_KEY_BYTES} bytes`);
   }
   if (before?.endedAtMs !== undefined && !isNewer(found.token, found.peer)) {
     return new SkeinError(
       'forbidden',
-      `the membership of ${before.name} was ended at ${at(before.endedAtMs)}, after this token was made: only a new token lets it in again; ${remedy}`,
+      `the membership of ${before.name} was ended at ${at(before.endedAtMs)}, after this token was created: it can only rejoin with a newer token; ${remedy}`,
     );
   }
   if (found.name !== undefined && found.name.value !== request.peer) {

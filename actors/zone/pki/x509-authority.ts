@@ -43,9 +43,9 @@ export const WRITTEN_MS = Date.UTC(2026, 0, 1);
  * years behind. The verifier may have the right time, and the signing machine may get it later. The certificate is then
  * still valid, and is renewed.
  */
-export const validity = (nowMs: number, lifeMs: number): Validity => ({
-  notBeforeMs: Math.max(0, nowMs - lifeMs / 2),
-  notAfterMs: Math.max(nowMs, WRITTEN_MS) + lifeMs,
+export const validity = (nowMs: number, lifetimeMs: number): Validity => ({
+  notBeforeMs: Math.max(0, nowMs - lifetimeMs / 2),
+  notAfterMs: Math.max(nowMs, WRITTEN_MS) + lifetimeMs,
 });
 
 /** How often the cluster's authority had been rotated before it got this certificate (PEM). */

@@ -35,7 +35,7 @@ export interface Parcel {
   readonly laterNotes?: readonly Note[];
 }
 
-const GANG_REASON = 'All pods of its Job start together or none. ';
+const GANG_REASON = 'All pods of its Job must start together. ';
 
 function withRefusal(
   pod: Pod,
@@ -77,7 +77,7 @@ function bindNode({ node, use }: NodeView, placed: readonly Placed[], nowMs: num
     record: use.record,
     now: timestamp(nowMs),
   });
-  assert(transaction.ok, 'a decision has no room in the very view it was made from');
+  assert(transaction.ok, 'a placement does not fit in the view from which it was computed');
   const chosen = placed.flatMap(({ volumes }) => volumes);
   const given = ready.flatMap(({ devices }) => devices);
   const writes = [
@@ -204,8 +204,8 @@ function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   const nominated = rescue?.seat.node.traits.name ?? '';
   const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const isKnown = known?.status === 'False' && known.message === message;
-  const isNews = !isKnown || (pod.status?.nominatedNodeName ?? '') !== nominated;
-  if (!isNews && !hasVictims(decision)) return undefined;
+  const hasChanged = !isKnown || (pod.status?.nominatedNodeName ?? '') !== nominated;
+  if (!hasChanged && !hasVictims(decision)) return undefined;
   const object = withRefusal(pod, { reason: 'Unschedulable', message }, nominated, nowMs);
   return {
     pods: [pending],
@@ -263,12 +263,12 @@ export function preemptions(
     const { seat, victims: all } = decision.rescue!;
     const { traits, use } = seat.node;
     const { uid, namespace, name } = pending.pod.metadata ?? {};
-    const words = 'default-scheduler: preempting to accommodate a higher priority pod';
+    const text = 'default-scheduler: preempting to accommodate a higher priority pod';
     const compare = [unchangedRecord(traits.name, use.record), ...stillAway];
     const parcelOf = (victims: Nomination['victims']): Parcel => ({
       pods: [],
       writes: victims.map((pod) =>
-        podDeletion(disrupted(pod, 'PreemptionByScheduler', words, nowMs), nowMs),
+        podDeletion(disrupted(pod, 'PreemptionByScheduler', text, nowMs), nowMs),
       ),
       notes: victims.map((about) => ({
         kind: 'Pod',

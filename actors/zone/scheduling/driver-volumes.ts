@@ -26,7 +26,7 @@ export interface DriverVolumes {
 }
 
 const TOO_MANY = 'node(s) exceed max volume count';
-const ELSEWHERE = 'node(s) cannot have a volume that a pod of another node uses';
+const ELSEWHERE = 'node(s) cannot attach a volume that is in use on another node';
 
 interface Wanted {
   readonly driver: string;

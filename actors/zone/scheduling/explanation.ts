@@ -51,27 +51,28 @@ export function explainPod(view: ClusterView, pending: PendingPod): Explanation 
 /** For pods that wait for no node. */
 function settledSummary(pod: Stored<'Pod'>): string | undefined {
   const { nodeName = '', schedulingGates = [], schedulerName } = pod.spec ?? {};
-  if (isPodTerminal(pod)) return `It has ended on node ${nodeName}: ${pod.status?.phase}.`;
+  if (isPodTerminal(pod)) return `It has terminated on node ${nodeName}: ${pod.status?.phase}.`;
   if (isPodTerminating(pod)) return 'It is being deleted.';
-  if (nodeName !== '') return `It has its place on node ${nodeName}.`;
+  if (nodeName !== '') return `It is scheduled on node ${nodeName}.`;
   if (schedulingGates.length > 0) {
     const gates = schedulingGates.map(({ name }) => name).join(', ');
-    return `It waits until somebody removes its scheduling gates: ${gates}.`;
+    return `It is waiting for its scheduling gates to be removed: ${gates}.`;
   }
   return schedulerName === undefined || schedulerName === 'default-scheduler'
     ? undefined
-    : `It waits for the scheduler ${schedulerName}, which is not part of the cluster.`;
+    : `It is waiting for the scheduler ${schedulerName}, which is not built into the cluster.`;
 }
 
 function waitingSummary({ status }: Stored<'Pod'>, verdicts: readonly FilterVerdict[]): string {
   const reasons = verdicts.flatMap(({ reason }) => (reason === undefined ? [] : [reason]));
   const free = verdicts.length - reasons.length;
-  if (free > 0) return `It waits, but ${free} of ${verdicts.length} nodes can take it: it is next.`;
-  const sentence = `It waits. ${explain(tally(reasons))}`;
+  if (free > 0)
+    return `It is pending, but ${free} of ${verdicts.length} nodes can run it: it will be scheduled next.`;
+  const sentence = `It is pending. ${explain(tally(reasons))}`;
   const { nominatedNodeName = '' } = status ?? {};
   return nominatedNodeName === ''
     ? sentence
-    : `${sentence} Less important pods make room for it on node ${nominatedNodeName}.`;
+    : `${sentence} Lower-priority pods are being preempted for it on node ${nominatedNodeName}.`;
 }
 
 type Remedy = (pending: PendingPod, verdict: FilterVerdict) => string | undefined;
@@ -82,30 +83,32 @@ const REMEDIES: readonly (readonly [string, Remedy])[] = [
     'node(s) were unschedulable',
     (_pending, { seat }) => `allow new pods: skein uncordon ${seat.node.traits.name}`,
   ],
-  ['node(s) were not ready', () => 'start its peer, or ask `skein doctor`'],
+  ['node(s) were not ready', () => 'start its peer, or run `skein doctor`'],
   ['node(s) had untolerated taint', taintRemedy],
   ["node(s) didn't match Pod's node affinity/selector", selectorRemedy],
   [
     'node(s) only offered the driver',
-    () => 'add `runtimeClassName: process`, or a container engine',
+    () => 'add `runtimeClassName: process`, or install a container engine',
   ],
   ['Insufficient ', capacityRemedy],
-  ['Too many pods', () => 'end or move one of its pods'],
+  ['Too many pods', () => 'delete or move one of its pods'],
   [
     "node(s) didn't have free ports",
     ({ demand }) => `another pod there uses ${demand.allocation.hostPorts.join(' or ')}`,
   ],
   [
     "node(s) didn't match pod affinity rules",
-    ({ company }) => `a pod must run near it with ${company.near.map(termText).join(' and ')}`,
+    ({ company }) =>
+      `its topology domain needs a pod with ${company.near.map(termText).join(' and ')}`,
   ],
   [
     "node(s) didn't match pod anti-affinity rules",
-    ({ company }) => `no pod may run near it with ${company.apart.map(termText).join(' or ')}`,
+    ({ company }) =>
+      `its topology domain must have no pod with ${company.apart.map(termText).join(' or ')}`,
   ],
   [
     "node(s) didn't satisfy existing pods anti-affinity rules",
-    () => 'a pod that runs near it keeps such pods away by its anti-affinity',
+    () => 'a pod in its topology domain has an anti-affinity rule against this pod',
   ],
   ["node(s) didn't match pod topology spread constraints", spreadRemedy],
 ];
@@ -129,7 +132,7 @@ function taintRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
   const names = taints.map(({ key, value = '', effect }) =>
     value === '' ? `${key}:${effect}` : `${key}=${value}:${effect}`,
   );
-  return `let the pod tolerate ${names.join(' and ')}, or take the taint away`;
+  return `let the pod tolerate ${names.join(' and ')}, or remove the taint`;
 }
 
 function selectorRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
@@ -157,7 +160,7 @@ function capacityRemedy({ demand }: PendingPod, { seat, reason }: FilterVerdict)
     'ephemeral-storage': [storageBytes, roundBytes(seat.storageBytes), bytesQuantity],
   };
   const [wanted, left, text] = amounts[name] ?? [others[name] ?? 0, seat.leftOf(name), String];
-  return `it asks for ${text(wanted)}, and ${left > 0 ? text(left) : 'nothing'} is free`;
+  return `the pod requests ${text(wanted)}, and ${left > 0 ? text(left) : 'nothing'} is free`;
 }
 
 function spreadRemedy({ company }: PendingPod, { seat }: FilterVerdict): string {
@@ -165,6 +168,6 @@ function spreadRemedy({ company }: PendingPod, { seat }: FilterVerdict): string 
   const required = company.spreads.filter(({ isRequired }) => isRequired);
   const unlabelled = required.find(({ topologyKey }) => labels[topologyKey] === undefined);
   return unlabelled === undefined
-    ? 'other places must get such pods first, or maxSkew must be higher'
+    ? 'other topology domains must get such pods first, or maxSkew must be higher'
     : `label it: skein label node ${name} ${unlabelled.topologyKey}=VALUE`;
 }

@@ -77,14 +77,18 @@ export function refusedByTraits(
 }
 
 /** Why the remaining resources of a node are not enough; a resource that the pod does not request is never missing. */
-export function refusedByResources({ allocation }: Demand, seat: NodeState): string | undefined {
+export function refusedByResources(
+  { allocation }: Demand,
+  nodeState: NodeState,
+): string | undefined {
   const { cpuMillis, memoryBytes, storageBytes = 0, others, hostPorts } = allocation;
-  if (seat.pods < 1) return 'Too many pods';
-  if (cpuMillis > 0 && cpuMillis > seat.cpuMillis) return 'Insufficient cpu';
-  if (memoryBytes > 0 && memoryBytes > seat.memoryBytes) return 'Insufficient memory';
-  if (storageBytes > 0 && storageBytes > seat.storageBytes) return 'Insufficient ephemeral-storage';
+  if (nodeState.pods < 1) return 'Too many pods';
+  if (cpuMillis > 0 && cpuMillis > nodeState.cpuMillis) return 'Insufficient cpu';
+  if (memoryBytes > 0 && memoryBytes > nodeState.memoryBytes) return 'Insufficient memory';
+  if (storageBytes > 0 && storageBytes > nodeState.storageBytes)
+    return 'Insufficient ephemeral-storage';
   for (const name in others) {
-    if (others[name]! > seat.leftOf(name)) return `Insufficient ${name}`;
+    if (others[name]! > nodeState.leftOf(name)) return `Insufficient ${name}`;
   }
-  return seat.arePortsFree(hostPorts) ? undefined : PORTS_TAKEN;
+  return nodeState.arePortsFree(hostPorts) ? undefined : PORTS_TAKEN;
 }

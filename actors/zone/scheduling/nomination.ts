@@ -25,15 +25,15 @@ export function nominationOf(
   const { view, company, taken, victims, keptRoom } = batch;
   const { pod } = pending;
   if (!view.allowsPreemption) return undefined;
-  const room: CapacitySearch = {
+  const capacitySearch: CapacitySearch = {
     view,
     isVictim: (one) => victims.has(one),
-    reservedOn: (seat) => batch.reserved.get(seat) ?? [],
-    suits: (seat, gone) =>
+    reservedOn: (nodeState) => batch.reserved.get(nodeState) ?? [],
+    suits: (nodeState, gone) =>
       alike.rules === undefined ||
-      company.without(gone, seat, () => alike.rules!.refuses(seat) === undefined),
+      company.without(gone, nodeState, () => alike.rules!.refuses(nodeState) === undefined),
   };
-  const named = existingNomination(batch, room, pending);
+  const named = existingNomination(batch, capacitySearch, pending);
   if (named !== undefined) return keep(batch, pending, named);
   if (alike.isHopeless) return undefined;
   const isRival =
@@ -44,12 +44,13 @@ export function nominationOf(
   // With affinity or spread rules, the next search must see the outcome for this pod.
   if (alike.rules !== undefined && victims.size > 0) return undefined;
   const from = Math.floor(batch.random.float() * batch.seats.length);
-  const seats = [...batch.seats.slice(from), ...batch.seats.slice(0, from)].filter(
-    (seat) => !taken.has(seat) && refusedPermanently(batch, pending, seat) === undefined,
+  const nodeStates = [...batch.seats.slice(from), ...batch.seats.slice(0, from)].filter(
+    (nodeState) =>
+      !taken.has(nodeState) && refusedPermanently(batch, pending, nodeState) === undefined,
   );
   const search: Search = {
-    ...room,
-    seats,
+    ...capacitySearch,
+    seats: nodeStates,
     yields: (one) => firmnessOf(one) < rankOf(pod) || isRival?.(one) === true,
     passes: () => false,
   };
@@ -70,23 +71,29 @@ function keep(batch: Batch, pending: PendingPod, rescue: Nomination): Nomination
 /** The pod keeps its nominated node, whatever happened to similar pods. */
 function existingNomination(
   batch: Batch,
-  room: CapacitySearch,
+  search: CapacitySearch,
   pending: PendingPod,
 ): Nomination | undefined {
-  const seat = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
-  const isLost = seat === undefined || refusedPermanently(batch, pending, seat) !== undefined;
-  return isLost ? undefined : keptNomination(room, pending, seat);
+  const nodeState = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
+  const isLost =
+    nodeState === undefined || refusedPermanently(batch, pending, nodeState) !== undefined;
+  return isLost ? undefined : keptNomination(search, pending, nodeState);
 }
 
 /** Where the pod fits once all Jobs have ended: its nominated node, or else the node with the most free capacity. */
 function reservationSearch(search: Search, { pod, demand }: PendingPod): Search {
-  const pointsOf = (seat: NodeState): number =>
-    seat.node.traits.name === pod.status?.nominatedNodeName
+  const pointsOf = (nodeState: NodeState): number =>
+    nodeState.node.traits.name === pod.status?.nominatedNodeName
       ? Infinity
-      : resourcePoints(demand, seat);
-  const seats = search.seats
-    .map((seat) => ({ seat, points: pointsOf(seat) }))
+      : resourcePoints(demand, nodeState);
+  const nodeStates = search.seats
+    .map((nodeState) => ({ seat: nodeState, points: pointsOf(nodeState) }))
     .sort((a, b) => b.points - a.points)
-    .map(({ seat }) => seat);
-  return { ...search, seats, yields: () => false, passes: (one) => jobOf(one) !== undefined };
+    .map(({ seat: nodeState }) => nodeState);
+  return {
+    ...search,
+    seats: nodeStates,
+    yields: () => false,
+    passes: (one) => jobOf(one) !== undefined,
+  };
 }

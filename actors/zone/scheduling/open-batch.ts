@@ -106,33 +106,35 @@ export function openBatch(
   random: Random,
   isGang = false,
 ): Batch {
-  const seats = view.nodes.map(openNodeState);
-  const seatOf = new Map(seats.map((seat) => [seat.node.traits.name, seat]));
+  const nodeStates = view.nodes.map(openNodeState);
+  const nodeStateOf = new Map(
+    nodeStates.map((nodeState) => [nodeState.node.traits.name, nodeState]),
+  );
   const groups = new Map<string, Neighbours>();
   const neighboursOf = (group: string): Neighbours => {
     const known = groups.get(group);
     if (known !== undefined) return known;
     const running = view.census.count(ownedBy(group));
-    const fresh = neighboursIn(running, (node) => seatOf.get(node)?.node.traits.domain);
+    const fresh = neighboursIn(running, (node) => nodeStateOf.get(node)?.node.traits.domain);
     groups.set(group, fresh);
     return fresh;
   };
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
-  const isReady = (node: string): boolean => seatOf.get(node)?.node.traits.isReady === true;
+  const isReady = (node: string): boolean => nodeStateOf.get(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);
-  const company = batchAffinity(view.census, view.labelsOfNamespace, seats, pods);
+  const affinity = batchAffinity(view.census, view.labelsOfNamespace, nodeStates, pods);
   return {
     view,
     zone: { offersOtherDrivers },
-    seats,
+    seats: nodeStates,
     neighboursOf,
     volumes,
     devices: createDeviceChoices(view.devices),
-    company,
+    company: affinity,
     random,
     known: new Map(),
     ranked: new Map(),
-    seatOf: (node) => seatOf.get(node),
+    seatOf: (node) => nodeStateOf.get(node),
     isGang,
     taken: new Set(),
     reserved: new Map(),
@@ -156,14 +158,14 @@ export const refusedPermanently = (
   devices.refuses(pending, node);
 
 /** Records the reservation. Returns whether it is new. */
-export function note(batch: Batch, { pod, demand }: PendingPod, seat: OpenNodeState): boolean {
+export function note(batch: Batch, { pod, demand }: PendingPod, nodeState: OpenNodeState): boolean {
   const uid = pod.metadata?.uid ?? '';
-  const others = batch.reserved.get(seat) ?? [];
+  const others = batch.reserved.get(nodeState) ?? [];
   if (others.some((one) => one.uid === uid)) return false;
-  batch.reserved.set(seat, [...others, { uid, allocation: demand.allocation }]);
+  batch.reserved.set(nodeState, [...others, { uid, allocation: demand.allocation }]);
   return true;
 }
 
-export function reserve(batch: Batch, pending: PendingPod, seat: OpenNodeState): void {
-  if (note(batch, pending, seat)) seat.take(pending.demand.allocation);
+export function reserve(batch: Batch, pending: PendingPod, nodeState: OpenNodeState): void {
+  if (note(batch, pending, nodeState)) nodeState.take(pending.demand.allocation);
 }

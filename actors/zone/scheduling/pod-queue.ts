@@ -37,12 +37,12 @@ export interface PodQueue {
    * Call this when a pod found no node or its binding failed: it waits, longer each time. `awaitsCompany` says whether
    * it is blocked by pod affinity or topology spread, so that new pods may help too.
    */
-  readonly rest: (key: string, pod: Pod, nowMs: number, awaitsCompany?: boolean) => void;
+  readonly rest: (key: string, pod: Pod, nowMs: number, awaitsOtherPods?: boolean) => void;
   /**
    * Call this when something changed that may help: waiting pods are tried as soon as their backoff allows. `company`
    * requeues only the pods that are blocked by pod affinity or topology spread.
    */
-  readonly stir: (whom?: 'all' | 'company') => void;
+  readonly stir: (scope?: 'all' | 'company') => void;
   /** Moves the pods whose wait is over, and returns when the next one's is; undefined when none is waiting. */
   readonly wake: (nowMs: number) => number | undefined;
   readonly eager: () => number;
@@ -115,21 +115,21 @@ export function createPodQueue(): PodQueue {
       }
       return taken;
     },
-    rest: (key, pod, nowMs, awaitsCompany = false) => {
+    rest: (key, pod, nowMs, awaitsOtherPods = false) => {
       if (eager.has(key)) return;
       const failed = failures.get(key) ?? 0;
       failures.set(key, failed + 1);
       const restMs = Math.min(FIRST_BACKOFF_MS * 2 ** failed, BACKOFF_LIMIT_MS);
       for (const line of [resting, lonely, stirred]) line.remove(key);
-      const line = awaitsCompany ? lonely : resting;
+      const line = awaitsOtherPods ? lonely : resting;
       line.add({
         ...waiting(key, pod),
         notBeforeMs: nowMs + restMs,
         dueMs: nowMs + RECHECK_INTERVAL_MS,
       });
     },
-    stir: (whom = 'all') => {
-      for (const line of whom === 'all' ? [resting, lonely] : [lonely]) {
+    stir: (scope = 'all') => {
+      for (const line of scope === 'all' ? [resting, lonely] : [lonely]) {
         for (let pod = line.first(); pod !== undefined; pod = line.first()) {
           line.remove(pod.key);
           stirred.add(pod);

@@ -41,13 +41,13 @@ export interface Search {
   readonly seats: readonly NodeState[];
   /** Whether a pod is already the victim of another pod, and so is as good as gone. */
   readonly isVictim: (pod: Pod) => boolean;
-  readonly reservedOn: (seat: NodeState) => Reserved;
+  readonly reservedOn: (nodeState: NodeState) => Reserved;
   /** Whether a running pod may be preempted for the waiting one. */
   readonly yields: (pod: Pod) => boolean;
   /** Whether a running pod is waited for, because it ends by itself. */
   readonly passes: (pod: Pod) => boolean;
   /** Whether the pod's affinity and spread rules would allow this node if these pods were gone. */
-  readonly suits: (seat: NodeState, gone: readonly Pod[]) => boolean;
+  readonly suits: (nodeState: NodeState, gone: readonly Pod[]) => boolean;
 }
 
 interface Candidate extends Nomination {
@@ -71,13 +71,13 @@ export type CapacitySearch = Pick<Search, 'view' | 'isVictim' | 'reservedOn' | '
 export function keptNomination(
   search: CapacitySearch,
   pending: PendingPod,
-  seat: NodeState,
+  nodeState: NodeState,
 ): Nomination | undefined {
-  const { tenants, fitsBeside } = capacityOn(search, pending, seat);
+  const { tenants, fitsBeside } = capacityOn(search, pending, nodeState);
   const staying = tenants.filter(
     (pod) => !search.isVictim(pod) && (!isPodTerminating(pod) || isStuck(pod, search.view.nowMs)),
   );
-  return fitsBeside(staying) ? { seat, victims: [] } : undefined;
+  return fitsBeside(staying) ? { seat: nodeState, victims: [] } : undefined;
 }
 
 const endsAtMs = ({ metadata }: Pod): number => parseTimestamp(metadata?.deletionTimestamp) ?? 0;
@@ -90,20 +90,26 @@ interface NodeCapacity {
   readonly fitsBeside: (staying: readonly Pod[]) => boolean;
 }
 
-function capacityOn(search: CapacitySearch, pending: PendingPod, seat: NodeState): NodeCapacity {
-  const { traits, node } = seat.node;
+function capacityOn(
+  search: CapacitySearch,
+  pending: PendingPod,
+  nodeState: NodeState,
+): NodeCapacity {
+  const { traits, node } = nodeState.node;
   const tenants = search.view.podsOn(traits.name);
-  const reserved = search.reservedOn(seat).filter(({ uid }) => uid !== pending.pod.metadata?.uid);
+  const reserved = search
+    .reservedOn(nodeState)
+    .filter(({ uid }) => uid !== pending.pod.metadata?.uid);
   const fitsBeside = (staying: readonly Pod[]): boolean => {
     const held = [
       ...staying.map((pod) => [pod.metadata?.uid ?? '', podRequests(pod)] as const),
       ...reserved.map(({ uid, allocation }) => [uid, allocation] as const),
     ];
-    const hasRoom =
+    const hasCapacity =
       insufficientResources(node, Object.fromEntries(held), [pending.demand.allocation]).length ===
       0;
     const isGone = (pod: Pod): boolean => !staying.includes(pod);
-    return hasRoom && search.suits(seat, tenants.filter(isGone));
+    return hasCapacity && search.suits(nodeState, tenants.filter(isGone));
   };
   return { tenants, fitsBeside };
 }
@@ -112,8 +118,8 @@ export function findNomination(search: Search, pending: PendingPod): Nomination 
   const { view } = search;
   const allowed = allowance(search);
   let best: Candidate | undefined;
-  for (const seat of search.seats.slice(0, NODES_LIMIT)) {
-    const found = candidateOn(search, pending, seat, allowed);
+  for (const nodeState of search.seats.slice(0, NODES_LIMIT)) {
+    const found = candidateOn(search, pending, nodeState, allowed);
     if (found === undefined || (best !== undefined && !isCheaper(found, best))) continue;
     best = found;
     if (best.victims.length === 0) break;
@@ -128,11 +134,11 @@ const firstOf = (view: ClusterView, victims: readonly Pod[]): readonly Pod[] =>
 function candidateOn(
   search: Search,
   pending: PendingPod,
-  seat: NodeState,
+  nodeState: NodeState,
   allowed: Allowance,
 ): Candidate | undefined {
   const { view } = search;
-  const { tenants, fitsBeside } = capacityOn(search, pending, seat);
+  const { tenants, fitsBeside } = capacityOn(search, pending, nodeState);
   const isLeaving = (pod: Pod): boolean =>
     search.isVictim(pod) ||
     search.passes(pod) ||
@@ -140,7 +146,7 @@ function candidateOn(
       endsAtMs(pod) <= view.nowMs + TERMINATION_WAIT_MS &&
       !isStuck(pod, view.nowMs));
   const others = tenants.filter((pod) => !isLeaving(pod));
-  if (fitsBeside(others)) return { seat, victims: [], cost: [] };
+  if (fitsBeside(others)) return { seat: nodeState, victims: [], cost: [] };
   const isLesser = (pod: Pod): boolean =>
     !isPodTerminating(pod) && !isMirror(pod) && search.yields(pod);
   const lesser = others.filter(isLesser).sort(byImportance);
@@ -161,7 +167,7 @@ function candidateOn(
     all.filter((pod) => !tenants.includes(pod)),
   );
   const cost = costOf(all, (pod) => isProtected(pod) || isProtectedElsewhere(pod));
-  return { seat, victims: all, cost };
+  return { seat: nodeState, victims: all, cost };
 }
 
 /** The most important first: by priority, then yielding Jobs after other pods, then the longest running. */

@@ -11,7 +11,7 @@ export interface Ranked {
 }
 
 /** Computes a node's score; undefined when it can take no more such pods. */
-export type ScoreNode = (seat: OpenNodeState) => number | undefined;
+export type ScoreNode = (nodeState: OpenNodeState) => number | undefined;
 
 export interface Best {
   readonly seat: OpenNodeState;
@@ -23,7 +23,7 @@ export interface Ranking {
    * The node with the highest current score, minus its cost for this particular pod, which is Infinity where the pod
    * cannot run. This is fast while few nodes have a cost. Full nodes are dropped on the way.
    */
-  readonly best: (costOf: (seat: OpenNodeState) => number) => Best | undefined;
+  readonly best: (costOf: (nodeState: OpenNodeState) => number) => Best | undefined;
 }
 
 function siftUp(heap: Ranked[], from: number): void {
@@ -54,7 +54,7 @@ function siftDown(heap: Ranked[], from: number): void {
  * Each placement lowers a node's score (except slightly where it evens out the use), so an outdated score is too high.
  * It is enough to score the top entry again until it is current; the others need not be looked at.
  */
-export function createRanking(entries: readonly Ranked[], judge: ScoreNode): Ranking {
+export function createRanking(entries: readonly Ranked[], scoreNode: ScoreNode): Ranking {
   const heap = [...entries];
   for (let at = (heap.length >> 1) - 1; at >= 0; at--) siftDown(heap, at);
   const dropTop = (): void => {
@@ -67,7 +67,7 @@ export function createRanking(entries: readonly Ranked[], judge: ScoreNode): Ran
     for (;;) {
       const top = heap[0];
       if (top === undefined || top.version === top.seat.version) return top;
-      const points = judge(top.seat);
+      const points = scoreNode(top.seat);
       if (points === undefined) dropTop();
       else {
         top.points = points;

@@ -50,19 +50,19 @@ function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
   const { inDomain } = batch.neighboursOf(pending.group);
   const { rules } = alike;
   const choice = choiceFor(batch, pending, rules);
-  const places =
+  const domains =
     rules === undefined
       ? choice.places
       : choice.places.filter(({ sample }) => !rules.refusesPlace(sample));
-  const likings = rules?.hasWishes === true ? rules.likings(places.map((one) => one.sample)) : [];
+  const likings = rules?.hasWishes === true ? rules.likings(domains.map((one) => one.sample)) : [];
   const costOf = domainCost(pending, alike, inDomain);
   let best: OpenNodeState | undefined;
   let bestPoints = -Infinity;
-  for (const [at, { domain, ranking }] of places.entries()) {
+  for (const [at, { domain, ranking }] of domains.entries()) {
     const top = ranking.best(choice.costOf);
     if (top === undefined) continue;
-    const wish = PREFERENCE_POINTS * (likings[at] ?? 0);
-    const points = top.points + wish - costOf(inDomain.get(domain) ?? 0);
+    const preference = PREFERENCE_POINTS * (likings[at] ?? 0);
+    const points = top.points + preference - costOf(inDomain.get(domain) ?? 0);
     if (points <= bestPoints) continue;
     best = top.seat;
     bestPoints = points;
@@ -77,8 +77,8 @@ export function domainCost(
   inDomain: ReadonlyMap<string, number>,
 ): (neighbours: number) => number {
   if (company.spreads.length > 0) return () => 0;
-  const hasWishes = rules?.hasWishes === true || demand.preferred.length > 0;
-  const most = hasWishes ? Math.max(1, ...inDomain.values()) : 1;
+  const hasPreferences = rules?.hasWishes === true || demand.preferred.length > 0;
+  const most = hasPreferences ? Math.max(1, ...inDomain.values()) : 1;
   return (neighbours) => (DOMAIN_POINTS * neighbours) / most;
 }
 
@@ -87,17 +87,20 @@ export const refusedBy = (
   batch: Batch,
   pending: PendingPod,
   rules: AffinityRules | undefined,
-  seat: OpenNodeState,
+  nodeState: OpenNodeState,
 ): string | undefined =>
-  refusedPermanently(batch, pending, seat) ??
-  refusedByResources(pending.demand, seat) ??
-  rules?.refuses(seat);
+  refusedPermanently(batch, pending, nodeState) ??
+  refusedByResources(pending.demand, nodeState) ??
+  rules?.refuses(nodeState);
 
 function reasonsFor(batch: Batch, pending: PendingPod, { rules }: Alike): Tally {
   return tally(
-    batch.seats.map((seat) => {
-      const reason = refusedBy(batch, pending, rules, seat);
-      assert(reason !== undefined, `node ${seat.node.traits.name} is free and was not taken`);
+    batch.seats.map((nodeState) => {
+      const reason = refusedBy(batch, pending, rules, nodeState);
+      assert(
+        reason !== undefined,
+        `node ${nodeState.node.traits.name} is feasible but was not chosen`,
+      );
       return reason;
     }),
   );
@@ -118,27 +121,27 @@ function alikeOf(batch: Batch, pending: PendingPod): Alike {
   return alike;
 }
 
-function place(batch: Batch, pending: PendingPod, seat: OpenNodeState): Decision {
-  const { name, domain } = seat.node.traits;
+function place(batch: Batch, pending: PendingPod, nodeState: OpenNodeState): Decision {
+  const { name, domain } = nodeState.node.traits;
   batch.neighboursOf(pending.group).add(name, domain, 1);
-  seat.take(pending.demand.allocation);
-  batch.company.settle(pending, seat);
-  note(batch, pending, seat);
-  if (!batch.isGang) batch.taken.add(seat);
+  nodeState.take(pending.demand.allocation);
+  batch.company.settle(pending, nodeState);
+  note(batch, pending, nodeState);
+  if (!batch.isGang) batch.taken.add(nodeState);
   batch.placed += 1;
   return {
     type: 'placed',
     pending,
     node: name,
-    volumes: batch.volumes.take(pending, seat.node),
-    devices: batch.devices.take(pending, seat.node),
+    volumes: batch.volumes.take(pending, nodeState.node),
+    devices: batch.devices.take(pending, nodeState.node),
   };
 }
 
 function decide(batch: Batch, pending: PendingPod): Decision {
   const alike = alikeOf(batch, pending);
-  const seat = alike.reasons === undefined ? bestNode(batch, alike, pending) : undefined;
-  if (seat !== undefined) return place(batch, pending, seat);
+  const nodeState = alike.reasons === undefined ? bestNode(batch, alike, pending) : undefined;
+  if (nodeState !== undefined) return place(batch, pending, nodeState);
   alike.reasons ??= reasonsFor(batch, pending, alike);
   alike.refusedAt = batch.placed;
   const rescue = nominationOf(batch, pending, alike);
@@ -147,11 +150,11 @@ function decide(batch: Batch, pending: PendingPod): Decision {
 
 /** Places a pod on its nominated node. If the victims there have not ended yet, the capacity stays reserved for it. */
 function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision | undefined {
-  const seat = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
-  if (seat === undefined) return undefined;
-  const reason = refusedBy(batch, pending, alikeOf(batch, pending).rules, seat);
-  if (isAsked && reason === undefined) return place(batch, pending, seat);
-  reserve(batch, pending, seat);
+  const nodeState = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
+  if (nodeState === undefined) return undefined;
+  const reason = refusedBy(batch, pending, alikeOf(batch, pending).rules, nodeState);
+  if (isAsked && reason === undefined) return place(batch, pending, nodeState);
+  reserve(batch, pending, nodeState);
   return undefined;
 }
 
@@ -168,10 +171,11 @@ export function verdictsOn(view: ClusterView, pending: PendingPod): readonly Fil
   // No node is chosen, so the random seed is irrelevant.
   const batch = openBatch(view, [pending], createSeededRandom(0));
   const rules = batch.company.rulesFor(pending);
-  return batch.seats.map((seat) => {
-    const reason = refusedBy(batch, pending, rules, seat);
-    const lack = reason === CANNOT_ALLOCATE ? batch.devices.lackOf(pending, seat.node) : undefined;
-    return { seat, reason, ...(lack !== undefined && { lack }) };
+  return batch.seats.map((nodeState) => {
+    const reason = refusedBy(batch, pending, rules, nodeState);
+    const lack =
+      reason === CANNOT_ALLOCATE ? batch.devices.lackOf(pending, nodeState.node) : undefined;
+    return { seat: nodeState, reason, ...(lack !== undefined && { lack }) };
   });
 }
 
@@ -200,12 +204,12 @@ export function scheduleTogether(
       ? { seat: batch.seatOf(decision.node)!, victims: [] }
       : decision.rescue,
   );
-  const haveRoom = rescues.every((rescue) => rescue !== undefined);
+  const haveCapacity = rescues.every((rescue) => rescue !== undefined);
   return decisions.map(({ pending }, at) => ({
     type: 'unplaced',
     pending,
     reasons: refused.reasons,
-    rescue: haveRoom ? rescues[at] : undefined,
+    rescue: haveCapacity ? rescues[at] : undefined,
     isGang: true,
   }));
 }

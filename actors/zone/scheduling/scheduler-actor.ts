@@ -116,11 +116,11 @@ function podChanged(
   const key = workKey(change.key.namespace, change.key.name);
   if (object !== undefined && isPending(object)) {
     // A changed condition is no reason to try again; a new spec is.
-    const isNews =
+    const isRelevant =
       previous === undefined ||
       !isPending(previous) ||
       JSON.stringify(previous.spec) !== JSON.stringify(object.spec);
-    if (isNews) addPod(lines, objects.view, object);
+    if (isRelevant) addPod(lines, objects.view, object);
     return 'quiet';
   }
   lines.others.remove(key);
@@ -142,7 +142,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
   const { view } = args.objects;
   const lines: SchedulerQueues = { jobs: createJobQueue(), others: createPodQueue() };
   const { jobs, others } = lines;
-  const census = createPodCounts(view);
+  const podCounts = createPodCounts(view);
   const holdings = createHoldings(view.list('Pod'));
   /** The keys of waiting pods that have a nominated node. */
   const nominated = new Set<string>();
@@ -150,7 +150,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
     objects: view,
     records: args.store.view,
     mesh: args.mesh,
-    census,
+    census: podCounts,
     nominated: () => [...nominated].flatMap((key) => pendingPodAt(view, key)),
   });
   let isAwake = false;
@@ -161,19 +161,19 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
   const stopObjects = view.watch(
     ['Node', 'Pod', 'Namespace', 'Job', ...STORAGE_KINDS, ...DEVICE_KINDS],
     (change) => {
-      const isCompany = census.follow(change);
+      const affectsCounts = podCounts.follow(change);
       reader.follow(change);
       if (change.kind === 'Pod') {
         noteNominated(nominated, change as ObjectChange<'Pod'>);
         holdings.follow(change as ObjectChange<'Pod'>);
       }
       const effect = effectOf(args, lines, change);
-      const isNews = effect === 'stir' || isCompany;
+      const isRelevant = effect === 'stir' || affectsCounts;
       if (effect === 'stir') others.stir();
-      else if (isCompany) others.stir('company');
-      if (isNews) jobs.stir();
+      else if (affectsCounts) others.stir('company');
+      if (isRelevant) jobs.stir();
       const isEager = others.eager() + jobs.eager() > 0;
-      if (isEager || (isNews && others.resting() + jobs.size() > 0)) wake();
+      if (isEager || (isRelevant && others.resting() + jobs.size() > 0)) wake();
     },
   );
   // A node releases the resources of some pods only after they are gone, and no object changes then.
@@ -268,7 +268,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   const refused = decisions.filter(({ type }) => type === 'unplaced').map(({ pending }) => pending);
   for (const { pod, error } of failures) {
     const { message: why, stack } = error;
-    ctx.log.error('the scheduler failed on a pod', { key: keyOf({ pod }), why, stack });
+    ctx.log.error('the scheduler failed to process a pod', { key: keyOf({ pod }), why, stack });
     if (jobOf(pod) === undefined) lines.others.rest(keyOf({ pod }), pod, restMs);
   }
   for (const decision of decisions) {
@@ -304,8 +304,8 @@ const isProgress = (decision: Decision): boolean =>
 function rest({ lines }: SchedulerState, pending: PendingPod, nowMs: number): void {
   const { pod, company } = pending;
   if (jobOf(pod) !== undefined) return;
-  const awaitsCompany = company.near.length > 0 || company.spreads.some((one) => one.isRequired);
-  lines.others.rest(keyOf(pending), pod, nowMs, awaitsCompany);
+  const awaitsOtherPods = company.near.length > 0 || company.spreads.some((one) => one.isRequired);
+  lines.others.rest(keyOf(pending), pod, nowMs, awaitsOtherPods);
 }
 
 function written(
@@ -325,8 +325,14 @@ function written(
   if (outcome.ok) return { ...state, writing };
   const nowMs = ctx.clock.monotonicMs();
   const { code, message: error } = outcome.error;
-  if (code === 'conflict') ctx.log.debug('a batch lost a race', { pods: parcel.pods.length });
-  else ctx.log.warn('a batch was not written', { code, why: error, pods: parcel.pods.length });
+  if (code === 'conflict')
+    ctx.log.debug('a scheduling batch conflicted with another write', { pods: parcel.pods.length });
+  else
+    ctx.log.warn('failed to write a scheduling batch', {
+      code,
+      why: error,
+      pods: parcel.pods.length,
+    });
   for (const pending of parcel.pods) rest(state, pending, nowMs);
   // These pods were not refused, and only need a decision from a newer view.
   state.lines.others.stir();

@@ -48,10 +48,10 @@ export function traitPoints(demand: Demand, { traits, load }: NodeView): number 
 const fraction = (left: number, total: number): number => (total <= 0 ? 0 : left / total);
 
 /** The part of the score for remaining resources: higher when much is left, and about equally much of each. */
-export function resourcePoints({ allocation }: Demand, seat: NodeState): number {
-  const { allocatable } = seat.node.traits;
-  const cpu = fraction(seat.cpuMillis - allocation.cpuMillis, allocatable.cpuMillis);
-  const memory = fraction(seat.memoryBytes - allocation.memoryBytes, allocatable.memoryBytes);
-  const pods = fraction(seat.pods - 1, allocatable.pods);
+export function resourcePoints({ allocation }: Demand, nodeState: NodeState): number {
+  const { allocatable } = nodeState.node.traits;
+  const cpu = fraction(nodeState.cpuMillis - allocation.cpuMillis, allocatable.cpuMillis);
+  const memory = fraction(nodeState.memoryBytes - allocation.memoryBytes, allocatable.memoryBytes);
+  const pods = fraction(nodeState.pods - 1, allocatable.pods);
   return (FREE_POINTS * (cpu + memory + pods)) / 3 - SKEW_POINTS * Math.abs(cpu - memory);
 }

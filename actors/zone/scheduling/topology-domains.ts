@@ -16,7 +16,7 @@ import { NODE_POINTS, resourcePoints, traitPoints } from './scores.ts';
 import type { OpenNodeState } from './node-state.ts';
 
 /** What a node costs, in points; Infinity where a pod cannot be. */
-type Cost = (seat: OpenNodeState) => number;
+type Cost = (nodeState: OpenNodeState) => number;
 
 /**
  * A group on more than this part of all nodes has rankings of its own: for it, a shared one would be searched to its end.
@@ -38,27 +38,28 @@ function rankDomains(
 ): readonly RankedDomain[] {
   const { demand } = pending;
   const fixed: number[] = [];
-  const judge = (seat: OpenNodeState): number | undefined => {
-    if (refusedByResources(demand, seat) !== undefined) return undefined;
-    return fixed[seat.at]! + resourcePoints(demand, seat) - costOf(seat);
+  const scoreNode = (nodeState: OpenNodeState): number | undefined => {
+    if (refusedByResources(demand, nodeState) !== undefined) return undefined;
+    return fixed[nodeState.at]! + resourcePoints(demand, nodeState) - costOf(nodeState);
   };
-  const byPlace = new Map<string, Ranked[]>();
-  for (const seat of batch.seats) {
-    const { traits } = seat.node;
-    if (refusedPermanently(batch, pending, seat) !== undefined) continue;
+  const byDomain = new Map<string, Ranked[]>();
+  for (const nodeState of batch.seats) {
+    const { traits } = nodeState.node;
+    if (refusedPermanently(batch, pending, nodeState) !== undefined) continue;
     // Adds less than a point at random, so that equal nodes are not always used in the same order.
-    fixed[seat.at] = traitPoints(demand, seat.node) + batch.random.float() / 1_000;
-    const points = judge(seat);
+    fixed[nodeState.at] = traitPoints(demand, nodeState.node) + batch.random.float() / 1_000;
+    const points = scoreNode(nodeState);
     if (points === undefined) continue;
-    const name = rules === undefined ? traits.domain : `${rules.placeOf(seat)} ${traits.domain}`;
-    const entries = byPlace.get(name) ?? [];
-    entries.push({ seat, points, version: seat.version });
-    byPlace.set(name, entries);
+    const name =
+      rules === undefined ? traits.domain : `${rules.placeOf(nodeState)} ${traits.domain}`;
+    const entries = byDomain.get(name) ?? [];
+    entries.push({ seat: nodeState, points, version: nodeState.version });
+    byDomain.set(name, entries);
   }
-  return [...byPlace.values()].map((entries) => ({
+  return [...byDomain.values()].map((entries) => ({
     domain: entries[0]!.seat.node.traits.domain,
     sample: entries[0]!.seat,
-    ranking: createRanking(entries, judge),
+    ranking: createRanking(entries, scoreNode),
   }));
 }
 
@@ -77,14 +78,14 @@ export function choiceFor(
   const isWidespread = batch.neighboursOf(group).nodes() > batch.seats.length * WIDESPREAD;
   const key = `${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
   const neighbours = crowding(batch, group);
-  const places =
+  const domains =
     batch.ranked.get(key) ??
     rankDomains(batch, pending, rules, isWidespread ? neighbours : nothing);
-  batch.ranked.set(key, places);
+  batch.ranked.set(key, domains);
   const own = isWidespread ? nothing : neighbours;
   const costOf: Cost =
     rules?.dependsOnNode === true
-      ? (seat) => (rules.refuses(seat) === undefined ? own(seat) : Infinity)
+      ? (nodeState) => (rules.refuses(nodeState) === undefined ? own(nodeState) : Infinity)
       : own;
-  return { places, costOf };
+  return { places: domains, costOf };
 }

@@ -169,8 +169,8 @@ function selectNode(view: ObjectView, claim: Claim): Plan {
   const node = nodeWithMostSpace(view, claim);
   if (node === undefined) {
     const message = 'no node has enough free storage for this claim';
-    const said = say(claim, 'Warning', 'ProvisioningFailed', message);
-    return { ...said, requeueAfterMs: RETRY_MS };
+    const warning = say(claim, 'Warning', 'ProvisioningFailed', message);
+    return { ...warning, requeueAfterMs: RETRY_MS };
   }
   const annotations = { ...claim.metadata?.annotations, [SELECTED_NODE]: node };
   return update({ ...claim, metadata: { ...claim.metadata, annotations } });
@@ -188,4 +188,4 @@ const note = (about: Claim, type: Note['type'], reason: string, message: string)
   message,
 });
 
-const say = (...said: Parameters<typeof note>): Plan => ({ writes: [], notes: [note(...said)] });
+const say = (...args: Parameters<typeof note>): Plan => ({ writes: [], notes: [note(...args)] });

@@ -64,12 +64,14 @@ function whyNot(
   const storageClass = view.get('StorageClass', '', storageClassOf(claim));
   const name = nodeOfLocalVolume(volume);
   if (name === undefined || storageClass?.allowVolumeExpansion !== true) {
-    return 'only volumes that were made for their claim can grow, and only if their storage class has allowVolumeExpansion';
+    return 'only dynamically provisioned volumes can be expanded, and only if their storage class has allowVolumeExpansion';
   }
   const node = view.get('Node', '', name);
   const capacityBytes = (node && localCapacityBytes(node)) ?? 0;
   const isEnough = (promisedStorage(view).get(name) ?? 0) + moreBytes <= capacityBytes;
-  return isEnough ? undefined : `node ${name} has not enough free storage for the larger volume`;
+  return isEnough
+    ? undefined
+    : `node ${name} does not have enough free storage for the larger volume`;
 }
 
 const note = (about: Claim, type: Note['type'], reason: string, message: string): Note => ({

@@ -44,7 +44,7 @@ export function reconcileVolume(view: ObjectView, volume: StorageVolume, moment:
   if (phase !== 'Released' || policy === 'Retain' || isMade) {
     return { writes: [{ type: 'update', kind: 'PersistentVolume', object }] };
   }
-  const message = `nobody here can ${policy?.toLowerCase()} a volume that was not made for its claim: remove its data and delete it, or set persistentVolumeReclaimPolicy to Retain`;
+  const message = `cannot ${policy?.toLowerCase()} a volume that was not dynamically provisioned: remove its data and delete it, or set persistentVolumeReclaimPolicy to Retain`;
   const failed = { ...volumeStatus(volume, 'Failed', moment.nowMs), message };
   return {
     writes: [{ type: 'update', kind: 'PersistentVolume', object: { ...object, status: failed } }],

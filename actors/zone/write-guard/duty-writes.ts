@@ -26,7 +26,8 @@ export function refuseDuty(
   name: string,
   { compare }: Transaction,
 ): string | undefined {
-  if (!duties.has(name)) return `the leader knows no duty ${name}: update all peers of the zone`;
+  if (!duties.has(name))
+    return `the leader does not know the duty ${name}: upgrade all peers of the zone`;
   const lock = store.get(dutyKey(name));
   const isHolder = lock !== undefined && parseHolder(lock.value)?.peer === peer;
   if (!isHolder) return `this peer does not hold the duty ${name}`;
@@ -34,7 +35,7 @@ export function refuseDuty(
     ({ target, key, is, to }) =>
       target === 'create' && key === lock.key && is === '=' && to === lock.createRevision,
   );
-  return isFenced ? undefined : `it does not compare the lock of the duty ${name}`;
+  return isFenced ? undefined : `the write does not compare the lock of the duty ${name}`;
 }
 
 /** Returns why the duty does not permit this write. */
@@ -54,7 +55,7 @@ export function refuseOfDuty(
   ]);
   return covers(rights, object)
     ? refuse?.(object.key, object.type, store)
-    : `the duty ${name} is not there to ${object.type} ${formatObjectKey(object.key)}, or not so`;
+    : `the duty ${name} is not there to ${object.type} ${formatObjectKey(object.key)}: the write is outside its declared rights`;
 }
 
 /** The rights to change part of an object. */

@@ -24,7 +24,7 @@ const LEASES_NAMESPACE = 'kube-node-lease';
 export function refuseOwn(node: string, object: ProposedObject, view: View): string | undefined {
   return isOwn(node, object, view)
     ? undefined
-    : `node ${node} may not ${object.type} ${formatObjectKey(object.key)} by itself`;
+    : `node ${node} may not ${object.type} ${formatObjectKey(object.key)} on its own behalf`;
 }
 
 function isOwn(node: string, object: ProposedObject, view: View): boolean {

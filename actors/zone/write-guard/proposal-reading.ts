@@ -47,7 +47,7 @@ export function readProposal(
   view: ObjectView,
 ): Reading {
   if (failure.some(({ type }) => type !== 'range')) {
-    return odd('it would write when its comparisons fail');
+    return odd('the transaction would write when its comparisons fail');
   }
   if (compare.some((one) => isFutile(one, store))) return { type: 'futile' };
   const pinned = new Map<string, Compare>();
@@ -57,7 +57,7 @@ export function readProposal(
   for (const operation of success) {
     if (operation.type === 'range') continue;
     if (operation.type === 'delete' && operation.end !== undefined) {
-      return odd('it would delete a range of keys');
+      return odd('the transaction would delete a range of keys');
     }
     const { key } = operation;
     const pin = pinned.get(key);
@@ -69,10 +69,11 @@ export function readProposal(
       records.push({ key, before, isPinned: pin !== undefined, value });
       continue;
     }
-    if (pin === undefined) return odd(`it would write ${key} whatever that is by then`);
+    if (pin === undefined)
+      return odd(`the transaction would write ${key} without comparing its revision`);
     // Anyone who revoked the lease would also delete the object, even without the right to do so.
     const endsWithLease = operation.type === 'put' && (operation.lease ?? 0) !== 0;
-    if (endsWithLease) return odd(`${key} would end with a lease`);
+    if (endsWithLease) return odd(`${key} would be attached to a lease`);
     objects.push(
       proposedObject(object, before, value === undefined ? undefined : { key, value }, view),
     );

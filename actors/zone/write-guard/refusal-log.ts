@@ -11,16 +11,16 @@ export function createRefusalLog(
   clock: Clock,
   log: Logger,
 ): (proposal: Proposal, why: string) => void {
-  let toldAtMs = Number.NEGATIVE_INFINITY;
+  let loggedAtMs = Number.NEGATIVE_INFINITY;
   let omitted = 0;
   return ({ peer, onBehalfOf = 'itself' }, why) => {
     const nowMs = clock.monotonicMs();
-    if (nowMs - toldAtMs < LINE_INTERVAL_MS) {
+    if (nowMs - loggedAtMs < LINE_INTERVAL_MS) {
       omitted += 1;
       return;
     }
     log.warn('a write was refused by the leader', { peer, onBehalfOf, why, omitted });
-    toldAtMs = nowMs;
+    loggedAtMs = nowMs;
     omitted = 0;
   };
 }

@@ -16,9 +16,9 @@ import { isOwnMirror } from './own-writes.ts';
 export const allocationRule = (duties: RightsOfDuties): RecordRule => ({
   prefix: allocationKey(''),
   refuse: ({ key, before, isPinned, value }, among) => {
-    if (!isPinned) return 'it would be written whatever it is by then';
+    if (!isPinned) return 'the write does not compare its current revision';
     const { behalf, node } = among;
-    if (behalf === undefined && key !== allocationKey(node!)) return 'it is of another node';
+    if (behalf === undefined && key !== allocationKey(node!)) return 'it belongs to another node';
     const was = readAllocation(before);
     const is = value === undefined ? {} : readAllocation({ ...UNWRITTEN, key, value });
     const added = Object.keys(is).filter((uid) => !sameValue(is[uid], was[uid]));
@@ -29,11 +29,13 @@ export const allocationRule = (duties: RightsOfDuties): RecordRule => ({
     // A pod's own node knows best whether the running pod can be resized.
     const isResized = (uid: string): boolean => behalf === undefined && Object.hasOwn(was, uid);
     if (!mayBind && !added.every((uid) => isResized(uid) || mirrors(among, uid))) {
-      return 'only a scheduler promises room';
+      return 'only a scheduler may allocate capacity';
     }
     const released = Object.keys(was).filter((uid) => !Object.hasOwn(is, uid));
     const isWritten = [...added, ...released].every((uid) => writesPod(among, uid));
-    return isWritten ? undefined : 'it is about pods that are not written with it';
+    return isWritten
+      ? undefined
+      : 'it changes the allocations of pods that are not written in the same transaction';
   },
 });
 
@@ -69,12 +71,14 @@ export const lockRule = (nodeOf: (peer: string) => string | undefined): RecordRu
       return holder === undefined || holder === peer ? undefined : 'another peer holds it';
     }
     if (behalf === undefined) {
-      if (before !== undefined && holder !== peer) return 'it is held already';
-      return parseHolder(value!)?.peer === peer ? undefined : 'a peer takes duties for itself only';
+      if (before !== undefined && holder !== peer) return 'it is already held';
+      return parseHolder(value!)?.peer === peer
+        ? undefined
+        : 'a peer may acquire a duty only for itself';
     }
     const isRemoval =
       behalf.type === 'user' && behalf.deed.resource === 'peers' && value === undefined;
     if (isRemoval && holder !== undefined && nodeOf(holder) === behalf.deed.name) return undefined;
-    return 'a duty is taken and given back by its holder';
+    return 'only the holder may acquire or release a duty';
   },
 });

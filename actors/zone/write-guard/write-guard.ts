@@ -29,11 +29,11 @@ import { readProposal } from './proposal-reading.ts';
 /** What users may write, by the same rules that every peer's API applies. */
 export interface UserWriteGuard {
   /** Returns why the user may not make this request at all. */
-  readonly refuseDeed: (user: Requester, deed: UserAction) => string | undefined;
+  readonly refuseDeed: (user: Requester, action: UserAction) => string | undefined;
   /** Returns why the write does not match the request. */
   readonly refuseWrite: (
     user: Requester,
-    deed: UserAction,
+    action: UserAction,
     write: ProposedObject,
   ) => string | undefined;
 }
@@ -61,7 +61,7 @@ export function createWriteGuard(options: WriteGuardOptions): ProposalGuard {
     if (behalf?.type === 'leader') return isOwn ? undefined : overtaken();
     const why =
       onBehalfOf !== undefined && behalf === undefined
-        ? 'it is written in a name that the leader does not know: update all peers of the zone'
+        ? 'the write is on behalf of a principal that the leader does not know: upgrade all peers of the zone'
         : refusalOf(options, proposal, behalf);
     if (why === undefined) return overtakes(options, proposal) ? outpaced() : undefined;
     options.refused(proposal, why);
@@ -70,7 +70,7 @@ export function createWriteGuard(options: WriteGuardOptions): ProposalGuard {
 }
 
 const overtaken = (): SkeinError =>
-  new SkeinError('conflict', 'this peer does not lead the zone any more', { reason: 'judged' });
+  new SkeinError('conflict', 'this peer is no longer the leader of the zone', { reason: 'judged' });
 
 /** Whether the writer does not know yet that webhooks or policies exist. */
 const overtakes = ({ store }: WriteGuardOptions, { transaction }: Proposal): boolean =>
@@ -82,9 +82,13 @@ const overtakes = ({ store }: WriteGuardOptions, { transaction }: Proposal): boo
   });
 
 const outpaced = (): SkeinError =>
-  new SkeinError('conflict', 'webhooks or policies are newer than this write: decide it again', {
-    reason: 'judged',
-  });
+  new SkeinError(
+    'conflict',
+    'webhooks or policies changed after this write was admitted: retry it',
+    {
+      reason: 'judged',
+    },
+  );
 
 function refusalOf(
   options: WriteGuardOptions,
@@ -96,7 +100,7 @@ function refusalOf(
   if (reading.type === 'futile') return undefined;
   if (reading.type === 'odd') return reading.why;
   const node = options.nodeOf(peer);
-  if (node === undefined) return `peer ${peer} is no member of this zone`;
+  if (node === undefined) return `peer ${peer} is not a member of this zone`;
   const refusal = refuseBehalf(options, proposal, behalf);
   if (refusal !== undefined) return refusal;
   const { objects, records } = reading;
@@ -107,7 +111,7 @@ function refusalOf(
   }
   for (const record of records) {
     const rule = options.records.find(({ prefix }) => record.key.startsWith(prefix));
-    const why = rule === undefined ? 'nobody writes it' : rule.refuse(record, among);
+    const why = rule === undefined ? 'no write rule covers this key' : rule.refuse(record, among);
     if (why !== undefined) return `${record.key} may not be written: ${why}`;
   }
   return undefined;
@@ -124,7 +128,7 @@ function refuseBehalf(
     case 'duty':
       return refuseDuty(duties, store, peer, behalf.duty, transaction);
     case 'authority':
-      return holdsAuthority(peer) ? undefined : 'this peer does not hold the authority';
+      return holdsAuthority(peer) ? undefined : 'this peer does not hold the certificate authority';
     default:
       return undefined;
   }
@@ -144,6 +148,6 @@ function refuseObject(
     case undefined:
       return refuseOwn(node, object, view);
     default:
-      return `holders of the authority write no objects, ${object.key.kind} neither`;
+      return `a write on behalf of the certificate authority may not change objects such as ${object.key.kind}`;
   }
 }

@@ -184,7 +184,7 @@ describe('a write that was decided before there was a webhook', () => {
 });
 
 describe('a controller whose plan is refused', () => {
-  it('tells it in an Event, and works on while others wait for a webhook', async () => {
+  it('records an Event, and continues while other plans wait for a webhook', async () => {
     const zone = createZone(1, ['one']);
     const { system, objects: plain, store } = zone.peers[0]!;
     const { clock } = zone.peers[0]!.simulated;

@@ -53,7 +53,7 @@ describe('a namespace with a security standard', () => {
     assert.equal(good['kind'], 'Pod', JSON.stringify(good));
   });
 
-  it('tells which pods its new standard would refuse, and refuses unknown ones', async () => {
+  it('lists the pods that its new standard would refuse, and refuses unknown standards', async () => {
     const { ask, json } = await createFixture();
     await json('POST', '/api/v1/namespaces', labelled({}));
     const host = { ...(pod('a')['spec'] as JsonObject), hostNetwork: true };

@@ -15,8 +15,8 @@ const bindingsOf = (plural: string): string => plural.replace('policies', 'polic
 
 const matchConstraints = { resourceRules: [ruleFor('deployments', 'CREATE', 'UPDATE')] };
 
-describe('a policy that refuses', () => {
-  it('judges by parameters and variables, in its own words', async () => {
+describe('a validating policy', () => {
+  it('evaluates parameters and variables, and refuses with its own message', async () => {
     const { json, configure } = await createAdmissionFixture();
     await configure(VALIDATING, 'few', {
       spec: {
@@ -51,7 +51,7 @@ describe('a policy that refuses', () => {
     assert.equal((await json('POST', DEPLOYMENTS, deployment('a', 3)))['kind'], 'Deployment');
   });
 
-  it('only warns, and takes notes, where its binding says so', async () => {
+  it('only warns and audits if its binding says so', async () => {
     const events: AuditEvent[] = [];
     const policy = { apiVersion: AUDIT_VERSION, kind: 'Policy', rules: [{ level: 'Metadata' }] };
     const audit = {
@@ -118,7 +118,7 @@ describe('a policy that refuses', () => {
   });
 });
 
-describe('a policy that changes objects', () => {
+describe('a mutating policy', () => {
   const mutations = [
     {
       patchType: 'ApplyConfiguration',

@@ -110,7 +110,7 @@ async function run(
 describe('new pods of which one is refused', () => {
   for (const owner of owners) {
     const [kind] = owner;
-    it(`are made without it by a ${kind}, which tells why`, async () => {
+    it(`are created without it by a ${kind}, which reports why`, async () => {
       const asked = new Map<unknown, number>();
       let room = 2;
       const { zone, view, failure } = await run(owner, ({ name }) => {
@@ -134,7 +134,7 @@ describe('new pods of which one is refused', () => {
     });
   }
 
-  it('are as many as a quota has room for after a webhook made them larger', async () => {
+  it('are limited by a quota after a webhook made them larger', async () => {
     const resources = { requests: { cpu: '1' } };
     const value = [{ name: 'main', image: 'a', resources }];
     const small = { ...template, spec: { containers: value } };

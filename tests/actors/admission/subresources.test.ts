@@ -121,7 +121,7 @@ describe('a connection', () => {
     assert.deepEqual(options, { container: 'main', command, stdin: false, tty: false });
   });
 
-  it('is judged by policies', async () => {
+  it('is checked by policies', async () => {
     const { upgrade, configure } = await make(() => ({ allowed: true }));
     await configure('validatingadmissionpolicies', 'no-shell', {
       spec: {
@@ -139,7 +139,7 @@ describe('a connection', () => {
   });
 });
 
-describe('what is created below an object', () => {
+describe('an object that is posted to a subresource', () => {
   const bodies: readonly (readonly [string, JsonObject, string, JsonObject])[] = [
     [`${PODS}/a/eviction`, { metadata: { name: 'a' } }, 'policy/v1 Eviction', {}],
     [

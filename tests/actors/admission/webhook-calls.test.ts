@@ -39,8 +39,8 @@ function findings(
   );
 }
 
-describe('questions to webhooks', () => {
-  it('are counted by what became of them', async () => {
+describe('webhook calls', () => {
+  it('are counted by outcome', async () => {
     const meter = createWebhookMeter();
     const hooks = {
       'add.example.com': ({ name }: JsonObject) =>
@@ -83,7 +83,7 @@ describe('questions to webhooks', () => {
     ]);
   });
 
-  it('are told by the doctor if they fail, until that is long ago', async () => {
+  it('are reported by the doctor if they failed recently', async () => {
     const clock = createTestClock();
     const [here, there] = [createExtensionMemory(clock), createExtensionMemory(clock)];
     let isThere = false;
@@ -118,7 +118,7 @@ describe('questions to webhooks', () => {
     assert.equal(here.tell(), undefined);
   });
 
-  it('of a kind with several versions are told as well', async () => {
+  it('for conversion are reported as well', async () => {
     const memory = createExtensionMemory(createTestClock());
     const { clock, json, options } = await createAdmissionFixture();
     const clientConfig = { service: { namespace: 'default', name: 'birds' } };
@@ -134,8 +134,8 @@ describe('questions to webhooks', () => {
   });
 });
 
-describe('API servers of users', () => {
-  it('are told by the doctor while they are away', async () => {
+describe('extension API servers', () => {
+  it('are reported by the doctor while they are down', async () => {
     const { json, options } = await createAdmissionFixture();
     const services = '/apis/apiregistration.k8s.io/v1/apiservices';
     const made = await json('POST', services, manifest('APIService'));
@@ -157,8 +157,8 @@ describe('API servers of users', () => {
   });
 });
 
-describe('the certificates of users servers', () => {
-  it('are told by the doctor two weeks ahead, once for all who need them', async () => {
+describe('the certificates of webhook and extension API servers', () => {
+  it('are reported by the doctor two weeks before they expire, once for all their users', async () => {
     const clock = createTestClock();
     const memory = createExtensionMemory(clock);
     const { configure, options } = await createAdmissionFixture();

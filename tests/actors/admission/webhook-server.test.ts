@@ -24,7 +24,7 @@ import { createMemoryStore } from '../objects/memory-store.ts';
 
 const HOSTS = ['hook.default.svc', '127.0.0.1'];
 
-describe('a webhook s server', () => {
+describe('a webhook server', () => {
   const objects = createObjects(createMemoryStore());
   const clock = createSystemClock();
   let authority: TestAuthority;
@@ -111,7 +111,7 @@ describe('a webhook s server', () => {
     return `${answer.error.code}: ${answer.error.message}`;
   };
 
-  it('is asked by its URL, or by its Service over the mesh', async () => {
+  it('is called by its URL, or by its Service over the mesh', async () => {
     const url = await ask(byUrl('/a'));
     assert.ok(url.ok);
     assert.equal(String(url.value.body), `POST /a?timeout=${HANG_MS / 1_000}s ü`);
@@ -121,7 +121,7 @@ describe('a webhook s server', () => {
     assert.equal(String(meshed.value.body), 'POST /b?timeout=100s ü');
   });
 
-  it('is believed when the bundle holds its own certificate, but not another of its authority', async () => {
+  it('is trusted if the bundle holds its own certificate, but not another from the same CA', async () => {
     const sibling = await authority.issue('CN=a', 'server', HOSTS);
     const service = { namespace: 'default', name: 'hook' };
     for (const place of [{ url: byUrl('/').client.url! }, { service }]) {
@@ -132,7 +132,7 @@ describe('a webhook s server', () => {
     }
   });
 
-  it('fails with the reason: nobody trusts it, silence, too long an answer, nobody there', async () => {
+  it('fails with the reason: untrusted, timed out, response too long, not listening', async () => {
     const { url } = byUrl('/').client;
     assert.match(
       refused(await ask(byUrl('', { client: { url: url! } }))),
@@ -146,7 +146,7 @@ describe('a webhook s server', () => {
     assert.match(refused(await ask(byUrl('', { client: { service } }))), /is not present/);
   });
 
-  it('gets 64 questions at once, and the others in their turn', async () => {
+  it('gets 64 concurrent calls, and the others are queued', async () => {
     const all = Promise.all(Array.from({ length: 70 }, () => ask(byUrl('/held', { id: 'b' }))));
     while (held.length < 64) await once(server, 'held');
     assert.ok((await ask(byUrl('/a'))).ok, 'others do not wait for it');
@@ -160,7 +160,7 @@ describe('a webhook s server', () => {
     assert.ok((await all).every((answer) => answer.ok));
   });
 
-  it('shows when its certificate ends, and that it has ended', async () => {
+  it('shows when its certificate expires, and that it has expired', async () => {
     const untilMs = Math.floor(clock.wallMs() / 1_000) * 1_000;
     const secureContext = async (notAfter: number) => {
       const issued = await authority.issue('CN=a', 'server', HOSTS, new Date(notAfter));

@@ -24,8 +24,8 @@ const labelsOf = (object: unknown): JsonObject =>
 const containersOf = (object: unknown): readonly JsonObject[] =>
   (object as { spec: { containers: JsonObject[] } }).spec.containers;
 
-describe('a webhook that changes objects', () => {
-  it('adds a container, which gets its defaults and belongs to nobody', async () => {
+describe('a mutating webhook', () => {
+  it('adds a container, which gets its defaults and has no field manager', async () => {
     const seen: JsonObject[] = [];
     const { json, configure } = await createAdmissionFixture({
       'inject.example.com': () =>
@@ -95,7 +95,7 @@ describe('a webhook that changes objects', () => {
     assert.equal(made['kind'], 'Deployment', JSON.stringify(made));
   });
 
-  it('is asked in the order of names, and again after others if it wants', async () => {
+  it('is called in the order of names, and reinvoked after others if it asks for that', async () => {
     const again = { reinvocationPolicy: 'IfNeeded' };
     const { json, configure, asked } = await createAdmissionFixture({
       'a.example.com': ({ object }) => labelled('seen', Object.keys(labelsOf(object)).join('-')),
@@ -114,7 +114,7 @@ describe('a webhook that changes objects', () => {
     assert.deepEqual(labelsOf(made), { app: 'a', b: 'yes', seen: 'app-seen-b' });
   });
 
-  it('changes updates and the number of copies', async () => {
+  it('mutates updates and the number of replicas', async () => {
     const { json, configure, asked } = await createAdmissionFixture({
       'few.example.com': ({ subResource }) =>
         subResource === 'scale'
@@ -137,8 +137,8 @@ describe('a webhook that changes objects', () => {
   });
 });
 
-describe('a webhook that judges objects', () => {
-  it('refuses with its own code and words, and warns', async () => {
+describe('a validating webhook', () => {
+  it('refuses with its own code and message, and warns', async () => {
     const { ask, configure } = await createAdmissionFixture({
       'no.example.com': ({ operation }) => ({
         allowed: operation !== 'DELETE',
@@ -254,7 +254,7 @@ describe('a webhook that judges objects', () => {
     ]);
   });
 
-  it('that hangs makes nobody else wait, not even where pods are counted', async () => {
+  it('that hangs blocks no other write, not even under a pod quota', async () => {
     let free = (): void => undefined;
     const hangs = new Promise<void>((resolve) => (free = resolve));
     const { json, configure, gateway } = await createAdmissionFixture({

@@ -34,7 +34,7 @@ describe('a token of a ServiceAccount', () => {
     return self['code'] ?? (self['status'] as JsonObject)['userInfo'];
   };
 
-  it('makes its account of who shows it, for an hour', async () => {
+  it('authenticates its bearer as the account, for an hour', async () => {
     const fixture = await withRobot();
     const reply = await ask(fixture);
     assert.deepEqual(reply['spec'], { audiences: [ISSUER], expirationSeconds: 3_600 });
@@ -89,7 +89,7 @@ describe('a token of a ServiceAccount', () => {
     assert.equal(await who(fixture, token), 401);
   });
 
-  it('is bound only to what is there, is the account’s, and is meant', async () => {
+  it('is bound only to an object that exists, belongs to the account, and has the given uid', async () => {
     const fixture = await withRobot();
     await fixture.json('POST', PODS, pod('other'));
     const bind = async (ref: JsonObject) =>
@@ -111,7 +111,7 @@ describe('a token of a ServiceAccount', () => {
     assert.equal(Number(exp) - Number(iat), 30 * 86_400);
   });
 
-  it('for others is none for the API, and known to those who ask as these', async () => {
+  it('for other audiences is invalid for the API, and valid in reviews for those audiences', async () => {
     const fixture = await withRobot();
     const token = tokenOf(await ask(fixture, { audiences: ['vault', 'other'] }));
     assert.equal(await who(fixture, token), 401);
@@ -127,7 +127,7 @@ describe('a token of a ServiceAccount', () => {
     assert.equal((await review([]))['authenticated'], false);
   });
 
-  it('is for an account that is there, by those who may, and can be checked by anybody', async () => {
+  it('needs an existing account and the right to request it, and anyone can verify it', async () => {
     const fixture = await withRobot();
     assert.equal((await ask(fixture, {}, 'nobody'))['code'], 404);
     const token = tokenOf(await ask(fixture));

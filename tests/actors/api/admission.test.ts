@@ -11,7 +11,7 @@ const AGGREGATED =
   'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json';
 
 describe('a client', () => {
-  it('that proves nothing gets health and version and nothing else', async () => {
+  it('without credentials gets health and version and nothing else', async () => {
     const { gateway } = await createFixture({ roles: true });
     const status = async (path: string): Promise<number> =>
       (await gateway.handle(request('GET', path))).status;
@@ -32,7 +32,7 @@ describe('a client', () => {
     }
   });
 
-  it('with a name but without rights sees discovery and is forbidden the rest, in words', async () => {
+  it('that is authenticated but has no rights sees discovery, and gets 403 with a message for the rest', async () => {
     const { json } = await createFixture({ roles: true });
     const reader = { authorization: `Bearer ${READER_TOKEN}` };
     assert.equal((await json('GET', '/api', undefined, reader))['kind'], 'APIVersions');
@@ -53,7 +53,7 @@ describe('a client', () => {
     assert.equal((await gateway.handle(asked)).status, 200);
   });
 
-  it('that may not ask makes nobody read its body', async () => {
+  it('that is not authorized does not get its body read', async () => {
     const { gateway } = await createFixture();
     let reads = 0;
     const body = JSON.stringify(pod('a'));
@@ -120,7 +120,7 @@ describe('discovery', () => {
     }
   });
 
-  it('tells through /readyz why a peer should not be asked', async () => {
+  it('reports through /readyz why a peer is not ready', async () => {
     const { ask } = await createFixture({ unready: () => 'the log is replayed' });
     const response = await ask('GET', '/readyz');
     assert.equal(response.status, 503);

@@ -81,7 +81,7 @@ function eventIn(frame: Uint8Array): { type: string; object: unknown } {
   return event;
 }
 
-describe('an answer', () => {
+describe('a response', () => {
   let fixture: Fixture;
   beforeEach(async () => {
     fixture = await createFixture();
@@ -113,7 +113,7 @@ describe('an answer', () => {
     });
   }
 
-  it('comes in the first encoding that the client names and there is', async () => {
+  it('comes in the first supported encoding that the client names', async () => {
     await fixture.json('POST', PODS, pod('a'));
     const typeFor = async (accept: string, target = `${PODS}/a`): Promise<unknown> =>
       (await fixture.ask('GET', target, undefined, { accept })).headers['content-type'];
@@ -151,7 +151,7 @@ describe('an answer', () => {
     await same('/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers');
   });
 
-  it('in protobuf has only the metadata of kinds that users bring', async () => {
+  it('in protobuf has only the metadata of custom kinds', async () => {
     const party = { apiVersion: 'example.com/v1', kind: 'Party', metadata: { name: 'a' } };
     const { ask, json, watch } = await createDefiningFixture(
       definition(version({ type: 'object' })),
@@ -170,7 +170,7 @@ describe('an answer', () => {
     assert.equal((await ask('GET', PARTIES, undefined, PROTOBUF)).status, 406);
   });
 
-  it('shows each change of an object, though encoded items are kept', async () => {
+  it('shows each change of an object, although encoded items are cached', async () => {
     await fixture.json('POST', PODS, pod('a'));
     await same(PODS);
     const patch = { 'content-type': 'application/merge-patch+json' };
@@ -192,7 +192,7 @@ describe('an answer', () => {
     assert.equal(watch.status, 406);
   });
 
-  it('about what is served has messages too', async () => {
+  it('from discovery is available in protobuf too', async () => {
     for (const path of ['/apis', '/api/v1', '/apis/apps/v1', '/apis/apps']) await same(path);
     const accept = `${PROTOBUF.accept};g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList`;
     const served = await fixture.ask('GET', '/apis', undefined, { accept });
@@ -203,7 +203,7 @@ describe('an answer', () => {
     assert.ok(items.length > 10);
   });
 
-  it('that goes on tells the same events in frames as in lines', async () => {
+  it('to a watch has the same events in frames as in lines', async () => {
     const target = `${PODS}?watch=1&labelSelector=app%3Da&allowWatchBookmarks=true`;
     await fixture.json('POST', PODS, pod('a'));
     const [lines, frames] = [await fixture.watch(target), await fixture.watch(target, PROTOBUF)];

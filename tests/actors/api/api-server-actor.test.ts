@@ -74,7 +74,7 @@ const handle = (log: string[]): ServerHandle => ({
   close: async (graceMs) => void log.push(`closed with ${graceMs} ms`),
 });
 
-describe('the gateway actor', () => {
+describe('the API server actor', () => {
   let log: string[];
 
   beforeEach(() => {

@@ -141,7 +141,7 @@ describe('server-side apply', () => {
     assert.deepEqual(namesOf(back), ['b Apply', 'creator Update', 'editor Update']);
   });
 
-  it('takes out what it wants no more, and the default comes back', async () => {
+  it('removes fields that are no longer applied, and restores their defaults', async () => {
     await apply('a', deployment('web', 4));
     const { replicas: _gone, ...spec } = specOf(deployment('web'));
     const after = await apply('a', wanted(spec));
@@ -172,7 +172,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('of an object that was never tracked counts all of it as an update before', async () => {
+  it('of an untracked object attributes all existing fields to an earlier update', async () => {
     await fixture.json('POST', `${DEPLOYMENTS}?fieldManager=x`, deployment('web'));
     const reset = { metadata: { managedFields: [{}] } };
     const bare = await fixture.json('PATCH', `${DEPLOYMENTS}/web`, reset, MERGE);
@@ -217,7 +217,7 @@ describe('server-side apply', () => {
     );
   });
 
-  it('refuses what it cannot be, in words', async () => {
+  it('refuses invalid requests with a message', async () => {
     const rows: readonly (readonly [string, unknown, number, RegExp])[] = [
       ['', deployment('web'), 422, /fieldManager: Required value: is required for apply patch/],
       [`fieldManager=${'x'.repeat(129)}`, deployment('web'), 422, /may not be more than 128 bytes/],
@@ -268,7 +268,7 @@ describe('managedFields', () => {
 
   const web = (): Promise<JsonObject> => fixture.json('GET', `${DEPLOYMENTS}/web`);
 
-  it('name who writes by the fieldManager parameter, else by the program that asks', async () => {
+  it('name the manager by the fieldManager parameter, or else by the User-Agent', async () => {
     const agent = { 'user-agent': 'prog/v1.2 (linux)' };
     await fixture.json('POST', DEPLOYMENTS, deployment('web'), agent);
     const patch = { metadata: { labels: { x: 'y' } } };

@@ -6,7 +6,7 @@ import { as, createFixture, pod, request } from './api-fixture.ts';
 const PODS = '/api/v1/namespaces/default/pods';
 
 describe('the audit log', () => {
-  it('tells of changes and refusals, and not of reads and questions', async () => {
+  it('records changes and refusals, but not reads and reviews', async () => {
     const { ask, log, gateway } = await createFixture({ roles: true });
     log.infos.length = 0;
     await ask('POST', PODS, pod('a'));
@@ -53,7 +53,7 @@ describe('the audit log', () => {
     assert.ok(told.includes('serviceaccounts/token'));
   });
 
-  it('has a bound, and says how many lines it left out', async () => {
+  it('is rate-limited, and says how many lines it omitted', async () => {
     const { ask, log, clock } = await createFixture({ roles: true });
     log.infos.length = 0;
     for (let i = 0; i < 600; i++) await ask('GET', '/metrics', undefined, as('carol'));

@@ -61,7 +61,7 @@ const definition = (storage: 'v1' | 'v2') => {
 
 const goose = { metadata: { name: 'martin' }, spec: { wings: 2 } };
 
-describe('a kind with a server that converts', () => {
+describe('a kind with a conversion webhook', () => {
   let fixture: Fixture;
   let asked: number;
   let answer: CallConverter;
@@ -194,7 +194,7 @@ describe('a kind with a server that converts', () => {
     watching.stop();
   });
 
-  it('can be deleted while that server is away, and says why it cannot be read', async () => {
+  it('can be deleted while the webhook is down, and says why it cannot be read', async () => {
     const { json } = fixture;
     const ringed = { name: 'martin', finalizers: ['example.com/ring'] };
     await json('POST', flock('v2'), { metadata: ringed, spec: { pairs: 1 } });

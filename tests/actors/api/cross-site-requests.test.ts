@@ -31,10 +31,10 @@ describe('requests of other sites', () => {
     { ...browser, origin: 'null' },
   ];
 
-  it('are told from those of programs, of persons and of the own pages', () => {
+  it("are distinguished from those of programs, of users and of the API's own pages", () => {
     for (const headers of own) doesNotThrow(() => refuseForeignSite({ headers }));
     for (const headers of foreign)
-      throws(() => refuseForeignSite({ headers }), /began this request/);
+      throws(() => refuseForeignSite({ headers }), /cross-site request from/);
   });
 
   it('change nothing, whoever they claim to be', async () => {

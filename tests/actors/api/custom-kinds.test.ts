@@ -37,11 +37,11 @@ async function openFixture(): Promise<Fixture> {
   return fixture;
 }
 
-describe('a kind that a user brings', () => {
+describe('a custom kind', () => {
   let fixture: Fixture;
   beforeEach(async () => (fixture = await openFixture()));
 
-  it('is served with the first answer, and found by its names', async () => {
+  it('is served as soon as its definition is created, and found by its names', async () => {
     const { json } = fixture;
     const defined = await json('POST', DEFINITIONS, GEESE);
     assert.deepEqual(conditionsOf(defined), { NamesAccepted: 'True', Established: 'True' });
@@ -58,7 +58,7 @@ describe('a kind that a user brings', () => {
     assert.equal(groups.at(-1)!.name, 'birds.example.com');
   });
 
-  it('is said to need another way than `kubectl apply` where its definition is too large for that', async () => {
+  it('gets a warning if its definition is too large for client-side `kubectl apply`', async () => {
     const copy = { 'kubectl.kubernetes.io/last-applied-configuration': 'x'.repeat(300_000) };
     const metadata = { ...GEESE.metadata, annotations: copy };
     const refused = await fixture.ask('POST', DEFINITIONS, { ...GEESE, metadata });
@@ -151,7 +151,7 @@ describe('a kind that a user brings', () => {
     assert.deepEqual(conditionsOf(elsewhere), { NamesAccepted: 'True', Established: 'True' });
   });
 
-  it('changes and goes together with many others', async () => {
+  it('is updated and deleted together with many others', async () => {
     const { json } = fixture;
     const names = Array.from({ length: 12 }, (_, index) => `bird${index}`);
     const patch = (name: string, path: string, value: unknown): Promise<JsonObject> =>

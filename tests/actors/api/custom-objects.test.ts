@@ -26,7 +26,7 @@ const party = (name: string, given: JsonObject): JsonObject => ({
   spec: given,
 });
 
-describe('an object of a user s kind', () => {
+describe('an object of a custom kind', () => {
   it('gets its defaults, and is refused with the words of Kubernetes', async () => {
     const { json } = await createDefiningFixture(definition(version(spec)));
     const made = await json('POST', PARTIES, party('small', { drinks: [] }));
@@ -59,7 +59,7 @@ describe('an object of a user s kind', () => {
     assert.deepEqual(patched['metadata'], now['metadata']);
   });
 
-  it('is shown as the definition of today says', async () => {
+  it('is shown according to the current definition', async () => {
     const { json } = await createDefiningFixture(definition(version(spec)));
     await json('POST', PARTIES, party('old', { drinks: ['tea'] }));
     const newer = { type: 'object', properties: { music: { type: 'string', default: 'loud' } } };
@@ -84,7 +84,7 @@ describe('an object of a user s kind', () => {
     assert.deepEqual((await json('GET', `${PARTIES}/old`))['spec'], { guests: 2 });
   });
 
-  it('is shown in columns, selected by fields, scaled, and said to be old', async () => {
+  it('is shown in columns, selected by fields, scaled, and reported as deprecated', async () => {
     const parts = {
       deprecated: true,
       additionalPrinterColumns: [
@@ -205,7 +205,7 @@ describe('an object of a user s kind', () => {
     assert.deepEqual(less['spec'], { guests: 2, place: 'here' });
   });
 
-  it('asks a rule about a value without an old one, if the rule wants it', async () => {
+  it('evaluates a transition rule without an old value, if the rule has optionalOldSelf', async () => {
     const ruled: WrittenSchema = {
       ...spec,
       'x-kubernetes-validations': [

@@ -33,7 +33,7 @@ describe('a claim on devices', () => {
     assert.match(String(refused['message']), /status\.allocation: .*field is immutable/);
   });
 
-  it('looks after devices of others only where the namespace allows it', async () => {
+  it('gets admin access only where the namespace allows it', async () => {
     const refused = await fixture.json('POST', CLAIMS, claim({ adminAccess: true }));
     assert.deepEqual([refused['code'], refused['reason']], [403, 'Forbidden']);
     assert.match(String(refused['message']), /resource\.kubernetes\.io\/admin-access: true/);

@@ -88,7 +88,7 @@ describe('evictions', () => {
     assert.equal(await evict('p0'), undefined, 'what goes already is no new disruption');
   });
 
-  it('say in the pod that it did not end by its own fault', async () => {
+  it('mark the pod as disrupted', async () => {
     await runPods(1);
     assert.equal(await evict('p0'), undefined);
     const { status } = createObjects(fixture.store).view.get('Pod', 'default', 'p0')!;
@@ -99,7 +99,7 @@ describe('evictions', () => {
     ]);
   });
 
-  it('at two peers at once take one place once', async () => {
+  it('at two peers at once do not use the same allowed disruption', async () => {
     await runPods(4);
     await budget({ maxUnavailable: 1 });
     const unscaled = await count();
@@ -134,7 +134,7 @@ describe('evictions', () => {
     assert.deepEqual([expectedPods, desiredHealthy, disruptionsAllowed], [10, 8, 1]);
   });
 
-  it('let go of what is not ready, always or while enough others are', async () => {
+  it('allow evicting unready pods, always or while enough others are ready', async () => {
     await runPods(3);
     await budget({ minAvailable: 2 });
     await setReady('p0', 'False');
@@ -161,7 +161,7 @@ describe('evictions', () => {
     assert.match(refused.message ?? '', /more than one PodDisruptionBudget/);
   });
 
-  it('do not ask when a person deletes, who is warned where a single writer may still run', async () => {
+  it('do not apply to a plain delete, which warns if a single writer may still run', async () => {
     await runPods(1, { annotations: { [SINGLE_WRITER]: 'true' } });
     const gentle = await fixture.ask('DELETE', `${PODS}/p0`);
     assert.equal(gentle.headers['warning'], undefined);
@@ -170,7 +170,7 @@ describe('evictions', () => {
     assert.equal((await fixture.ask('GET', `${PODS}/p0`)).status, 404);
   });
 
-  it('warn as well while a finalizer keeps the single writer, which goes with that', async () => {
+  it('warn too while a finalizer holds the single writer, which is removed with the finalizer', async () => {
     const finalizers = ['example.com/backup'];
     await runPods(1, { annotations: { [SINGLE_WRITER]: 'true' }, finalizers });
     const forced = await fixture.ask('DELETE', `${PODS}/p0?gracePeriodSeconds=0`);
@@ -181,7 +181,7 @@ describe('evictions', () => {
     assert.equal((await fixture.ask('GET', `${PODS}/p0`)).status, 404);
   });
 
-  it('find the mark of a single writer as it was made', async () => {
+  it('use the single-writer mark that the pod was created with', async () => {
     await runPods(1);
     const patch = { metadata: { annotations: { [SINGLE_WRITER]: 'true' } } };
     const headers = { 'content-type': 'application/merge-patch+json' };

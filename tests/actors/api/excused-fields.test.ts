@@ -31,7 +31,7 @@ describe('fields that are excused', () => {
     assert.match(JSON.stringify((await create(twice, both))['spec']), /"restartPolicy":"never"/);
   });
 
-  it('are none of the metadata, and none that must not change', async () => {
+  it('include neither metadata nor immutable fields', async () => {
     assert.equal((await create(pod('No/Name'), excusing('metadata.name')))['code'], 422);
     await create(old(), excusing(POLICY));
     const changed = old({ workingDir: '/other' });

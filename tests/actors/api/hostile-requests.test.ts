@@ -275,7 +275,7 @@ describe('a hostile request', () => {
     );
   });
 
-  it('with any path, method, query and headers is answered in words', async () => {
+  it('with any path, method, query and headers gets a message', async () => {
     const path = fc.oneof(
       fc.constantFrom(...TARGETS, '/api/v1/pods', '/apis', '/api/v1/namespaces/default/pods/a/log'),
       fc

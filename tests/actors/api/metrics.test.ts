@@ -8,7 +8,7 @@ import { createFixture, pod } from './api-fixture.ts';
 const PODS = '/api/v1/namespaces/default/pods';
 
 describe('/metrics', () => {
-  it('is read by whom roles let, and by nobody else', async () => {
+  it('can be read by users whose roles allow it, and by no others', async () => {
     const metrics = () => ({ type: 'text/plain; version=0.0.4', text: 'up 1\n' });
     const { ask } = await createFixture({ metrics, roles: true });
     const read = await ask('GET', '/metrics');

@@ -120,7 +120,7 @@ describe('a kind that is served in two forms', () => {
     );
   });
 
-  it('is listed as what the place says, whole, as rows and as metadata', async () => {
+  it('is listed in the requested version: whole, as rows and as metadata', async () => {
     await json('POST', OLD, oldEvent('b'));
     await json('POST', NEW, newEvent('a'));
     const list = await json('GET', NEW);
@@ -145,7 +145,7 @@ describe('a kind that is served in two forms', () => {
     assert.deepEqual(Object.keys(items(partial)[0]!), ['kind', 'apiVersion', 'metadata']);
   });
 
-  it('is selected by the fields of the place that is asked', async () => {
+  it('is selected by the fields of the requested version', async () => {
     await json('POST', NEW, newEvent('a'));
     await json('POST', OLD, oldEvent('b'));
     const found = async (path: string, selector: string): Promise<unknown[]> => {
@@ -159,7 +159,7 @@ describe('a kind that is served in two forms', () => {
     assert.match(String(refused['message']), /"involvedObject.name" is not a known field selector/);
   });
 
-  it('is updated and patched in the form of the place, and nothing of the rest is lost', async () => {
+  it('is updated and patched in the requested version, without losing other fields', async () => {
     await json('POST', OLD, oldEvent('b'));
     for (const [headers, body, note] of [
       [MERGE, { note: 'one' }, 'one'],
@@ -185,11 +185,11 @@ describe('a kind that is served in two forms', () => {
     assert.equal(refused['code'], 400);
     assert.equal(
       refused['message'],
-      'events are applied as v1, in which they are stored: events.k8s.io/v1 has no server-side apply',
+      'events must be applied as v1, their storage version: events.k8s.io/v1 has no server-side apply',
     );
   });
 
-  it('is held against the schema and the rules of the place', async () => {
+  it('is validated by the schema and the rules of the requested version', async () => {
     const unknown = await json(
       'POST',
       `${NEW}?fieldValidation=Strict`,
@@ -228,7 +228,7 @@ describe('a kind that is served in two forms', () => {
     ]);
   });
 
-  it('is watched at both places, each in its form, with bookmarks and the last state', async () => {
+  it('is watched in both versions, with bookmarks and the last state', async () => {
     const newer = await fixture.watch(`${NEW}?watch=1&allowWatchBookmarks=true`);
     const older = await fixture.watch(`${OLD}?watch=1`);
     await settle();
@@ -285,7 +285,7 @@ describe('a kind that is served in two forms', () => {
     assert.equal((plain.events[0]!.object as JsonObject)['note'], 'all is well');
   });
 
-  it('is deleted by selector in the form of the place', async () => {
+  it('is deleted by selector in the requested version', async () => {
     await json('POST', NEW, newEvent('a'));
     await json('POST', NEW, newEvent('b', { reason: 'Other' }));
     const gone = await json('DELETE', `${NEW}?fieldSelector=reason%3DSeen`);
@@ -296,7 +296,7 @@ describe('a kind that is served in two forms', () => {
     assert.equal(items(await json('GET', OLD)).length, 1);
   });
 
-  it('is told by discovery at each of its places', async () => {
+  it('is listed by discovery in each of its groups', async () => {
     const groups = (await json('GET', '/apis'))['groups'] as { name: string }[];
     assert.ok(groups.some(({ name }) => name === 'events.k8s.io'));
     for (const path of ['/api/v1', '/apis/events.k8s.io/v1']) {

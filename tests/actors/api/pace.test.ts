@@ -5,7 +5,7 @@ import { createPace } from '../../../actors/api/pace.ts';
 import { createTestClock } from './api-fixture.ts';
 
 describe('a pace', () => {
-  it('rests after each slice, and not before', async () => {
+  it('yields after each slice, and not before', async () => {
     const clock = createTestClock();
     const pace = createPace(clock);
     assert.equal(pace.rest(), undefined);

@@ -62,7 +62,7 @@ describe('a Placement', () => {
     const { json } = await atLevel(2);
     await json('POST', '/api/v1/namespaces', { metadata: { name: 'kube-system' } });
     const refused = await json('POST', PATH.replace('default', 'kube-system'), placement);
-    assert.match(String(refused['message']), /kube-system belongs to each zone alone/);
+    assert.match(String(refused['message']), /kube-system is local to each zone/);
     const older = await atLevel(1);
     const tooEarly = await older.json('POST', PATH, placement);
     assert.match(String(tooEarly['message']), /skein upgrade finish/);

@@ -46,7 +46,7 @@ describe('a new pod', () => {
     );
   });
 
-  it('gets a token where containers have files of their own, unless somebody says no', async () => {
+  it('gets a token where containers have their own file system, unless it opts out', async () => {
     const fixture = await createFixture();
     const { json } = fixture;
     const annotations = { 'skein.dev/drivers': 'cri' };
@@ -70,7 +70,7 @@ describe('a new pod', () => {
     assert.equal(specOf(await json('POST', `${HOME}/pods`, quiet))['volumes'], undefined);
   });
 
-  it('matters as much as its class says', async () => {
+  it('gets the priority of its class', async () => {
     const fixture = await createFixture();
     const { json } = fixture;
     const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
@@ -101,7 +101,7 @@ describe('a new pod', () => {
     );
   });
 
-  it('asks for what its namespace gives by default, within its bounds', async () => {
+  it('gets the default requests of its namespace, within its bounds', async () => {
     const fixture = await createFixture();
     const { json } = fixture;
     const item = {
@@ -138,7 +138,7 @@ describe('a new pod', () => {
     );
   });
 
-  it('costs what its runtime does', async () => {
+  it('gets the overhead of its RuntimeClass', async () => {
     const fixture = await createFixture();
     const { json } = fixture;
     const overhead = { podFixed: { cpu: '250m' } };

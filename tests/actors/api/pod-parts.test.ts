@@ -62,7 +62,7 @@ describe('pods/ephemeralcontainers', () => {
     );
   });
 
-  it('refuses to take away, to change, and what such a container cannot be', async () => {
+  it('refuses removals, changes and fields that such a container may not have', async () => {
     await patch(adding(debug));
     const rows: readonly (readonly [unknown, RegExp])[] = [
       [
@@ -146,7 +146,7 @@ describe('pods/resize', () => {
     assert.equal(generationOf(after), Number(generationOf(before)) + 1);
   });
 
-  it('refuses another class of service and other resources', async () => {
+  it('refuses another QoS class and other resources', async () => {
     await make();
     const rows: readonly (readonly [JsonObject, RegExp])[] = [
       [

@@ -90,7 +90,7 @@ describe('a read', () => {
     assert.deepEqual(namesOf(await fixture.json('GET', now)), ['c', 'd']);
   });
 
-  it('ends a list after five minutes, and shows who wants to go on the rest as it is now', async () => {
+  it('expires a list after five minutes, and lets the client continue at the current revision', async () => {
     const next = async (page: JsonObject): Promise<JsonObject> =>
       fixture.json('GET', `${PODS}?limit=2&continue=${String(metadataOf(page)['continue'])}`);
     const first = await fixture.json('GET', `${PODS}?limit=2`);
@@ -149,7 +149,7 @@ describe('a read', () => {
     const response = await cut.ask('GET', PODS);
     assert.equal(response.status, 200);
     const [warning] = (response.headers['warning'] ?? []) as string[];
-    assert.match(warning ?? '', /^299 - ".*no contact with a quorum.*42s old"$/);
+    assert.match(warning ?? '', /^299 - ".*cannot reach a quorum.*42s old"$/);
     const local = await cut.ask('GET', `${PODS}?resourceVersion=0`);
     assert.equal(local.headers['warning'], undefined);
   });
@@ -189,7 +189,7 @@ describe('a read', () => {
     assert.equal(both['kind'], 'PodList');
   });
 
-  it('has no rows of what is asked and not kept: 406, unless it may come as it is', async () => {
+  it('answers 406 for a table of a resource that is not stored, unless the plain form is acceptable', async () => {
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
     assert.equal((await fixture.json('POST', path, {}, { accept }))['code'], 406);

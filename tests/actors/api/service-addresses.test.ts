@@ -116,7 +116,7 @@ describe('a Service', () => {
     assert.equal(fixture.store.view.get(nodePortKey(port)), undefined);
   });
 
-  it('takes over the address of one that was deleted without the gateway', async () => {
+  it('takes over the address of one that was deleted without the API server', async () => {
     const asked = { clusterIP: '10.96.7.7' };
     await fixture.json('POST', SERVICES, service('a', asked));
     fixture.store.apply({

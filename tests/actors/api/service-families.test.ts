@@ -76,7 +76,7 @@ describe('the families of a Service', () => {
     assert.deepEqual(specOf(await ask('b', 'fd00:96::a1')).clusterIPs, ['fd00:96::a1']);
   });
 
-  it('can be more or less later, and the second address is free then', async () => {
+  it('can be added or removed later, which frees the second address', async () => {
     const fixture = await within(BOTH);
     const first = specOf(await make(fixture, {})).clusterIPs;
     const patch = async (ipFamilyPolicy: string) => {

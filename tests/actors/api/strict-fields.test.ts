@@ -177,7 +177,7 @@ describe('fields that are given twice', () => {
 
   for (const { what, body, type, writes, refusal, code, warnings } of rows) {
     for (const [method, path] of writes) {
-      it(`in ${what} of ${method} are refused, told or ignored as the request asks`, async () => {
+      it(`in ${what} of ${method} are refused, warned of or ignored as the request asks`, async () => {
         const headers = type === undefined ? undefined : { 'content-type': type };
         const target = (how: string): string =>
           `${path}${path.includes('?') ? '&' : '?'}dryRun=All${how}`;
@@ -209,7 +209,7 @@ describe('fields that are given twice', () => {
     const noted = text.replace('"name"', '"annotations":{"a":"9007199254740995"},"name"');
     const answer = await ask('POST', DEPLOYMENTS, Buffer.from(noted));
     const told = [answer.headers['warning'] ?? []].flat().join();
-    assert.match(told, /9007199254740993 is kept as 9007199254740992: write it as a text/);
+    assert.match(told, /9007199254740993 is stored as 9007199254740992: write it as a string/);
     assert.doesNotMatch(told, /9007199254740995/);
   });
 
@@ -222,6 +222,6 @@ describe('fields that are given twice', () => {
       return [answer.headers['warning'] ?? []].flat().join();
     };
     assert.equal(await warningsOf('9223372036854775000'), '');
-    assert.match(await warningsOf(`${2n ** 60n}`), /846976 is kept as 1152921504606847000/);
+    assert.match(await warningsOf(`${2n ** 60n}`), /846976 is stored as 1152921504606847000/);
   });
 });

@@ -66,7 +66,7 @@ describe('a watch', () => {
     assert.equal(ended(), true);
   });
 
-  it('turns changes into comings and goings of what a selector matches', async () => {
+  it('turns changes into ADDED and DELETED when objects start or stop matching a selector', async () => {
     const { resourceVersion } = (await fixture.json('GET', PODS))['metadata'] as JsonObject;
     const query = `watch=1&labelSelector=app%3Dx&resourceVersion=${String(resourceVersion)}`;
     const { events } = await fixture.watch(`${PODS}?${query}`);
@@ -90,7 +90,7 @@ describe('a watch', () => {
     assert.deepEqual(brief(events), ['ADDED a']);
   });
 
-  it('tells the end of the initial events to a WatchList client', async () => {
+  it('marks the end of the initial events for a WatchList client', async () => {
     await fixture.json('POST', PODS, pod('a'));
     const query =
       'watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true';

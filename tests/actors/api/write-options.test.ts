@@ -96,7 +96,7 @@ describe('field validation', () => {
     });
   }
 
-  it('names all that a strict reader has against a body', async () => {
+  it('lists all strict decoding errors of a body', async () => {
     const body = whole('"nope":1,"paused":false,"paused":false');
     const refused = await fixture.json('POST', `${DEPLOYMENTS}?fieldValidation=Strict`, body);
     const words = 'strict decoding error: unknown field "spec.nope", duplicate field "spec.paused"';
@@ -152,7 +152,7 @@ describe('a dry run', () => {
 });
 
 describe('a generated name', () => {
-  it('that is taken each time is refused with words that say so, and when to come back', async () => {
+  it('that is taken each time is refused with a message and a Retry-After', async () => {
     const fixture = await createFixture();
     const { options } = fixture;
     const taken = await createFixture({ store: fixture.store });

@@ -120,7 +120,7 @@ describe('a write', () => {
       assert.equal(silent.headers['warning'], undefined);
     });
 
-    it('tells each broken rule with its field: 422 Invalid', async () => {
+    it('reports each violated rule with its field: 422 Invalid', async () => {
       const refused = await fixture.json('POST', PODS, {
         ...pod('Bad_Name'),
         spec: { containers: [] },
@@ -308,7 +308,7 @@ describe('a write', () => {
       }
     });
 
-    it('takes an empty object for something: one more rule of a NetworkPolicy lets everybody in', async () => {
+    it('treats an empty object as a value: an empty rule of a NetworkPolicy allows everything', async () => {
       const policies = '/apis/networking.k8s.io/v1/namespaces/default/networkpolicies';
       const ingress = [{ from: [{ podSelector: {} }] }];
       await fixture.json('POST', policies, {
@@ -367,7 +367,7 @@ describe('a write', () => {
   });
 
   describe('that deletes', () => {
-    it('removes an unbound pod at once and gives a bound one its time', async () => {
+    it('removes an unbound pod at once and gives a bound one its grace period', async () => {
       await fixture.json('POST', PODS, pod('loose'));
       await fixture.json('DELETE', `${PODS}/loose`);
       assert.equal((await fixture.json('GET', `${PODS}/loose`))['code'], 404);
@@ -444,7 +444,7 @@ describe('a write', () => {
       );
     });
 
-    it('gives back the room of a bound pod that goes at once', async () => {
+    it('releases the resources of a bound pod that is removed at once', async () => {
       const created = await fixture.json('POST', PODS, boundPod('a', 20));
       const uid = String(metadataOf(created)['uid']);
       const other = { cpuMillis: 1, memoryBytes: 1, hostPorts: [] };
@@ -487,7 +487,7 @@ describe('a write', () => {
     assert.equal((await waiting).status, 504);
   });
 
-  it('tells what the store refuses', async () => {
+  it('reports what the store refuses', async () => {
     for (const [code, status] of [
       ['too-large', 413],
       ['overloaded', 429],
@@ -500,7 +500,7 @@ describe('a write', () => {
     assert.deepEqual(fixture.log.errors, []);
   });
 
-  it('is refused with 507 while the disks of the zone are full, and told whose', async () => {
+  it("is refused with 507 while the zone's disks are full, and names them", async () => {
     const why =
       'the zone takes no writes, the disks of most of its voters are full: free some at b';
     fixture.store.failNext(new SkeinError('overloaded', why, { reason: 'disk-full', peers: 'b' }));
@@ -512,7 +512,7 @@ describe('a write', () => {
     assert.deepEqual([told['reason'], told['message']], ['InsufficientStorage', why]);
   });
 
-  it('binds a pod for a scheduler of the user, once, and only where there is room', async () => {
+  it("binds a pod for a user's scheduler, once, and only where there is capacity", async () => {
     await fixture.json('POST', PODS, pod('a'));
     const bind = (name: string) =>
       fixture.json('POST', `${PODS}/a/binding`, { target: { kind: 'Node', name } });

@@ -183,6 +183,6 @@ function add(suite: IncrementalTestSuite, path: string): void {
   for (const part of suite.suites) if (!(part.name in absent)) add(part, name);
 }
 
-describe('the language of expressions', () => {
+describe('CEL conformance', () => {
   add(getConformanceSuite(), '');
 });

@@ -106,7 +106,7 @@ describe('an expression', () => {
     assert.ok(cheap.cost < 50 && dear.cost > 1_000_000);
   });
 
-  it('asks a getter only when it is named', () => {
+  it('calls a getter only when its variable is used', () => {
     const variables = {
       any: {
         used: 1,
@@ -118,7 +118,7 @@ describe('an expression', () => {
     assert.equal(evaluated('any.used == 1 || any.unused == 1', variables), true);
   });
 
-  it('fails with words, and stops when its budget is spent', () => {
+  it('fails with a message, and stops when its budget is spent', () => {
     const failing = {
       'any.b': 'no such key: b',
       '9223372036854775807 + any.one > 0': 'integer overflow',

@@ -43,7 +43,7 @@ describe('an autoscaler as autoscaling/v1', () => {
     assert.deepEqual(autoscalerForm.toStored(autoscalerForm.fromStored(object)), object);
   });
 
-  it('takes annotations that are no JSON for nothing', () => {
+  it('ignores annotations that are not JSON', () => {
     const annotations = { 'autoscaling.alpha.kubernetes.io/metrics': '{', own: 'kept' };
     const spec = { scaleTargetRef: { kind: 'Deployment', name: 'web' }, maxReplicas: 2 };
     assert.deepEqual(autoscalerForm.toStored({ metadata: { name: 'a', annotations }, spec }), {

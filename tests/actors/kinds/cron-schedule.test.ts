@@ -30,18 +30,18 @@ const bad: readonly (readonly [string, string])[] = [
 
 describe('a schedule', () => {
   for (const schedule of good) {
-    it(`${schedule} is one`, () => assert.notEqual(typeof parseCronSchedule(schedule), 'string'));
+    it(`${schedule} is valid`, () => assert.notEqual(typeof parseCronSchedule(schedule), 'string'));
   }
   for (const [schedule, problem] of bad) {
-    it(`${schedule} is none`, () => assert.equal(parseCronSchedule(schedule), problem));
+    it(`${schedule} is invalid`, () => assert.equal(parseCronSchedule(schedule), problem));
   }
 });
 
 describe('a time zone', () => {
   for (const zone of ['UTC', 'Etc/UTC', 'Europe/Berlin', 'America/Argentina/Ushuaia']) {
-    it(`${zone} is one`, () => assert.equal(timeZoneProblem(zone), undefined));
+    it(`${zone} is valid`, () => assert.equal(timeZoneProblem(zone), undefined));
   }
   for (const zone of ['', 'local', '+01:00', 'Europe/Nowhere']) {
-    it(`'${zone}' is none`, () => assert.notEqual(timeZoneProblem(zone), undefined));
+    it(`'${zone}' is invalid`, () => assert.notEqual(timeZoneProblem(zone), undefined));
   }
 });

@@ -72,7 +72,7 @@ function idleRows(): string {
   return [...rows].map(([instead, row]) => `| ${named(row)} | ${instead} |\n`).join('');
 }
 
-describe('idle fields', () => {
+describe('fields without effect', () => {
   it('are known: the table answers for every field that a user can set, and for no other', () => {
     const all = reached();
     const wanted = [...all].map(([definition, names]) => [definition, [...names].sort()]);
@@ -88,7 +88,7 @@ describe('idle fields', () => {
     );
   });
 
-  it('are all there are: whoever acts on a field by the table knows its name', () => {
+  it('are complete: the code that the table names for a field mentions that field', () => {
     const unknown = Object.entries(EFFECTS).flatMap(([definition, effects]) =>
       Object.entries(effects)
         .filter(([room]) => room !== 'nobody' && room !== 'clients')
@@ -102,10 +102,10 @@ describe('idle fields', () => {
     assert.deepEqual(unknown, []);
   });
 
-  it('are told with their path and what happens instead', () => {
+  it('are reported with their path and what happens instead', () => {
     const resource = { apiGroup: 'example.org', kind: 'Bucket', name: 'a' };
     assert.deepEqual(idleIn('Ingress', { defaultBackend: { resource } }), [
-      'spec.defaultBackend.resource has no effect in this cluster: requests are answered with 503: name a Service',
+      'spec.defaultBackend.resource has no effect in this cluster: requests are answered with 503: specify a Service',
     ]);
     const volumes = [
       { name: 'a', emptyDir: {} },

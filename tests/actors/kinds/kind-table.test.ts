@@ -54,7 +54,7 @@ describe('the kind table', () => {
     assert.equal(builtInKinds.ofReference('serving.knative.dev/v1', 'Service'), undefined);
   });
 
-  it('serves no two kinds at one place, and every form with a schema of its own', () => {
+  it('serves no two kinds at one path, and every form with its own schema', () => {
     const places = builtInKinds.all.map(({ names }) => `${apiVersionOf(names)}/${names.plural}`);
     assert.equal(new Set(places).size, places.length);
     for (const { form, schema, stored } of builtInKinds.all) {
@@ -65,7 +65,7 @@ describe('the kind table', () => {
     assert.equal(builtInKinds.at('events.k8s.io', 'v1', 'events')?.names.kind, 'Event');
   });
 
-  it('has in every other form a place for each field, and finds it again', () => {
+  it('round-trips each field through every other form', () => {
     for (const { form, schema, stored } of builtInKinds.all) {
       if (form === undefined) continue;
       const fields = [...schemaFields(stored.schema as string)!.keys()];

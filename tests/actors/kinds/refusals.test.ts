@@ -830,7 +830,7 @@ const rows: Partial<Record<TriedKind, readonly Row[]>> = {
     [
       'no address',
       { url: null },
-      'spec.url: Required value: or name a Secret that has it in the key `url`',
+      'spec.url: Required value: or specify a Secret that has it in the key `url`',
     ],
     [
       'an address of another kind, without repeating it',
@@ -840,7 +840,7 @@ const rows: Partial<Record<TriedKind, readonly Row[]>> = {
     [
       'a password that many may read',
       { url: 'https://anna:secret@example.org' },
-      'spec.url: Invalid value: names a user: put `username` and `password` into the Secret',
+      'spec.url: Invalid value: must not contain credentials: put `username` and `password` into the Secret',
     ],
     [
       'a Secret without its namespace',
@@ -850,7 +850,7 @@ const rows: Partial<Record<TriedKind, readonly Row[]>> = {
     [
       'e-mail to nobody',
       { type: 'email', url: 'smtps://mail.example.org' },
-      'spec.to: Required value: who gets the e-mail',
+      'spec.to: Required value: the recipients of the e-mail',
     ],
     [
       'an address with a second line',
@@ -863,7 +863,7 @@ const rows: Partial<Record<TriedKind, readonly Row[]>> = {
     [
       'an order of nothing',
       { zones: null, prefer: 'order' },
-      "spec.zones: Required value: their order counts when `prefer` is 'order'",
+      "spec.zones: Required value: the order of zones is needed when `prefer` is 'order'",
     ],
     [
       'wishes that nobody knows',

@@ -209,7 +209,7 @@ describe('a Job that is new', () => {
     assert.deepEqual(metadata?.labels, labels);
   });
 
-  it('keeps labels of its own, and a selector that its writer answers for', () => {
+  it('keeps its own labels, and a manual selector', () => {
     const own = prepareCreate('Job', manifest('Job', {}, { labels: { a: 'b' } }), {
       nowMs: 0,
       uid: 'u',

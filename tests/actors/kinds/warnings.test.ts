@@ -130,7 +130,7 @@ describe('the writer of another kind is warned', () => {
     );
   });
 
-  it('of what a Service says in vain', () => {
+  it('of fields of a Service that are ignored', () => {
     const spec = { clusterIP: 'None', externalIPs: ['192.0.2.1'], externalName: 'x' };
     assert.deepEqual(found('Service', { spec }), [
       'spec.externalIPs is ignored for headless services',

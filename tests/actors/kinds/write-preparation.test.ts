@@ -231,7 +231,7 @@ describe('an update', () => {
     assert.equal(blind.object.metadata?.uid, 'u-1');
   });
 
-  it('cannot change who the object is', () => {
+  it("cannot change the object's identity", () => {
     const old = existing('Deployment', deploymentManifest());
     const other = prepareUpdate('Deployment', old, {
       ...old,

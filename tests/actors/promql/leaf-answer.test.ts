@@ -39,7 +39,7 @@ async function answered(
   return (await source.answer([{ leaf: asked, steps }])).series[0]!;
 }
 
-describe('the answer of a leaf', () => {
+describe('the result of a leaf', () => {
   const counter = series(
     { __name__: 'served', pod: 'web-0' },
     [0, 30, 60, 90, 120, 150, 180].map((second) => [second, second < 100 ? second : second - 100]),
@@ -51,7 +51,7 @@ describe('the answer of a leaf', () => {
     assert.deepEqual([...found!.values], [NO_VALUE, 7, 7, 7, 7, 7, NO_VALUE, NO_VALUE]);
   });
 
-  it('ends at a stale mark, which functions over a range pass over', async () => {
+  it('ends at a staleness marker, which range functions skip', async () => {
     const source = new MemorySource([
       series({ __name__: 'served' }, [
         [0, 3],
@@ -65,21 +65,21 @@ describe('the answer of a leaf', () => {
     assert.deepEqual([...last!.values], [3, 5, 5, 5]);
   });
 
-  it('counts on where a counter has begun anew', async () => {
+  it('keeps counting across a counter reset', async () => {
     const [found] = await answered(new MemorySource([counter]), leaf('rate', 180_000), at(180));
     // From 30 to 90, then a reset and up to 80: 140 in the 150 seconds between the samples, extrapolated to the whole
     // range.
     assert.ok(Math.abs(found!.values[0]! - 140 / 150) < 1e-9, String(found!.values[0]));
   });
 
-  it('tells NaN, which programs export, from no value', async () => {
+  it('distinguishes NaN, which programs export, from a missing value', async () => {
     const source = new MemorySource([series({ __name__: 'served' }, [[0, NaN]])]);
     const [found] = await answered(source, leaf('newest', LOOKBACK_MS), everyMinute(6));
     assert.ok(Number.isNaN(found!.values[0]!));
     assert.equal(found!.values[6], NO_VALUE);
   });
 
-  it('gives the samples themselves where the asker works with them', async () => {
+  it('returns raw samples when the caller needs them', async () => {
     const [found] = await answered(new MemorySource([counter]), leaf('samples', 60_000), at(90));
     assert.deepEqual(
       [[...found!.times!], [...found!.values]],
@@ -91,7 +91,7 @@ describe('the answer of a leaf', () => {
     assert.equal(labelValue(found!.labels, 'pod'), 'web-0');
   });
 
-  it('leaves out series that say nothing at any step', async () => {
+  it('omits series without a value at any step', async () => {
     assert.deepEqual(
       await answered(new MemorySource([counter]), leaf('rate', 60_000), at(900)),
       [],

@@ -103,7 +103,7 @@ describe('the budget of a query', () => {
     });
   }
 
-  it('has room for a join of the largest selections', async () => {
+  it('is enough for a join of the largest selections', async () => {
     const labels = (at: number) =>
       Object.fromEntries(
         ['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((name) => [name, `${at}`.padEnd(30, name)]),

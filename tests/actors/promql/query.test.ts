@@ -46,7 +46,7 @@ async function said(text: string, more = {}): Promise<readonly string[]> {
   );
 }
 
-describe('a question in PromQL', () => {
+describe('a PromQL query', () => {
   it('sums up rates by label', async () => {
     assert.deepEqual(await said('sum by (namespace) (rate(requests_total[5m]))'), [
       '{namespace="bank"} 1',
@@ -60,7 +60,7 @@ describe('a question in PromQL', () => {
     assert.deepEqual(await said(share), ['{pod="web-0"} 0.2']);
   });
 
-  it('takes labels from the one series that many meet', async () => {
+  it('takes labels from the one side of a many-to-one match', async () => {
     const joined =
       'rate(requests_total{code="200"}[5m]) * on (namespace, pod) group_left (node) pod_info';
     assert.deepEqual(await said(`sum by (node) (${joined})`), ['{node="n1"} 8', '{node="n2"} 4']);
@@ -82,13 +82,13 @@ describe('a question in PromQL', () => {
     assert.deepEqual(await said('2 ^ 3 ^ 2'), ['512']);
   });
 
-  it('asks again over the results of an expression, and at other moments', async () => {
+  it('evaluates subqueries, and at other times', async () => {
     assert.deepEqual(await said('max_over_time(sum(rate(requests_total[1m]))[5m:1m])'), ['{} 15']);
     assert.deepEqual(await said('sum(requests_total offset 5m)'), ['{} 4500']);
     assert.deepEqual(await said('sum(requests_total @ 60)'), ['{} 900']);
   });
 
-  it('calculates durations, by the steps of the question if need be', async () => {
+  it("calculates durations, from the query's step if necessary", async () => {
     const steps = { startMs: 300_000, endMs: 600_000, stepMs: 60_000 };
     const { value } = await ask('count_over_time(pod_info[2 * step() + 1m])', { steps });
     assert.equal(value.type, 'vector');
@@ -110,7 +110,7 @@ describe('a question in PromQL', () => {
     assert.deepEqual([...value.rows[0]!.values], [1, NO_VALUE, NO_VALUE, 1]);
   });
 
-  it('asks peers once for the same, and never for what the asker may not read', async () => {
+  it('queries peers once for the same leaf, and never for what the user may not read', async () => {
     const asked: LeafQuery[] = [];
     const source = new MemorySource(stored);
     const readable = [[{ label: 'namespace', operator: '=~', value: 'shop' }]] as const;
@@ -138,15 +138,15 @@ describe('a question in PromQL', () => {
   });
 
   const refused: Readonly<Record<string, RegExp>> = {
-    '': /^1:1: the question is empty/,
+    '': /^1:1: the query is empty/,
     'sum(up': /^1:7: expected "," or "\)" after an argument, found the end/,
     'rate(up)': /^1:6: rate takes a range vector here.*add a range, such as \[5m\]/,
     'up{job=web}': /^1:8: the value of "job" must be in quotes/,
     'up{job=~"("}': /^1:4: the pattern "\("/,
     '{job=~".*"}': /^1:1: this selects all series/,
-    'rates(up[5m])': /^1:1: there is no function rates. Do you mean rate\?/,
+    'rates(up[5m])': /^1:1: there is no function rates. Did you mean rate\?/,
     'histogram_count(up)':
-      /no function histogram_count: .* take the series whose name ends in _count/,
+      /no function histogram_count: .* use the series whose name ends in _count/,
     'up[5m] offset': /expected a duration such as 5m/,
     'up +\n  %': /^2:3: expected a metric/,
     'requests_total * on (pod) pod_info': /both match by on\(pod\): add labels/,
@@ -159,7 +159,7 @@ describe('a question in PromQL', () => {
     });
   }
 
-  it('lets others work however much each step looks at', async () => {
+  it('yields to other work however much each step reads', async () => {
     const steps = { startMs: 5_000_000, endMs: 10_000_000, stepMs: 1_000 };
     const restsOf = async (text: string): Promise<number> => {
       let rests = 0;
@@ -186,8 +186,8 @@ describe('a question in PromQL', () => {
       {},
       new MemorySource([counter({ __name__: 'pod_info' }, 1)]),
     );
-    assert.match(infos[0]!, /^1:6: pod_info may not be a counter/);
+    assert.match(infos[0]!, /^1:6: pod_info might not be a counter/);
     const { warnings } = await ask('histogram_quantile(95, seconds_bucket)');
-    assert.match(warnings[0]!, /^1:20: a quantile lies between 0 and 1, and this is 95/);
+    assert.match(warnings[0]!, /^1:20: a quantile must be between 0 and 1, got 95/);
   });
 });

@@ -16,7 +16,7 @@ describe('a bounded cache', () => {
     assert.ok(kept.length <= 10 && kept.includes(99), kept.join());
   });
 
-  it('counts sizes where it is told them, those of replaced values only once', () => {
+  it('counts sizes if they are given, those of replaced values only once', () => {
     const cache = createBoundedCache<string>(100, (text) => text.length);
     cache.set('small', 'a');
     for (let turn = 0; turn < 1_000; turn++) cache.set('large', 'b'.repeat(40));

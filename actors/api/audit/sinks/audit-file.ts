@@ -93,7 +93,7 @@ export function createAuditFile(
         lost += lines.length;
         await file?.handle.close().catch(() => undefined);
         file = undefined;
-        log.error('audit events are lost', { path, lost, why: asSkeinError(error).message });
+        log.error('audit events were dropped', { path, lost, why: asSkeinError(error).message });
       }
     }
     writing = undefined;
@@ -104,7 +104,7 @@ export function createAuditFile(
       const line = `${JSON.stringify(event)}\n`;
       if (waitingBytes + line.length > WAITING_LIMIT_BYTES) {
         if (lost++ % 1_000 === 0) {
-          log.error('audit events are lost', { path, lost, why: 'the disk is too slow' });
+          log.error('audit events were dropped', { path, lost, why: 'the disk is too slow' });
         }
         return;
       }

@@ -38,7 +38,7 @@ export function openAudit(
     if (!found.ok) throw found.error;
     return found.value;
   });
-  const places = [
+  const sinks = [
     ...(file === undefined ? [] : [read(file.path, () => createAuditFile(file, clock, log))]),
     ...(webhook === undefined
       ? []
@@ -47,10 +47,10 @@ export function openAudit(
   return {
     policy: parsed,
     write: (event) => {
-      for (const place of places) place.write(event);
+      for (const sink of sinks) sink.write(event);
     },
     close: async () => {
-      await Promise.all(places.map((place) => place.close()));
+      await Promise.all(sinks.map((sink) => sink.close()));
     },
   };
 }

@@ -17,7 +17,7 @@ export interface WebhookAccess {
 }
 
 const refuse = (path: string, why: string): SkeinError =>
-  new SkeinError('invalid', `${path} does not say where a webhook is: ${why}`, { path });
+  new SkeinError('invalid', `${path} is not a valid audit webhook configuration: ${why}`, { path });
 
 /** The entry of this name, or the first one. */
 function entryOf(config: JsonObject, list: string, field: string, name: unknown): JsonObject {
@@ -32,7 +32,7 @@ export function readWebhookAccess(path: string): WebhookAccess {
   const documents = readYaml(readFileSync(path, 'utf8'));
   if (!documents.ok) throw refuse(path, documents.error.message);
   const [config] = documents.value;
-  if (!isObject(config)) throw refuse(path, 'it needs the format of a kubeconfig');
+  if (!isObject(config)) throw refuse(path, 'it must be in kubeconfig format');
   const context = entryOf(config, 'contexts', 'context', config['current-context']);
   const cluster = entryOf(config, 'clusters', 'cluster', context['cluster']);
   const user = entryOf(config, 'users', 'user', context['user']);

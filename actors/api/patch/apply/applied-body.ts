@@ -47,7 +47,7 @@ export function checkAppliedKind(body: JsonObject, { apiVersion, kind }: Applica
 export function checkAppliedFields(
   body: JsonObject,
   { apiVersion, kind, schema }: Applicable,
-  place: string,
+  location: string,
 ): void {
   const { unknownFields, malformed } =
     typeof schema === 'string' ? checkAgainstSchema(schema, body) : schema.read(body);
@@ -58,8 +58,8 @@ export function checkAppliedFields(
   const listed = listProblem(body, fieldTypeOf(schema));
   if (problems.length === 0 && listed !== undefined) problems.push(listed);
   if (problems.length === 0) return;
-  const words = problems.length === 1 ? problems[0]! : `errors:\n  ${problems.join('\n  ')}`;
+  const detail = problems.length === 1 ? problems[0]! : `errors:\n  ${problems.join('\n  ')}`;
   throw badRequest(
-    `failed to create typed patch object (${place}; ${apiVersion}, Kind=${kind}): ${words}`,
+    `failed to create typed patch object (${location}; ${apiVersion}, Kind=${kind}): ${detail}`,
   );
 }

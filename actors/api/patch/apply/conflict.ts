@@ -18,7 +18,7 @@ function describe({ name, operation, apiVersion, subresource }: Manager): string
 export function applyConflict(conflicts: readonly Conflict[]): StatusError {
   const count = conflicts.reduce((sum, { fields }) => sum + sizeOf(fields), 0);
   let left = CAUSES_LIMIT;
-  const told = conflicts
+  const byManager = conflicts
     .map(({ manager, fields }) => ({ by: describe(manager), fields }))
     .sort((one, other) => (one.by < other.by ? -1 : 1))
     .flatMap(({ by, fields }) => {
@@ -26,14 +26,14 @@ export function applyConflict(conflicts: readonly Conflict[]): StatusError {
       left -= paths.length;
       return paths.length === 0 ? [] : [{ by, paths }];
     });
-  const causes = told.flatMap(({ by, paths }) =>
+  const causes = byManager.flatMap(({ by, paths }) =>
     paths.map((field) => ({
       reason: 'FieldManagerConflict',
       message: `conflict with ${by}`,
       field,
     })),
   );
-  const lines = told.flatMap(({ by, paths }) => [
+  const lines = byManager.flatMap(({ by, paths }) => [
     `conflicts with ${by}:`,
     ...paths.map((path) => `- ${path}`),
   ]);

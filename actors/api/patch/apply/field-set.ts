@@ -224,8 +224,8 @@ export const valueElement = (value: unknown): string => `v:${JSON.stringify(valu
 /** The path element of a list item, made from its key fields. */
 export function keyElement(keys: readonly (readonly [string, unknown])[]): string {
   const sorted = keys.length < 2 ? keys : [...keys].sort(([a], [b]) => (a < b ? -1 : 1));
-  const said = sorted.map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
-  return `k:{${said.join()}}`;
+  const entries = sorted.map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`);
+  return `k:{${entries.join()}}`;
 }
 
 /** A path as text for people: `.spec.containers[name="web"].image`. */

@@ -24,8 +24,8 @@ function annotationsOf(object: unknown): JsonObject {
 
 /** What helps when a manifest is too large for the copy of it that `kubectl apply` keeps in that annotation. */
 export function copyWarnings(object: unknown): readonly string[] {
-  const copy = annotationsOf(object)[ANNOTATION];
-  return typeof copy === 'string' && Buffer.byteLength(copy) > BYTES_LIMIT
+  const lastApplied = annotationsOf(object)[ANNOTATION];
+  return typeof lastApplied === 'string' && Buffer.byteLength(lastApplied) > BYTES_LIMIT
     ? ['this manifest is too large for a plain `kubectl apply`: use `kubectl apply --server-side`']
     : [];
 }

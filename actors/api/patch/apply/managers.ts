@@ -39,8 +39,8 @@ export const isBy = (manager: Writer, writer: Writer): boolean =>
 /** Clients may write these entries, so their types are checked. */
 const isSaid = (entry: ManagedFieldsEntry): boolean => {
   const { manager, apiVersion, time, subresource } = entry as Readonly<Record<string, unknown>>;
-  const words = [manager, apiVersion, time, subresource];
-  return words.every((word) => word === undefined || typeof word === 'string');
+  const fields = [manager, apiVersion, time, subresource];
+  return fields.every((field) => field === undefined || typeof field === 'string');
 };
 
 /** Parses the managedFields of the versions that are known; undefined when an entry is invalid. */

@@ -83,13 +83,13 @@ export function withoutFields(value: unknown, set: FieldSet, given: FieldType): 
     return items.length === 0 ? undefined : items;
   }
   if (!isObjectForm(type) || !isObject(value)) return value;
-  const kept: JsonObject = {};
+  const retained: JsonObject = {};
   for (const [name, inner] of Object.entries(value)) {
     const child = set.children.get(fieldElement(name));
     if (child?.member === true) continue;
     const left =
       child === undefined ? inner : withoutFields(inner, child, type.field(name) ?? LEAF_TYPE);
-    if (left !== undefined) setOwnField(kept, name, left);
+    if (left !== undefined) setOwnField(retained, name, left);
   }
-  return Object.keys(kept).length === 0 ? undefined : kept;
+  return Object.keys(retained).length === 0 ? undefined : retained;
 }

@@ -80,15 +80,15 @@ function createS3Request(bucket: string, access: BucketAccess, signal: AbortSign
     const url = new URL(`${root}/${name.split('/').map(encodeURIComponent).join('/')}`);
     for (const [key, value] of Object.entries(query)) url.searchParams.set(key, value);
     const request = await client.sign(url, { method, ...(body === undefined ? {} : { body }) });
-    const answer = await send(request, signal);
-    const text = await answer.text();
+    const response = await send(request, signal);
+    const text = await response.text();
     // A long request may fail after its response has begun with status 200.
-    if (answer.ok && !text.includes('<Error>')) {
-      return { text, etag: answer.headers.get('etag') ?? '' };
+    if (response.ok && !text.includes('<Error>')) {
+      return { text, etag: response.headers.get('etag') ?? '' };
     }
-    const said = /<Message>([^<]*)/.exec(text)?.[1] ?? answer.statusText;
+    const detail = /<Message>([^<]*)/.exec(text)?.[1] ?? response.statusText;
     throw new Error(
-      `${url.host} refused to ${method} in ${bucket}: ${answer.status} ${plain(said)}`,
+      `${url.host} refused to ${method} in ${bucket}: ${response.status} ${plain(detail)}`,
     );
   };
 }
@@ -145,16 +145,16 @@ async function upload(
 async function* partsOf(
   bytes: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<{ readonly part: Uint8Array; readonly isLast: boolean }> {
-  let pieces: Uint8Array[] = [];
+  let chunks: Uint8Array[] = [];
   let length = 0;
-  for await (const piece of bytes) {
+  for await (const chunk of bytes) {
     if (length >= PART_BYTES) {
-      yield { part: Buffer.concat(pieces), isLast: false };
-      pieces = [];
+      yield { part: Buffer.concat(chunks), isLast: false };
+      chunks = [];
       length = 0;
     }
-    pieces.push(piece);
-    length += piece.length;
+    chunks.push(chunk);
+    length += chunk.length;
   }
-  yield { part: Buffer.concat(pieces), isLast: true };
+  yield { part: Buffer.concat(chunks), isLast: true };
 }

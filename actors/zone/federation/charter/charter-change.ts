@@ -48,11 +48,11 @@ type RoundTransition = readonly [CharterRound, RoundStep];
 
 const WAIT: RoundStep = { type: 'wait' };
 
-export function beginRound(parts: Omit<CharterRound, 'answers' | 'proposal'>): RoundTransition {
-  const { ballot, base } = parts;
+export function beginRound(fields: Omit<CharterRound, 'answers' | 'proposal'>): RoundTransition {
+  const { ballot, base } = fields;
   const request = { type: 'prepare', ballot, base: stampOf(base) } as const;
   return [
-    { ...parts, answers: new Map() },
+    { ...fields, answers: new Map() },
     { type: 'ask', request, gives: [] },
   ];
 }
@@ -61,17 +61,17 @@ export function beginRound(parts: Omit<CharterRound, 'answers' | 'proposal'>): R
 export function handleVoteAnswer(
   round: CharterRound,
   zone: string,
-  answer: VoteAnswer,
+  response: VoteAnswer,
 ): RoundTransition {
   const above = round.ballot.counter;
-  if (answer.type === 'outbid') {
-    return [round, { type: 'again', above: Math.max(above, answer.promised.counter) }];
+  if (response.type === 'outbid') {
+    return [round, { type: 'again', above: Math.max(above, response.promised.counter) }];
   }
-  if (answer.type === 'behind') return [round, handleNewerCharter(round, answer.known)];
-  const heard = { ...round, answers: new Map(round.answers).set(zone, answer) };
+  if (response.type === 'behind') return [round, handleNewerCharter(round, response.known)];
+  const updated = { ...round, answers: new Map(round.answers).set(zone, response) };
   return round.proposal === undefined
-    ? handlePromises(heard)
-    : handleAcceptances(heard, round.proposal);
+    ? handlePromises(updated)
+    : handleAcceptances(updated, round.proposal);
 }
 
 /** Handles a newer decided charter, which may be this very proposal, completed by another zone. */
@@ -86,7 +86,7 @@ const zonesAnswering = ({ answers }: CharterRound, ...types: readonly VoteAnswer
 
 function handlePromises(round: CharterRound): RoundTransition {
   const { base, self, answers } = round;
-  const said = zonesAnswering(round, 'promised');
+  const promised = zonesAnswering(round, 'promised');
   const found = undecidedProposal(base, [...answers.values()]);
   // A proposal that a minority accepted may be refused forever, such as a failover from a zone that is reachable again.
   // Only the responses of all voters show that.
@@ -95,13 +95,17 @@ function handlePromises(round: CharterRound): RoundTransition {
   }
   const left = found !== undefined && mayBeDecided(found.charter, answers) ? found : undefined;
   const electorate = electorateAfter(base);
-  if (!isQuorum(electorate, said) || (left !== undefined && !isQuorum(left.charter, said))) {
+  if (
+    !isQuorum(electorate, promised) ||
+    (left !== undefined && !isQuorum(left.charter, promised))
+  ) {
     return [round, waitOrRefuse(round, left?.charter ?? electorate)];
   }
   const next = left === undefined ? round.next(base) : ok({ charter: left.charter, isWish: false });
   if (!next.ok) return [round, { type: 'refused', error: next.error }];
   // If only a minority accepted the proposal, it would block every later change until its voters respond.
-  if (!isQuorum(next.value.charter, said)) return [round, waitOrRefuse(round, next.value.charter)];
+  if (!isQuorum(next.value.charter, promised))
+    return [round, waitOrRefuse(round, next.value.charter)];
   const proposal = { by: left?.by ?? self, ...next.value };
   const { by, charter } = proposal;
   const request = { type: 'accept', ballot: round.ballot, base, by, charter } as const;
@@ -113,10 +117,10 @@ function handlePromises(round: CharterRound): RoundTransition {
 }
 
 /** The latest charter that some zone has accepted and that is not known to be decided. */
-function undecidedProposal(base: Charter, answers: readonly VoteAnswer[]): Accepted | undefined {
+function undecidedProposal(base: Charter, responses: readonly VoteAnswer[]): Accepted | undefined {
   let newest: Accepted | undefined;
-  for (const answer of answers) {
-    const one = answer.type === 'promised' ? answer.accepted : undefined;
+  for (const response of responses) {
+    const one = response.type === 'promised' ? response.accepted : undefined;
     if (one === undefined || compareCharters(base, one.charter) !== 'newer') continue;
     if (newest === undefined || isAfter(one.ballot, newest.ballot)) newest = one;
   }
@@ -128,10 +132,10 @@ const votersOf = ({ voters, votersBefore = [] }: Electorate): readonly string[] 
 ];
 
 /** A zone that has promised a higher ballot without accepting this charter will never accept it. */
-function mayBeDecided(charter: Charter, answers: CharterRound['answers']): boolean {
+function mayBeDecided(charter: Charter, responses: CharterRound['answers']): boolean {
   const possible = votersOf(charter).filter((zone) => {
-    const answer = answers.get(zone);
-    return answer?.type !== 'promised' || isDeepStrictEqual(answer.accepted?.charter, charter);
+    const response = responses.get(zone);
+    return response?.type !== 'promised' || isDeepStrictEqual(response.accepted?.charter, charter);
   });
   return isQuorum(charter, new Set(possible));
 }
@@ -150,18 +154,18 @@ function waitOrRefuse(round: CharterRound, electorate: Electorate): RoundStep {
 }
 
 function refusalOf({ answers }: CharterRound, voters: readonly string[]): SkeinError {
-  const heard = new Set(
+  const reachable = new Set(
     [...answers.values()].flatMap((one) => (one.type === 'heard' ? one.zones : [])),
   );
-  if (heard.size > 0) {
-    const zones = [...heard].join(' and ');
-    const sentence = `zone ${zones} keeps these namespaces and was heard lately: only it gives them away`;
+  if (reachable.size > 0) {
+    const zones = [...reachable].join(' and ');
+    const sentence = `zone ${zones} is the home zone of these namespaces and was reachable recently: only that zone can hand them over`;
     return new SkeinError('conflict', sentence);
   }
   const causes = voters.flatMap((zone) => {
-    const answer = answers.get(zone);
-    return answer?.type === 'unable' ? [`${zone} (${answer.why})`] : [];
+    const response = answers.get(zone);
+    return response?.type === 'unable' ? [`${zone} (${response.why})`] : [];
   });
-  const sentence = `too few voting zones answer, without ${causes.join(' and ')}: try again when they do. If most of them are lost for good: skein zones recover`;
+  const sentence = `no quorum of voting zones; missing ${causes.join(' and ')}: try again when they are available. If most of them are permanently lost, run: skein zones recover`;
   return new SkeinError('unavailable', sentence);
 }

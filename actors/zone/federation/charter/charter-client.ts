@@ -49,15 +49,15 @@ export interface CharterClientDependencies {
 }
 
 /** Every peer has a charter client, which also answers the requests of other zones. */
-export function createCharterClient(parts: CharterClientDependencies): CharterClient {
-  const { store, ties, clock, random } = parts;
+export function createCharterClient(deps: CharterClientDependencies): CharterClient {
+  const { store, ties, clock, random } = deps;
   const { view } = store;
-  const answers = createCharterServer(store, clock);
+  const server = createCharterServer(store, clock);
   const talk = createCharterRpc(ties, clock);
-  serveCharterRequests(ties, answers);
+  serveCharterRequests(ties, server);
 
   const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
-    zone === ownZone(view) ? answers.vote(request) : talk.vote(zone, request);
+    zone === ownZone(view) ? server.vote(request) : talk.vote(zone, request);
 
   /** Commits the transaction. Resolves with false if a comparison fails. */
   const write = async (compare: readonly Compare[], success: readonly Operation[]) => {
@@ -66,8 +66,8 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
   };
 
   const found = async (): Promise<Result<boolean>> => {
-    const { name } = parts;
-    const entry = parts.entry();
+    const { name } = deps;
+    const entry = deps.entry();
     if (!entry.ok) return entry;
     const zones = { [name]: entry.value };
     const first = validateCharter({ epoch: 1, version: 1, voters: [name], zones, namespaces: {} });
@@ -84,16 +84,16 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
 
   /** Runs one round with all zones. Resolves with the round's final state and the step that ended it. */
   const runRound = (
-    parts: Parameters<typeof beginRound>[0],
+    deps: Parameters<typeof beginRound>[0],
   ): Promise<readonly [CharterRound, RoundStep]> =>
     new Promise((settle) => {
       let current: CharterRound;
       const askAll = (round: CharterRound, request: VoteRequest): void => {
         const { proposal } = round;
         for (const zone of Object.keys(round.base.zones)) {
-          void ask(zone, request).then((answer) => {
+          void ask(zone, request).then((response) => {
             // Ignore late responses to an earlier phase.
-            if (current.proposal === proposal) take(handleVoteAnswer(current, zone, answer));
+            if (current.proposal === proposal) take(handleVoteAnswer(current, zone, response));
           });
         }
       };
@@ -115,24 +115,24 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
           else settle([round, { type: 'again', above: round.ballot.counter }]);
         });
       };
-      take(beginRound(parts));
+      take(beginRound(deps));
     });
 
   const learn = async (charter: Charter): Promise<Result<void>> => {
-    const answer = await answers.vote({ type: 'learn', charter });
-    if (answer.type !== 'unable') return ok(undefined);
-    const sentence = `zones agreed on a charter that this one could not write down: ${answer.why}`;
+    const response = await server.vote({ type: 'learn', charter });
+    if (response.type !== 'unable') return ok(undefined);
+    const sentence = `the zones agreed on a charter, but this zone failed to store it: ${response.why}`;
     return failed(new SkeinError('unavailable', sentence));
   };
 
   /** Announces a decided charter, also to the zones that it removes. */
-  const tell = (base: Charter, charter: Charter): void => {
+  const announce = (base: Charter, charter: Charter): void => {
     for (const zone of Object.keys({ ...base.zones, ...charter.zones })) {
       if (zone !== ownZone(view)) void talk.vote(zone, { type: 'learn', charter });
     }
   };
 
-  const changeNow = async (wish: CharterEdit): Promise<Result<Charter>> => {
+  const changeNow = async (edit: CharterEdit): Promise<Result<Charter>> => {
     let above = 0;
     /** The proposed charter, which another zone may have completed. */
     let ours: Charter | undefined;
@@ -148,13 +148,13 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
       if (!Object.hasOwn(base.zones, self)) return failed(removed(self));
       const counter = Math.max(above, voteOf(view)?.promised.counter ?? 0) + 1;
       const ballot = { counter, id: `${self} ${randomHex(random, 8)}` };
-      const next = (charter: Charter) => nextCharter(charter, wish);
+      const next = (charter: Charter) => nextCharter(charter, edit);
       const [{ proposal }, step] = await runRound({ self, ballot, base, next });
       if (proposal?.isWish === true) ours = proposal.charter;
       if (step.type === 'refused') return failed(step.error);
       if (step.type === 'decided') {
         const learnt = await learn(step.charter);
-        tell(base, step.charter);
+        announce(base, step.charter);
         if (!learnt.ok) return learnt;
         if (step.isWish || isDeepStrictEqual(step.charter, ours)) return ok(step.charter);
       }
@@ -165,14 +165,14 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
       if (step.known !== undefined && isDeepStrictEqual(step.known, ours)) return ok(step.known);
       await wait(clock, random.integer(Math.min(BACKOFF_LIMIT_MS, BACKOFF_MS * 2 ** tries)));
     }
-    const sentence = 'other zones change the charter all the time: ask again';
+    const sentence = 'other zones keep changing the charter: try again';
     return failed(new SkeinError('conflict', sentence));
   };
 
   const isReady = async (): Promise<Result<unknown>> => {
     if (speaks(view, 'zones')) return store.barrier(STORE_TIMEOUT_MS);
     const sentence =
-      'zones can be tied once all peers of this one run the new version: skein upgrade finish';
+      'zones can be federated only after all peers of this zone run the new version: skein upgrade finish';
     return failed(new SkeinError('unsupported', sentence));
   };
 
@@ -181,7 +181,7 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
   let waiting = 0;
   const inTurn = <T>(work: () => Promise<Result<T>>): Promise<Result<T>> => {
     if (waiting >= WAITING_LIMIT) {
-      const sentence = `${waiting} changes of the charter wait already: ask again later`;
+      const sentence = `${waiting} charter changes are already queued: try again later`;
       return Promise.resolve(failed(new SkeinError('overloaded', sentence)));
     }
     waiting += 1;
@@ -191,7 +191,7 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
     last = turn.catch(() => undefined);
     return turn;
   };
-  const change: CharterClient['change'] = (wish) => inTurn(() => changeNow(wish));
+  const change: CharterClient['change'] = (edit) => inTurn(() => changeNow(edit));
 
   const adopt: CharterClient['adopt'] = async (charter, self) => {
     const read = validateCharter(charter);
@@ -218,7 +218,7 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
       if (!written.ok) return written;
       if (written.value) return ok(undefined);
     }
-    const sentence = 'the charter of this zone changes all the time: ask again';
+    const sentence = "this zone's charter keeps changing: try again";
     return failed(new SkeinError('conflict', sentence));
   };
 
@@ -228,12 +228,12 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
       if (!ready.ok) return ready;
       const [known, self] = [charterOf(view), ownZone(view)];
       if (known === undefined || self === undefined || !Object.hasOwn(known.zones, self)) {
-        return failed(new SkeinError('conflict', 'this zone is tied to no other'));
+        return failed(new SkeinError('conflict', 'this zone is not federated with any other zone'));
       }
       // A zone that can still reach a quorum of zones must not diverge from them.
       const alive = new SkeinError(
         'conflict',
-        'most voting zones answer, so nothing is lost. To take a lost zone out: skein zones remove NAME',
+        'a majority of voting zones is reachable, so there is nothing to recover. To remove a lost zone: skein zones remove NAME',
       );
       const tried = await changeNow(() => failed(alive));
       if (tried.ok || tried.error.code !== 'unavailable') return tried;
@@ -247,13 +247,13 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
       const written = await write(transaction.compare, transaction.success);
       if (!written.ok) return written;
       if (written.value) {
-        tell(known, charter);
+        announce(known, charter);
         return ok(charter);
       }
       // Wait until the vote that was just requested has been written too.
       await wait(clock, BACKOFF_MS);
     }
-    return failed(new SkeinError('conflict', 'the charter was changed meanwhile: ask again'));
+    return failed(new SkeinError('conflict', 'the charter was changed concurrently: try again'));
   };
 
   const remove: CharterClient['remove'] = async (zone) => {
@@ -262,8 +262,8 @@ export function createCharterClient(parts: CharterClientDependencies): CharterCl
     const followed = new Map<string, MirrorProgressByHome>();
     await Promise.all(
       others.map(async (name) => {
-        const said = name === ownZone(view) ? ok(answers.followed()) : await talk.followed(name);
-        if (said.ok) followed.set(name, said.value);
+        const progress = name === ownZone(view) ? ok(server.followed()) : await talk.followed(name);
+        if (progress.ok) followed.set(name, progress.value);
       }),
     );
     return change((newest) =>
@@ -293,7 +293,7 @@ function refuseAdoption(
   self: string,
 ): SkeinError | undefined {
   if (!Object.hasOwn(charter.zones, self)) {
-    return new SkeinError('invalid', `the charter names no zone ${self}`);
+    return new SkeinError('invalid', `zone ${self} is not in the charter`);
   }
   const others = Object.keys(known?.zones ?? {}).filter((zone) => zone !== name);
   const isMember = known !== undefined && name !== undefined && Object.hasOwn(known.zones, name);
@@ -303,11 +303,11 @@ function refuseAdoption(
     others.some((zone) => charter.zones[zone]?.cluster === known?.zones[zone]?.cluster);
   const hasParted = isMember && compareCharters(known, charter) === 'parted';
   if (isMember && others.length > 0 && !hasParted && !isBack) {
-    const sentence = `this zone is tied to ${others.join(', ')}: it leaves them first`;
+    const sentence = `this zone is federated with ${others.join(', ')}: leave that federation first`;
     return new SkeinError('conflict', sentence);
   }
   if ([...charter.voters, ...(charter.votersBefore ?? [])].includes(self)) {
-    const sentence = `${self} still votes there: remove it first, at a zone of that side: skein zones remove ${self}`;
+    const sentence = `${self} is still a voting zone of that federation: first remove it from one of the zones there: skein zones remove ${self}`;
     return new SkeinError('conflict', sentence);
   }
   return undefined;

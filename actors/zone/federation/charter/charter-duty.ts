@@ -86,25 +86,25 @@ interface CharterState extends CharterDutyArguments {
 
 type CharterContext = Context<CharterMessage>;
 
-const atRest = new SkeinError('not-found', 'the charter is as it should be');
+const atRest = new SkeinError('not-found', 'the charter needs no repair');
 const NOTHING = failed(atRest);
-const TOO_FEW = failed(new SkeinError('unavailable', 'too few voting zones answer'));
+const TOO_FEW = failed(new SkeinError('unavailable', 'no quorum of voting zones'));
 const CHECK: CharterMessage = { type: 'look' };
 
 /** The charter that federates this zone; undefined if there are no other zones. */
 function federationCharter({ view }: Pick<Store, 'view'>) {
   const [charter, self] = [charterOf(view), ownZone(view)];
   if (charter === undefined || self === undefined || !speaks(view, 'zones')) return undefined;
-  const isTied = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
-  return isTied ? { charter, self } : undefined;
+  const isFederated = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
+  return isFederated ? { charter, self } : undefined;
 }
 
 /** This zone's own vote counts like any other: only after a quorum of its peers has confirmed the read. */
 async function ownLease({ view, barrier }: Store, known: Charter): Promise<Result<LeaseAnswer>> {
   const current = await barrier(STORE_TIMEOUT_MS);
   if (!current.ok) return current;
-  const answer = leaseAnswer(view, stampOf(known));
-  return answer === undefined ? NOTHING : ok(answer);
+  const response = leaseAnswer(view, stampOf(known));
+  return response === undefined ? NOTHING : ok(response);
 }
 
 function renewAt(state: CharterState, zones: readonly string[], ctx: CharterContext): void {
@@ -165,8 +165,8 @@ function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: Chart
       : ({ type: 'delete', key: confirmedKey } as const);
     return { compare, success: [operation] };
   }
-  const [silent] = newlyUnreachable(view, watch, ownZone(view) ?? '', nowMs);
-  return silent === undefined ? undefined : markUnreachable(view, silent, clock.wallMs());
+  const [unreachable] = newlyUnreachable(view, watch, ownZone(view) ?? '', nowMs);
+  return unreachable === undefined ? undefined : markUnreachable(view, unreachable, clock.wallMs());
 }
 
 function runCheck(before: CharterState, ctx: CharterContext): CharterState {
@@ -211,29 +211,29 @@ function repairIfDue(
   ctx: CharterContext,
 ): CharterState {
   const { view } = state.store;
-  const sights = observationsIn(view, ctx.clock.wallMs());
+  const observations = observationsIn(view, ctx.clock.wallMs());
   const isFlawed =
     isUnfinished(view) ||
-    hasLeavingHome(charter, sights) ||
-    nextRepair(charter, sights, { followed: new Map() }) !== undefined;
+    hasLeavingHome(charter, observations) ||
+    nextRepair(charter, observations, { followed: new Map() }) !== undefined;
   if (!isFlawed) return { ...state, flawedSinceMs: undefined, failures: 0, restsUntilMs: 0 };
   const nowMs = ctx.clock.monotonicMs();
   const flawedSinceMs = state.flawedSinceMs ?? nowMs;
   const rank = Object.keys(charter.zones)
-    .filter((zone) => zone === self || sights.heard.has(zone))
+    .filter((zone) => zone === self || observations.heard.has(zone))
     .indexOf(self);
   const dueMs = Math.max(flawedSinceMs + REPAIR_DELAY_MS + rank * RANK_MS, state.restsUntilMs);
   if (state.isChanging || nowMs < dueMs) return { ...state, flawedSinceMs };
   ctx.run(
-    () => repairCharter(state, [...sights.heard], ctx),
+    () => repairCharter(state, [...observations.heard], ctx),
     (outcome) => ({ type: 'bettered', outcome }),
   );
   return { ...state, flawedSinceMs, isChanging: true };
 }
 
 async function repairCharter(
-  { store, talk, answers, charter: desk }: CharterState,
-  heard: readonly string[],
+  { store, talk, answers, charter: client }: CharterState,
+  reachable: readonly string[],
   { clock }: CharterContext,
 ): Promise<Result<Charter>> {
   const { view } = store;
@@ -241,34 +241,37 @@ async function repairCharter(
     [ownZone(view) ?? '', answers.followed()],
   ]);
   await Promise.all(
-    heard.map(async (zone) => {
-      const said = await talk.followed(zone);
-      if (said.ok) followed.set(zone, said.value);
+    reachable.map(async (zone) => {
+      const response = await talk.followed(zone);
+      if (response.ok) followed.set(zone, response.value);
     }),
   );
-  const wish = (charter: Charter): Result<Charter> => {
+  const edit = (charter: Charter): Result<Charter> => {
     // Only a zone that has just responded is given a vote.
-    const sights = { ...observationsIn(view, clock.wallMs()), heard: new Set(followed.keys()) };
-    const next = nextRepair(charter, sights, { followed });
+    const observations = {
+      ...observationsIn(view, clock.wallMs()),
+      heard: new Set(followed.keys()),
+    };
+    const next = nextRepair(charter, observations, { followed });
     if (next !== undefined) return ok(next);
     // Proposing the unchanged charter clears a proposal that a minority accepted and no other zone will accept.
     return isUnfinished(view) ? ok(charter) : NOTHING;
   };
   const known = charterOf(view);
-  if (known === undefined || (!isUnfinished(view) && !wish(known).ok)) return NOTHING;
+  if (known === undefined || (!isUnfinished(view) && !edit(known).ok)) return NOTHING;
   // Requesting votes costs a write, which is wasted without a quorum of zones.
   const hasQuorum = isQuorum(electorateAfter(known), new Set(followed.keys()));
-  return hasQuorum ? desk.change(wish) : TOO_FEW;
+  return hasQuorum ? client.change(edit) : TOO_FEW;
 }
 
 function tried(state: CharterState, outcome: Result<Charter>, ctx: CharterContext): CharterState {
   if (outcome.ok) {
     const { version, voters, namespaces } = outcome.value;
     const moved = Object.keys(namespaces).filter((name) => namespaces[name]!.term === version);
-    const told = { version, voters: voters.join(), homes: moved.slice(0, 10).join() };
-    ctx.log.info('votes and homes of zones were put in order', told);
+    const fields = { version, voters: voters.join(), homes: moved.slice(0, 10).join() };
+    ctx.log.info('updated the voting zones and home zones in the charter', fields);
   } else if (outcome.error !== atRest && state.failures === 0) {
-    ctx.log.info('the charter is not changed yet', { why: outcome.error.message });
+    ctx.log.info('failed to update the charter; retrying', { why: outcome.error.message });
   }
   const restMs = Math.min(REPAIR_RETRY_LIMIT_MS, REPAIR_RETRY_MS * 2 ** state.failures);
   const restsUntilMs = ctx.clock.monotonicMs() + restMs;
@@ -324,14 +327,14 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
   stopped: ({ stop }) => stop(),
 };
 
-export const charterDuty = (parts: CharterDutyDependencies): DutyDefinition => ({
+export const charterDuty = (deps: CharterDutyDependencies): DutyDefinition => ({
   name: CHARTER_DUTY,
   writes: {},
   isForWitnesses: true,
   need: {
-    exists: () => federationCharter(parts.store) !== undefined,
-    watch: (changed) => watchCharter(parts.store, changed),
+    exists: () => federationCharter(deps.store) !== undefined,
+    watch: (changed) => watchCharter(deps.store, changed),
   },
   spawn: (spawn, fence) =>
-    spawn(workName(CHARTER_DUTY, fence), charterActor, { ...parts, fence }, WORK_SUPERVISION),
+    spawn(workName(CHARTER_DUTY, fence), charterActor, { ...deps, fence }, WORK_SUPERVISION),
 });

@@ -61,22 +61,22 @@ export interface CharterRpc {
   readonly followed: (zone: string) => Promise<Result<MirrorProgressByHome>>;
 }
 
-export function createCharterRpc(ties: Pick<FederationLinks, 'open'>, clock: Clock): CharterRpc {
+export function createCharterRpc(links: Pick<FederationLinks, 'open'>, clock: Clock): CharterRpc {
   const askFor =
-    <T>(answer: z.ZodType<T>) =>
+    <T>(responseSchema: z.ZodType<T>) =>
     (zone: string, ask: z.input<typeof question>): Promise<Result<T>> =>
-      requestFromZone(ties, clock, {
+      requestFromZone(links, clock, {
         zone,
         service: 'vote',
         ask,
-        answer,
+        answer: responseSchema,
         withinMs: RESPONSE_TIMEOUT_MS,
       });
   const askVote = askFor(voteAnswer);
   return {
     vote: async (zone, request) => {
-      const said = await askVote(zone, request);
-      return said.ok ? said.value : { type: 'unable', why: said.error.message };
+      const response = await askVote(zone, request);
+      return response.ok ? response.value : { type: 'unable', why: response.error.message };
     },
     renew: (zone, holder) => askFor(leaseAnswer)(zone, { type: 'lease', holder }),
     followed: (zone) => askFor(followed)(zone, { type: 'followed' }),
@@ -85,19 +85,19 @@ export function createCharterRpc(ties: Pick<FederationLinks, 'open'>, clock: Clo
 
 /** Registers this peer to answer charter requests on behalf of its zone. */
 export function serveCharterRequests(
-  ties: Pick<FederationLinks, 'handle'>,
-  answers: CharterServer,
+  links: Pick<FederationLinks, 'handle'>,
+  server: CharterServer,
 ): void {
-  const answerTo = async (from: string, header: unknown): Promise<unknown> => {
+  const respondTo = async (from: string, header: unknown): Promise<unknown> => {
     const read = question.safeParse(header);
-    if (!read.success) return { type: 'unable', why: 'it does not know what it was asked' };
+    if (!read.success) return { type: 'unable', why: 'it does not understand the request' };
     const asked = read.data;
-    if (asked.type === 'followed') return answers.followed();
-    if (asked.type !== 'lease') return answers.vote(asked);
-    const renewed = await answers.renew(from, asked.holder);
+    if (asked.type === 'followed') return server.followed();
+    if (asked.type !== 'lease') return server.vote(asked);
+    const renewed = await server.renew(from, asked.holder);
     return renewed.ok ? renewed.value : { type: 'unable', why: renewed.error.message };
   };
-  ties.handle('vote', (from, header, stream) => {
-    void answerTo(from, header).then((said) => respondToZone(stream, said));
+  links.handle('vote', (from, header, stream) => {
+    void respondTo(from, header).then((response) => respondToZone(stream, response));
   });
 }

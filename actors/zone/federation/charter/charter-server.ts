@@ -34,13 +34,13 @@ export function createCharterServer(store: Store, clock: Clock): CharterServer {
 
   const vote: CharterServer['vote'] = async (request) => {
     for (let races = 0; races < RACES_LIMIT; races++) {
-      const { answer, transaction } = decideVote(view, request);
-      if (transaction === undefined) return answer;
+      const { answer: response, transaction } = decideVote(view, request);
+      if (transaction === undefined) return response;
       const written = await store.transact(transaction);
       if (!written.ok) return { type: 'unable', why: written.error.message };
-      if (written.value.succeeded) return answer;
+      if (written.value.succeeded) return response;
     }
-    return { type: 'unable', why: 'too many zones ask it at once' };
+    return { type: 'unable', why: 'it has too many concurrent requests from other zones' };
   };
 
   /** Resolves with false if another peer granted the lease first. */
@@ -54,44 +54,44 @@ export function createCharterServer(store: Store, clock: Clock): CharterServer {
   };
 
   const keep = async (holder: string): Promise<Result<boolean>> => {
-    const heard = view.get(reachableKey(holder));
-    if (heard === undefined) return grant(holder);
-    const kept = await store.keepLease(heard.lease, STORE_TIMEOUT_MS);
-    if (kept.ok) return ok(true);
+    const reachable = view.get(reachableKey(holder));
+    if (reachable === undefined) return grant(holder);
+    const renewed = await store.keepLease(reachable.lease, STORE_TIMEOUT_MS);
+    if (renewed.ok) return ok(true);
     // The lease has just expired: this peer will see that and grant a new one.
-    return kept.error.code === 'not-found' ? ok(false) : kept;
+    return renewed.error.code === 'not-found' ? ok(false) : renewed;
   };
 
   const renew: CharterServer['renew'] = async (holder, stamp) => {
     for (let races = 0; races < RACES_LIMIT; races++) {
       const charter = charterOf(view);
       if (charter === undefined || !Object.hasOwn(charter.zones, holder)) {
-        return failed(new SkeinError('not-found', `it is not tied to ${holder}`));
+        return failed(new SkeinError('not-found', `it is not federated with ${holder}`));
       }
-      const kept = await keep(holder);
-      if (!kept.ok) return kept;
+      const renewed = await keep(holder);
+      if (!renewed.ok) return renewed;
       // The response must reflect every charter that was accepted before the renewal.
       const current = await store.barrier(STORE_TIMEOUT_MS);
       if (!current.ok) return current;
-      if (!kept.value) continue;
-      const answer = leaseAnswer(view, stamp);
-      if (answer !== undefined) return ok(answer);
-      const sentence = `it does not vote now, or went on without ${holder}`;
+      if (!renewed.value) continue;
+      const response = leaseAnswer(view, stamp);
+      if (response !== undefined) return ok(response);
+      const sentence = `it is not a voting zone now, or its charter has diverged from that of ${holder}`;
       return failed(new SkeinError('conflict', sentence));
     }
-    return failed(new SkeinError('conflict', 'too many peers renew this lease at once'));
+    return failed(new SkeinError('conflict', 'too many peers are renewing this lease at once'));
   };
 
   return {
     vote,
     renew,
     followed: () => {
-      const places = view.range(cursorsPrefix, prefixEnd(cursorsPrefix)).kvs;
-      const all = places.map(({ key, value }): [string, MirrorProgress] => {
+      const cursors = view.range(cursorsPrefix, prefixEnd(cursorsPrefix)).kvs;
+      const all = cursors.map(({ key, value }): [string, MirrorProgress] => {
         const home = key.slice(cursorsPrefix.length);
         const { epoch = 0, revision = 0 } = JSON.parse(value) as Partial<MirrorProgress>;
-        const covered = view.get(`${syncedNamespacesPrefix}${home}`)?.value ?? '{}';
-        const namespaces = Object.keys(JSON.parse(covered) as object);
+        const synced = view.get(`${syncedNamespacesPrefix}${home}`)?.value ?? '{}';
+        const namespaces = Object.keys(JSON.parse(synced) as object);
         return [home, { epoch, revision, namespaces }];
       });
       return Object.fromEntries(all);

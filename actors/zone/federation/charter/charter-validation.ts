@@ -52,20 +52,23 @@ const refuse = (code: ErrorCode, sentence: string): Result<never> =>
 export function validateCharter(charter: Charter): Result<Charter> {
   const zones = Object.keys(charter.zones);
   if (zones.length > ZONES_LIMIT) {
-    return refuse('too-large', `${zones.length} zones are more than can be tied: ${ZONES_LIMIT}`);
+    return refuse(
+      'too-large',
+      `too many zones: ${zones.length}; a federation may have at most ${ZONES_LIMIT}`,
+    );
   }
   const shared = Object.keys(charter.namespaces).length;
   if (shared > NAMESPACES_LIMIT) {
     return refuse(
       'too-large',
-      `${shared} namespaces are more than can be shared: ${NAMESPACES_LIMIT}`,
+      `too many spread namespaces: ${shared}; the limit is ${NAMESPACES_LIMIT}`,
     );
   }
   const bytes = Buffer.byteLength(JSON.stringify(charter));
   if (bytes > BYTES_LIMIT) {
     return refuse(
       'too-large',
-      `the charter would have ${bytes} bytes, and may have ${BYTES_LIMIT}`,
+      `the charter would have ${bytes} bytes; the limit is ${BYTES_LIMIT}`,
     );
   }
   const read = charterSchema.safeParse(charter);
@@ -80,20 +83,22 @@ export function validateCharter(charter: Charter): Result<Charter> {
 function refusalOf(charter: Charter, zones: ReadonlySet<string>): string | undefined {
   const { voters } = charter;
   const stranger = voters.find((zone) => !zones.has(zone));
-  if (stranger !== undefined) return `zone ${stranger} would vote, and is not tied to the others`;
+  if (stranger !== undefined) return `zone ${stranger} would vote, but is not in the federation`;
   if (new Set(voters).size !== voters.length || !VOTER_COUNTS.includes(voters.length)) {
-    return `1, 3 or 5 zones vote, not ${voters.join(', ') || 'none'}`;
+    return `there must be 1, 3 or 5 voting zones; got ${voters.join(', ') || 'none'}`;
   }
   for (const [namespace, { home, zones: allowed }] of Object.entries(charter.namespaces)) {
-    if (namespace.startsWith('kube-')) return `namespace ${namespace} is each zone's own`;
+    if (namespace.startsWith('kube-'))
+      return `namespace ${namespace} is local to each zone and cannot be spread`;
     if (!zones.has(home)) {
-      return `namespace ${namespace} is at home in ${home}, which is no zone: move it first`;
+      return `the home zone of namespace ${namespace} is ${home}, which would not be in the federation: move the namespace first`;
     }
     if (charter.zones[home]?.isWitness === true) {
-      return `namespace ${namespace} cannot be at home in ${home}, which is a witness`;
+      return `${home} is a witness and cannot be the home zone of namespace ${namespace}`;
     }
     const odd = allowed?.find((zone) => !zones.has(zone));
-    if (odd !== undefined) return `namespace ${namespace} is spread to ${odd}, which is no zone`;
+    if (odd !== undefined)
+      return `namespace ${namespace} is spread to ${odd}, which is not in the federation`;
   }
   return undefined;
 }

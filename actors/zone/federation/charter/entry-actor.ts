@@ -56,7 +56,7 @@ function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
       charter.change((before) => {
         const known = before.zones[self];
         if (known === undefined) {
-          return failed(new SkeinError('not-found', `the charter names no zone ${self} any more`));
+          return failed(new SkeinError('not-found', `zone ${self} is no longer in the charter`));
         }
         const corrected = correctedEntry(known, present.value) ?? known;
         return ok({ ...before, zones: { ...before.zones, [self]: corrected } });
@@ -67,34 +67,37 @@ function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
 }
 
 const entryActor: Actor<EntryMessage, EntryState, EntryDependencies> = {
-  start: (parts, ctx) => {
-    const { store, from } = parts;
+  start: (deps, ctx) => {
+    const { store, from } = deps;
     const wake = (): void => ctx.self.tell(CHECK);
     const stops = [charterKey, ...from].map((prefix) =>
       store.watch(prefix, prefixEnd(prefix), store.view.revision(), { events: wake, ended: wake }),
     );
-    const stopMembers = parts.mesh.onMember((event) => {
+    const stopMembers = deps.mesh.onMember((event) => {
       if (event.type === 'facts' && event.keys.includes('ties')) wake();
     });
     wake();
-    return { ...parts, isChanging: false, stops: [...stops, stopMembers] };
+    return { ...deps, isChanging: false, stops: [...stops, stopMembers] };
   },
   receive: (state, message, ctx) => {
     if (message.type === 'look') return checkEntry(state, ctx);
     const { outcome } = message;
     const rested = { ...state, isChanging: false };
     if (outcome.ok) return checkEntry(rested, ctx);
-    ctx.log.warn('other zones do not know the current keys or addresses of this zone yet', {
-      why: outcome.error.message,
-    });
+    ctx.log.warn(
+      "failed to publish this zone's current keys or addresses to the other zones; retrying",
+      {
+        why: outcome.error.message,
+      },
+    );
     return rested;
   },
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
-export const entryDuty = (parts: EntryDependencies): DutyDefinition => ({
+export const entryDuty = (deps: EntryDependencies): DutyDefinition => ({
   name: NAME,
   writes: {},
-  need: whileFederated(parts.store),
-  spawn: (spawn, fence) => spawn(workName(NAME, fence), entryActor, parts, WORK_SUPERVISION),
+  need: whileFederated(deps.store),
+  spawn: (spawn, fence) => spawn(workName(NAME, fence), entryActor, deps, WORK_SUPERVISION),
 });

@@ -75,7 +75,10 @@ export function withoutZone(charter: Charter, zone: string, followers: Mirroring
         ...(allowed !== undefined && { zones: allowed.filter((one) => one !== zone) }),
       },
     ]);
-  const heard = new Set(followers.followed.keys());
-  const voters = votingZones({ voters: charter.voters, zones }, { heard, lost: new Set() });
+  const reachable = new Set(followers.followed.keys());
+  const voters = votingZones(
+    { voters: charter.voters, zones },
+    { heard: reachable, lost: new Set() },
+  );
   return { ...charter, voters, zones, namespaces: Object.fromEntries(namespaces) };
 }

@@ -26,13 +26,13 @@ const isSame = (one: CharterRecovery, other: CharterRecovery | undefined): boole
 /** How the received charter `said` relates to the local charter `known`. */
 export function compareCharters(
   known: CharterStamp,
-  said: CharterStamp,
+  other: CharterStamp,
 ): 'same' | 'newer' | 'older' | 'parted' {
-  const [ours, theirs] = [known.recoveries ?? [], said.recoveries ?? []];
+  const [ours, theirs] = [known.recoveries ?? [], other.recoveries ?? []];
   const shared = Math.min(ours.length, theirs.length);
   if (!ours.slice(0, shared).every((one, at) => isSame(one, theirs[at]))) return 'parted';
   if (theirs.length > shared) return known.version <= theirs[shared]!.after ? 'newer' : 'parted';
-  if (ours.length > shared) return said.version <= ours[shared]!.after ? 'older' : 'parted';
-  if (known.version === said.version) return 'same';
-  return said.version > known.version ? 'newer' : 'older';
+  if (ours.length > shared) return other.version <= ours[shared]!.after ? 'older' : 'parted';
+  if (known.version === other.version) return 'same';
+  return other.version > known.version ? 'newer' : 'older';
 }

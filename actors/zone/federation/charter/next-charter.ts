@@ -19,12 +19,12 @@ export interface NextCharter {
 }
 
 /** Errors: those of the requested change, invalid, too-large. */
-export function nextCharter(base: Charter, wish: CharterEdit): Result<NextCharter> {
+export function nextCharter(base: Charter, edit: CharterEdit): Result<NextCharter> {
   const { votersBefore, ...settled } = base;
   if (votersBefore !== undefined) {
     return ok({ charter: { ...settled, version: base.version + 1 }, isWish: false });
   }
-  const wanted = wish(base);
+  const wanted = edit(base);
   if (!wanted.ok) return wanted;
   const next = validateCharter(successorOf(base, wanted.value));
   return next.ok ? ok({ charter: next.value, isWish: true }) : next;
@@ -48,8 +48,10 @@ function successorOf(base: Charter, wanted: Charter): Charter {
   const { zones } = wanted;
   // A zone that has left the federation has no vote.
   const isGone = wanted.voters.some((zone) => !Object.hasOwn(zones, zone));
-  const heard = new Set(Object.keys(zones));
-  const voters = isGone ? votingZones(wanted, { heard, lost: new Set() }) : wanted.voters;
+  const reachable = new Set(Object.keys(zones));
+  const voters = isGone
+    ? votingZones(wanted, { heard: reachable, lost: new Set() })
+    : wanted.voters;
   return {
     ...wanted,
     voters,

@@ -4,14 +4,15 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 
 export type Electorate = Pick<Charter, 'voters' | 'votersBefore'>;
 
-const isMost = (voters: readonly string[], said: ReadonlySet<string>): boolean =>
-  voters.filter((zone) => said.has(zone)).length * 2 > voters.length;
+const isMost = (voters: readonly string[], agreeing: ReadonlySet<string>): boolean =>
+  voters.filter((zone) => agreeing.has(zone)).length * 2 > voters.length;
 
 /** While the voters change, a quorum is a majority of both the old and the new voters (joint consensus). */
 export const isQuorum = (
   { voters, votersBefore }: Electorate,
-  said: ReadonlySet<string>,
-): boolean => isMost(voters, said) && (votersBefore === undefined || isMost(votersBefore, said));
+  agreeing: ReadonlySet<string>,
+): boolean =>
+  isMost(voters, agreeing) && (votersBefore === undefined || isMost(votersBefore, agreeing));
 
 /**
  * Who decides the successor of a decided charter. The old voters are not needed: they have agreed to the change, and the

@@ -18,8 +18,8 @@ export const CHARTER_DUTY = 'charter';
 const versionOf = (value: string): number =>
   (JSON.parse(value) as { readonly version: number }).version;
 
-const DUTY_ONLY = `the duty ${CHARTER_DUTY} alone writes it`;
-const PEERS_ONLY = 'zones agree on it, and each peer writes down what they agreed on';
+const DUTY_ONLY = `only the duty ${CHARTER_DUTY} may write it`;
+const PEERS_ONLY = 'only peers may write it, to store what the zones agreed on';
 
 /** A zone that joins a federation writes its own name together with the federation's charter. */
 const isJoining = (records: readonly ProposedRecord[]): boolean =>
@@ -35,27 +35,27 @@ const ofPeers = (
     if (behalf !== undefined) return PEERS_ONLY;
     return record.isPinned || record.value === undefined
       ? refuse(record, records)
-      : 'it would be written whatever it is by then';
+      : 'the write does not compare its current revision';
   },
 });
 
 export const charterRules: readonly RecordRule[] = [
   ofPeers(charterKey, ({ before, value }, records) => {
-    if (value === undefined) return 'a zone that has a charter keeps one';
+    if (value === undefined) return 'the charter cannot be deleted';
     const isNewer = before === undefined || versionOf(value) > versionOf(before.value);
-    return isNewer || isJoining(records) ? undefined : 'a newer charter is known';
+    return isNewer || isJoining(records) ? undefined : 'a newer charter is already stored';
   }),
   ofPeers(ownZoneKey, ({ value }, records) =>
     value !== undefined && records.some(({ key }) => key === charterKey)
       ? undefined
-      : 'a zone has its name from its charter',
+      : "the zone's name can only be written together with its charter",
   ),
   ofPeers(voteKey, ({ value }, records) =>
-    value === undefined && !isJoining(records) ? 'a vote is never forgotten' : undefined,
+    value === undefined && !isJoining(records) ? 'a vote cannot be deleted' : undefined,
   ),
   ofPeers(handoverKey, () => undefined),
   ofPeers(reachablePrefix, ({ value }) =>
-    value === undefined ? 'it ends with its lease' : undefined,
+    value === undefined ? 'it is deleted only when its lease expires' : undefined,
   ),
   {
     prefix: unreachablePrefix,

@@ -45,12 +45,12 @@ export function observationsIn(view: Records, nowMs: number): ZoneObservations {
       const { sinceMs } = JSON.parse(value) as { readonly sinceMs: number };
       return { zone: key.slice(prefix.length), sinceMs };
     });
-  const silent = under(unreachablePrefix);
+  const unreachable = under(unreachablePrefix);
   const names = (all: readonly { readonly zone: string }[]) => new Set(all.map(({ zone }) => zone));
   return {
     heard: names(under(reachablePrefix)),
-    silent: names(silent),
-    lost: names(silent.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
+    silent: names(unreachable),
+    lost: names(unreachable.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
     given: handoverOf(view),
     self: ownZone(view) ?? '',
     isForgetful: mayHaveLostVotes(view),
@@ -60,18 +60,18 @@ export function observationsIn(view: Records, nowMs: number): ZoneObservations {
 /** The repaired charter. Undefined if nothing needs repair, given the known mirroring progress. */
 export function nextRepair(
   charter: Charter,
-  sights: ZoneObservations,
+  observations: ZoneObservations,
   followers: MirroringZones,
 ): Charter | undefined {
-  const isAble = (zone: string): boolean => !sights.isForgetful || zone !== sights.self;
-  const heard = new Set([...sights.heard].filter(isAble));
+  const isAble = (zone: string): boolean => !observations.isForgetful || zone !== observations.self;
+  const reachable = new Set([...observations.heard].filter(isAble));
   const voters = votingZones(
     { ...charter, voters: charter.voters.filter(isAble) },
-    { ...sights, heard },
+    { ...observations, heard: reachable },
   );
-  const namespaces = moveHomesFrom(leavingHomes(charter, sights), charter, followers);
+  const namespaces = moveHomesFrom(leavingHomes(charter, observations), charter, followers);
   const isRevoted = String(voters) !== String(charter.voters);
-  const isGiven = (sights.given?.version ?? 0) >= charter.version;
+  const isGiven = (observations.given?.version ?? 0) >= charter.version;
   if (!isRevoted && namespaces === charter.namespaces && !isGiven) return undefined;
   return { ...charter, voters, namespaces };
 }
@@ -92,7 +92,7 @@ const leavingHomes = (
 ): ReadonlySet<string> => (zones[self]?.isDrained === true ? new Set([...silent, self]) : silent);
 
 /** Whether any namespace needs a new home zone, provided that some zone has mirrored it. */
-export function hasLeavingHome(charter: Charter, sights: ZoneObservations): boolean {
-  const leaving = leavingHomes(charter, sights);
+export function hasLeavingHome(charter: Charter, observations: ZoneObservations): boolean {
+  const leaving = leavingHomes(charter, observations);
   return Object.values(charter.namespaces).some(({ home }) => leaving.has(home));
 }

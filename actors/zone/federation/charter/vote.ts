@@ -123,7 +123,7 @@ const put = (key: string, value: unknown): Operation => ({
 
 export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   const known = charterOf(view);
-  if (known === undefined) return unable('it is tied to no zone');
+  if (known === undefined) return unable('it is not federated with any zone');
   if (request.type === 'learn') return learn(view, known, request.charter);
   const { base, ballot } = request;
   const relation = compareCharters(known, base);
@@ -146,8 +146,9 @@ export function decideVote(view: Records, request: VoteRequest): VoteDecision {
   };
 }
 
-const VOTES_LOST = 'its log was recovered, and may lack its last votes';
-const DIVERGED = 'it went on by itself while others did, too: join one side to the other';
+const VOTES_LOST = 'its Raft log was recovered, and may lack its latest votes';
+const DIVERGED =
+  'the zones were recovered separately and have diverged: join one side to the other';
 const unable = (why: string): VoteDecision => ({ answer: { type: 'unable', why } });
 const outbid = ({ promised }: Vote): VoteDecision => ({ answer: { type: 'outbid', promised } });
 
@@ -166,22 +167,24 @@ function learn(view: Records, known: Charter, charter: Charter): VoteDecision {
 /** Records a decided charter. When the voters change, this zone forgets which zones it considered unreachable. */
 function learnTransaction(view: Records, known: Charter, charter: Charter): Transaction {
   const end = prefixEnd(unreachablePrefix);
-  const silent = haveVotersChanged(known, charter) ? view.range(unreachablePrefix, end).kvs : [];
+  const unreachable = haveVotersChanged(known, charter)
+    ? view.range(unreachablePrefix, end).kvs
+    : [];
   const noneCame = { target: 'mod', key: unreachablePrefix, end, is: '<' } as const;
-  const doomed = [...silent.map(({ key }) => key), handoverKey].filter(
+  const doomed = [...unreachable.map(({ key }) => key), handoverKey].filter(
     (key) => view.get(key) !== undefined,
   );
   const voting = [...charter.voters, ...(charter.votersBefore ?? [])];
-  const beginsAnew = mayHaveLostVotes(view) && !voting.includes(ownZone(view) ?? '');
+  const startsAfresh = mayHaveLostVotes(view) && !voting.includes(ownZone(view) ?? '');
   return {
     compare: [
       unchanged(view, charterKey),
       { ...noneCame, to: view.revision() + 1 },
-      ...(beginsAnew ? [unchanged(view, voteKey)] : []),
+      ...(startsAfresh ? [unchanged(view, voteKey)] : []),
     ],
     success: [
       put(charterKey, charter),
-      ...(beginsAnew ? [blankVote(view)] : []),
+      ...(startsAfresh ? [blankVote(view)] : []),
       ...doomed.map((key): Operation => ({ type: 'delete', key })),
     ],
   };
@@ -202,15 +205,15 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
   const { charter } = accepted;
   const follows = compareCharters(base, charter) === 'newer';
   if (!follows || charter.version !== base.version + 1 || charter.epoch !== base.epoch) {
-    return unable('it was asked to accept a charter that does not follow the one before');
+    return unable('the proposed charter is not the successor of the previous charter');
   }
   const isBehind = base.version !== known.version || base.epoch !== known.epoch;
   const taken = zonesLosingHomes(base, accepted);
-  const heard = taken.filter(
+  const reachable = taken.filter(
     (zone) =>
       (isBehind && haveVotersChanged(known, base)) || view.get(unreachableKey(zone)) === undefined,
   );
-  if (heard.length > 0) return { answer: { type: 'heard', zones: heard } };
+  if (reachable.length > 0) return { answer: { type: 'heard', zones: reachable } };
   const also = isBehind ? learnTransaction(view, known, base) : undefined;
   return {
     answer: { type: 'accepted' },

@@ -43,8 +43,8 @@ export function leaseAnswer(view: Records, holder: CharterStamp): LeaseAnswer | 
  * Until when the lease is valid. It is void if the granting zone has accepted a charter unknown to the holder, because
  * that charter may name another home zone.
  */
-export const sureUntilMs = (askedAtMs: number, answer: LeaseAnswer, known: Charter) =>
-  answer.newest > known.version ? undefined : askedAtMs + ZONE_LEASE_MS * SAFE_LEASE_FRACTION;
+export const sureUntilMs = (askedAtMs: number, response: LeaseAnswer, known: Charter) =>
+  response.newest > known.version ? undefined : askedAtMs + ZONE_LEASE_MS * SAFE_LEASE_FRACTION;
 
 /** The transaction to write when a zone becomes reachable, for the first time or again. */
 export const markReachable = (

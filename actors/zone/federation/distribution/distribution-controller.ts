@@ -99,13 +99,13 @@ const unpaidNote = (about: Stored<'Deployment'>, unpaid: number): Note => ({
   about,
   type: 'Warning',
   reason: 'BudgetReached',
-  message: `${unpaid} copies do not run: they would cost more than budgetPerHour of the namespace's Placement`,
+  message: `${unpaid} replicas are not running: they would exceed budgetPerHour of the namespace's Placement`,
 });
 
 function reconcile(
   view: ObjectView,
   records: Records,
-  book: OfferCache,
+  offerCache: OfferCache,
   key: string,
   { nowMs }: Moment,
 ): Plan {
@@ -128,17 +128,17 @@ function reconcile(
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
   const unpinned = requestFor(view, records, sharing, deployment);
   const pin = pinOf(view, records, deployment);
-  const wish =
+  const request =
     pin === undefined || pin.zones.length === 0 ? unpinned : confinedTo(unpinned, pin.zones);
-  const isWaiting = (status?.availableReplicas ?? 0) < wish.replicas;
+  const isWaiting = (status?.availableReplicas ?? 0) < request.replicas;
   const requeueAfterMs = isWaiting ? OFFER_RETRY_MS : undefined;
   const isNew =
-    known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, wish);
+    known === undefined || !sameValue(known.claims, pin?.claims) || isUnsettled(known, request);
   if (!isNew && !isStuck(deployment, nowMs)) return { writes: [], requeueAfterMs };
-  const question = offerRequestFor(deployment, wish.market.asked);
-  const offers = book.read(question, wish.market.zones);
+  const offerRequest = offerRequestFor(deployment, request.market.asked);
+  const offers = offerCache.read(offerRequest, request.market.zones);
   if (offers === undefined) return NO_PLAN;
-  const offered = { ...wish, market: { ...wish.market, offers } };
+  const offered = { ...request, market: { ...request.market, offers } };
   const before = known ?? { copies: { [sharing.self]: here } };
   const { unpaid, ...division } =
     pin === undefined
@@ -150,12 +150,12 @@ function reconcile(
             ? pin
             : { ...pin, zones: [firstZone(view, records, deployment, offered)] },
         );
-  const sharesFor = (generation: number): string =>
+  const distributionFor = (generation: number): string =>
     JSON.stringify({ generation, ...division } satisfies ReplicaDistribution);
-  if (known !== undefined && sharesFor(known.generation) === JSON.stringify(known)) {
+  if (known !== undefined && distributionFor(known.generation) === JSON.stringify(known)) {
     return { writes: [], requeueAfterMs };
   }
-  const value = sharesFor(metadata?.generation ?? 0);
+  const value = distributionFor(metadata?.generation ?? 0);
   return {
     writes: [],
     also: {
@@ -201,7 +201,7 @@ const keysWithClaims = (view: ObjectView, namespace: string): readonly string[] 
 
 export const distributionController = (
   store: Pick<Store, 'view' | 'watch'>,
-  book: OfferCache,
+  offerCache: OfferCache,
 ): Controller => ({
   name: DISTRIBUTION_DUTY,
   writes: {},
@@ -221,7 +221,7 @@ export const distributionController = (
       },
       skipped: all,
     });
-    const stopOffers = book.onAnswers(({ namespace, name }) =>
+    const stopOffers = offerCache.onAnswers(({ namespace, name }) =>
       concerned([workKey(namespace, name)]),
     );
     const stopClaims = watchClaimRecords(store, (namespace) => {
@@ -234,5 +234,5 @@ export const distributionController = (
     };
   },
   allKeys: (view) => allKeys(view, store.view),
-  reconcile: (view, key, moment) => reconcile(view, store.view, book, key, moment),
+  reconcile: (view, key, moment) => reconcile(view, store.view, offerCache, key, moment),
 });

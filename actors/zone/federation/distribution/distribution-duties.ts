@@ -13,13 +13,13 @@ import { whileFederated } from '../while-federated.ts';
 export type DistributionDependencies = ZoneFailoverDependencies &
   Omit<OfferDependencies, 'records'>;
 
-export function distributionDuties(parts: DistributionDependencies): readonly DutyDefinition[] {
-  const { store, objects } = parts;
-  const book = createOfferCache({ ...parts, records: store.view });
-  const controllers = [distributionController(store, book), servingController(store)];
+export function distributionDuties(deps: DistributionDependencies): readonly DutyDefinition[] {
+  const { store, objects } = deps;
+  const offerCache = createOfferCache({ ...deps, records: store.view });
+  const controllers = [distributionController(store, offerCache), servingController(store)];
   const need = whileFederated(store);
   return [
     ...controllers.map((controller) => ({ ...controllerDuty(controller, objects), need })),
-    zoneFailoverDuty(parts),
+    zoneFailoverDuty(deps),
   ];
 }

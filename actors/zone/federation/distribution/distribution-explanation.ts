@@ -34,7 +34,7 @@ function costText({ copies, prices = {} }: ReplicaDistribution): string {
   const costOf = (all: ReplicaCounts): number =>
     sum(Object.entries(all).map(([zone, count]) => count * (prices[zone] ?? 0)));
   const even = growEvenly({}, Object.keys(copies), sum(Object.values(copies)));
-  return `, for ${priceText(costOf(copies))} an hour; even shares would cost ${priceText(costOf(even))}`;
+  return `, for ${priceText(costOf(copies))} an hour; an even distribution would cost ${priceText(costOf(even))}`;
 }
 
 /** Undefined for a Deployment that only this zone has. */
@@ -46,33 +46,32 @@ export function explainDistribution(
   const sharing = sharingOf(records, namespace);
   if (sharing === undefined) return undefined;
   const shared = { resource: 'deployments', namespace, name } as const;
-  const shares = distributionOf(records, shared);
-  if (shares === undefined) {
-    const summary = `It waits until zone ${sharing.home}, which writes its namespace, has shared its copies out.`;
+  const distribution = distributionOf(records, shared);
+  if (distribution === undefined) {
+    const summary = `Waiting for the namespace's home zone, ${sharing.home}, to distribute the replicas.`;
     return { summary, zones: [] };
   }
-  const names = Object.keys(shares.copies);
+  const names = Object.keys(distribution.copies);
   const absences = absencesOf(records, names);
-  const division = divideReplicas(shares, ownZone(records) ?? '', absences);
+  const division = divideReplicas(distribution, ownZone(records) ?? '', absences);
   const zones = names.map((zone): ZoneShare => {
-    const price = shares.prices?.[zone];
+    const price = distribution.prices?.[zone];
     return {
       zone,
       copies: division.get(zone) ?? 0,
       ready:
         absences.get(zone)?.state === 'silent' ? 0 : (countsOf(records, zone, shared)?.ready ?? 0),
       ...(price !== undefined && { price }),
-      ifLost: moveOf(records, shares, zone)?.to ?? {},
+      ifLost: moveOf(records, distribution, zone)?.to ?? {},
     };
   });
   const running = zones.filter(({ copies }) => copies > 0).length;
-  const count = sum(Object.values(shares.copies));
+  const count = sum(Object.values(distribution.copies));
   const unpaid = (spec?.replicas ?? 1) - count;
-  const cost = shares.prices === undefined ? '' : costText(shares);
-  const less =
-    unpaid > 0 ? ` ${unpaid} more would cost too much: see budgetPerHour of the Placement.` : '';
-  const claims = Object.keys(shares.claims ?? {}).join(', ');
+  const cost = distribution.prices === undefined ? '' : costText(distribution);
+  const less = unpaid > 0 ? ` ${unpaid} more would exceed budgetPerHour of the Placement.` : '';
+  const claims = Object.keys(distribution.claims ?? {}).join(', ');
   const pinned =
     claims === '' ? '' : ` They stay with the data of the claim ${claims}, and do not fail over.`;
-  return { summary: `${count} copies in ${running} zones${cost}.${less}${pinned}`, zones };
+  return { summary: `${count} replicas in ${running} zones${cost}.${less}${pinned}`, zones };
 }

@@ -28,13 +28,13 @@ export interface DistributionConstraints {
  * fewer are added.
  */
 export function growEvenly(
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
   zones: readonly string[],
   added: number,
   { beside = NONE, roomIn = () => Infinity }: DistributionConstraints = {},
 ): ReplicaCounts {
-  if (zones.length === 0 || added <= 0) return copies;
-  const heightOf = (zone: string): number => (copies[zone] ?? 0) + (beside[zone] ?? 0);
+  if (zones.length === 0 || added <= 0) return replicas;
+  const heightOf = (zone: string): number => (replicas[zone] ?? 0) + (beside[zone] ?? 0);
   const heights = zones.map(heightOf);
   const [lowest, highest] = [Math.min(...heights), Math.max(...heights)];
   const addedTo = (zone: string, level: number): number =>
@@ -43,23 +43,23 @@ export function growEvenly(
     zones.reduce((sum, zone) => sum + addedTo(zone, level), 0);
   const level = greatest(lowest, highest + added + 1, (height) => filled(height) <= added);
   let left = added - filled(level);
-  const next = { ...copies };
+  const next = { ...replicas };
   for (const zone of zones) {
     const more = left > 0 && addedTo(zone, level + 1) > addedTo(zone, level) ? 1 : 0;
     left -= more;
-    next[zone] = (copies[zone] ?? 0) + addedTo(zone, level) + more;
+    next[zone] = (replicas[zone] ?? 0) + addedTo(zone, level) + more;
   }
   return next;
 }
 
 /** Removes replicas as evenly as possible. On a tie, the last zone loses more. */
 export function shrinkEvenly(
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
   zones: readonly string[],
   taken: number,
   { beside = NONE }: Pick<DistributionConstraints, 'beside'> = {},
 ): ReplicaCounts {
-  const has = (zone: string): number => copies[zone] ?? 0;
+  const has = (zone: string): number => replicas[zone] ?? 0;
   const takenFrom = (zone: string, level: number): number =>
     Math.max(0, Math.min(has(zone), has(zone) + (beside[zone] ?? 0) - level));
   const highest = Math.max(0, ...zones.map((zone) => has(zone) + (beside[zone] ?? 0)));
@@ -68,7 +68,7 @@ export function shrinkEvenly(
   const cut = greatest(0, highest + 1, (depth) => all(highest - depth) <= taken);
   const level = highest - cut;
   let left = taken - all(level);
-  const next = { ...copies };
+  const next = { ...replicas };
   for (const zone of zones.toReversed()) {
     const one = left > 0 && takenFrom(zone, level - 1) > takenFrom(zone, level) ? 1 : 0;
     left -= one;

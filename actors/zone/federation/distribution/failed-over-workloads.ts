@@ -28,21 +28,24 @@ export function failedOverFrom(view: ObjectView, records: Records, zone: string)
     return view.list('Deployment', namespace).flatMap((deployment): FailedOverWorkload[] => {
       const { name = '' } = deployment.metadata ?? {};
       const shared = { resource: 'deployments', namespace, name } as const;
-      const shares = distributionOf(records, shared);
-      if (shares === undefined) return [];
-      const absences = new Map(absencesOf(records, Object.keys(shares.copies)));
-      const copiesWhile = (covered: number): number =>
-        divideReplicas(shares, self, absences.set(zone, { state: 'silent', covered })).get(self) ??
-        0;
-      const own = copiesWhile(0);
-      const copies = copiesWhile(1) - own;
-      if (copies === 0) return [];
+      const distribution = distributionOf(records, shared);
+      if (distribution === undefined) return [];
+      const absences = new Map(absencesOf(records, Object.keys(distribution.copies)));
+      const replicasAt = (failedOver: number): number =>
+        divideReplicas(
+          distribution,
+          self,
+          absences.set(zone, { state: 'silent', covered: failedOver }),
+        ).get(self) ?? 0;
+      const own = replicasAt(0);
+      const replicas = replicasAt(1) - own;
+      if (replicas === 0) return [];
       const { cpuMillis } = podRequests({ ...deployment.spec?.template });
-      milliCpus += copies * cpuMillis;
-      pods += copies;
+      milliCpus += replicas * cpuMillis;
+      pods += replicas;
       const ready = (countsOf(records, self, shared)?.ready ?? 0) - own;
       const order = failoverOrder(view, deployment);
-      return [{ order, copies, ready: Math.max(0, Math.min(copies, ready)) }];
+      return [{ order, copies: replicas, ready: Math.max(0, Math.min(replicas, ready)) }];
     });
   });
   const each = Math.max(1, milliCpus / Math.max(1, pods));

@@ -25,8 +25,8 @@ export const freeMillis = (view: ObjectView, records: Records): number =>
 
 /** The free capacity that each zone has reported; undefined for a zone that has not reported. */
 export const freeCapacity =
-  (view: ObjectView, records: Records, ties: Pick<FederationLinks, 'zones'>) =>
+  (view: ObjectView, records: Records, links: Pick<FederationLinks, 'zones'>) =>
   (zone: string): number | undefined =>
     zone === ownZone(records)
       ? freeMillis(view, records)
-      : ties.zones().find(({ name }) => name === zone)?.news?.freeCpuMillis;
+      : links.zones().find(({ name }) => name === zone)?.news?.freeCpuMillis;

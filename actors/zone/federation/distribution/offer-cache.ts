@@ -18,69 +18,69 @@ export interface OfferDependencies {
   readonly ties: Pick<FederationLinks, 'open' | 'handle'>;
   readonly clock: Clock;
   /** This zone's offer. Throws for an invalid pod template. */
-  readonly offerHere: (question: OfferRequest) => Offer;
+  readonly offerHere: (request: OfferRequest) => Offer;
 }
 
 export type Offers = ReadonlyMap<string, Offer>;
 
 export interface OfferCache {
   /** The offers of the zones that responded; undefined while requests are in flight. */
-  readonly read: (question: OfferRequest, zones: readonly string[]) => Offers | undefined;
+  readonly read: (request: OfferRequest, zones: readonly string[]) => Offers | undefined;
   /**
    * Calls the listener with the request once all zones have responded or timed out. Returns a function that
    * unsubscribes.
    */
-  readonly onAnswers: (told: (question: OfferRequest) => void) => () => void;
+  readonly onAnswers: (listener: (request: OfferRequest) => void) => () => void;
 }
 
-export function createOfferCache(parts: OfferDependencies): OfferCache {
-  const { records, clock } = parts;
+export function createOfferCache(deps: OfferDependencies): OfferCache {
+  const { records, clock } = deps;
   const pages = new Map<string, { offers?: Offers }>();
-  const listeners = new Set<(question: OfferRequest) => void>();
+  const listeners = new Set<(request: OfferRequest) => void>();
 
-  const ask = async (question: OfferRequest, zone: string): Promise<Offer | undefined> => {
-    if (zone === ownZone(records)) return answerHere(parts, question);
-    const asked = { zone, service: 'offer', ask: question, answer: offer } as const;
-    const answered = await requestFromZone(parts.ties, clock, {
+  const ask = async (request: OfferRequest, zone: string): Promise<Offer | undefined> => {
+    if (zone === ownZone(records)) return answerHere(deps, request);
+    const asked = { zone, service: 'offer', ask: request, answer: offer } as const;
+    const answered = await requestFromZone(deps.ties, clock, {
       ...asked,
       withinMs: OFFER_TIMEOUT_MS,
     });
     return answered.ok ? answered.value : undefined;
   };
-  const askAll = async (question: OfferRequest, zones: readonly string[]): Promise<Offers> => {
-    const answers = await Promise.all(zones.map((zone) => ask(question, zone)));
+  const askAll = async (request: OfferRequest, zones: readonly string[]): Promise<Offers> => {
+    const responses = await Promise.all(zones.map((zone) => ask(request, zone)));
     return new Map(
-      zones.flatMap((zone, at) => (answers[at] === undefined ? [] : [[zone, answers[at]]])),
+      zones.flatMap((zone, at) => (responses[at] === undefined ? [] : [[zone, responses[at]]])),
     );
   };
 
   return {
-    read: (question, zones) => {
-      const title = JSON.stringify([question, zones]);
+    read: (request, zones) => {
+      const title = JSON.stringify([request, zones]);
       const known = pages.get(title);
       if (known !== undefined) return known.offers;
       const page: { offers?: Offers } = {};
       pages.set(title, page);
-      void askAll(question, zones).then((offers) => {
+      void askAll(request, zones).then((offers) => {
         page.offers = offers;
         clock.setTimer(OFFER_TTL_MS, () => pages.delete(title));
-        listeners.forEach((told) => told(question));
+        listeners.forEach((listener) => listener(request));
       });
       return undefined;
     },
-    onAnswers: (told) => {
-      listeners.add(told);
-      return () => void listeners.delete(told);
+    onAnswers: (listener) => {
+      listeners.add(listener);
+      return () => void listeners.delete(listener);
     },
   };
 }
 
 function answerHere(
   { offerHere }: Pick<OfferDependencies, 'offerHere'>,
-  question: OfferRequest,
+  request: OfferRequest,
 ): Offer | undefined {
   try {
-    return offerHere(question);
+    return offerHere(request);
   } catch {
     return undefined;
   }
@@ -90,10 +90,10 @@ function answerHere(
  * Answers offer requests from any federated zone, because a home zone may ask before this zone has learned that it is
  * one. Returns a function that stops answering.
  */
-export const answerOffers = (parts: Pick<OfferDependencies, 'ties' | 'offerHere'>): (() => void) =>
-  parts.ties.handle('offer', (_from, header, stream) => {
-    const question = offerRequest.safeParse(header);
-    const answer = question.success ? answerHere(parts, question.data) : undefined;
-    if (answer === undefined) stream.destroy();
-    else respondToZone(stream, answer);
+export const answerOffers = (deps: Pick<OfferDependencies, 'ties' | 'offerHere'>): (() => void) =>
+  deps.ties.handle('offer', (_from, header, stream) => {
+    const request = offerRequest.safeParse(header);
+    const offer = request.success ? answerHere(deps, request.data) : undefined;
+    if (offer === undefined) stream.destroy();
+    else respondToZone(stream, offer);
   });

@@ -21,10 +21,10 @@ export interface CapacityOffers {
 }
 
 /** How many more replicas a zone accepts. A zone that accepts all requested replicas is assumed to fit more. */
-export function capacityIn({ offers, asked }: CapacityOffers, zone: string, kept = 0): number {
+export function capacityIn({ offers, asked }: CapacityOffers, zone: string, reserved = 0): number {
   if (offers === undefined) return Infinity;
   const fits = countOf(offers.get(zone)?.fits ?? []);
-  return fits >= asked ? Infinity : Math.floor(fits * (1 - kept));
+  return fits >= asked ? Infinity : Math.floor(fits * (1 - reserved));
 }
 
 /** The hourly price of the next replica in the zone; undefined if unknown. */
@@ -46,13 +46,13 @@ interface Slot extends Tranche {
 function slotsIn(
   market: CapacityOffers,
   zone: string,
-  room: number,
+  capacity: number,
   removeReplicas: number,
 ): readonly Slot[] {
   const fits = market.offers?.get(zone)?.fits ?? [];
-  let [skip, left] = [removeReplicas, Math.max(0, room - removeReplicas)];
+  let [skip, left] = [removeReplicas, Math.max(0, capacity - removeReplicas)];
   const slots = fits.map((tranche, at): Slot => {
-    const size = room === Infinity && at === fits.length - 1 ? Infinity : tranche.count;
+    const size = capacity === Infinity && at === fits.length - 1 ? Infinity : tranche.count;
     const count = Math.min(left, Math.max(0, size - skip));
     skip = Math.max(0, skip - size);
     left -= count;
@@ -63,18 +63,20 @@ function slotsIn(
 
 /** Adds as many replicas as the zones have capacity for. Their reserves are used only when everything else is full. */
 export function addReplicas(
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
   count: number,
   market: CapacityOffers,
 ): ReplicaCounts {
   const { zones, prefer } = market;
-  const next: Record<string, number> = { ...copies };
+  const next: Record<string, number> = { ...replicas };
   let left = count;
-  for (const kept of [RESERVED_FRACTION, 0]) {
-    const takenBy = (zone: string): number => (next[zone] ?? 0) - (copies[zone] ?? 0);
-    const room = (zone: string): number => capacityIn(market, zone, kept) - takenBy(zone);
+  for (const reserved of [RESERVED_FRACTION, 0]) {
+    const takenBy = (zone: string): number => (next[zone] ?? 0) - (replicas[zone] ?? 0);
+    const capacity = (zone: string): number => capacityIn(market, zone, reserved) - takenBy(zone);
     if (isEven(market)) {
-      const level = growEvenly(next, zones, left, { roomIn: (zone) => Math.max(0, room(zone)) });
+      const level = growEvenly(next, zones, left, {
+        roomIn: (zone) => Math.max(0, capacity(zone)),
+      });
       for (const zone of zones) {
         left -= (level[zone] ?? 0) - (next[zone] ?? 0);
         next[zone] = level[zone] ?? 0;
@@ -82,7 +84,7 @@ export function addReplicas(
       continue;
     }
     const slots = zones.flatMap((zone) =>
-      slotsIn(market, zone, capacityIn(market, zone, kept), takenBy(zone)),
+      slotsIn(market, zone, capacityIn(market, zone, reserved), takenBy(zone)),
     );
     // At equal prices, the zone with more capacity comes first.
     if (prefer === 'cheapest') slots.sort((a, b) => a.price - b.price || compare(b.count, a.count));
@@ -99,17 +101,17 @@ const compare = (one: number, other: number): number => (one === other ? 0 : one
 
 /** Removes the most expensive replicas, but leaves at least one replica in `having` zones. */
 export function removeReplicas(
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
   count: number,
   market: CapacityOffers,
   having: number,
 ): ReplicaCounts {
   const { zones, prefer, offers } = market;
-  if (isEven(market)) return shrinkEvenly(copies, Object.keys(copies), count);
+  if (isEven(market)) return shrinkEvenly(replicas, Object.keys(replicas), count);
   const dearness = (zone: string): number =>
     prefer === 'order' ? zones.indexOf(zone) : (offers?.get(zone)?.runs.at(-1)?.price ?? 0);
-  const next: Record<string, number> = { ...copies };
-  const order = Object.keys(copies).sort((a, b) => dearness(b) - dearness(a));
+  const next: Record<string, number> = { ...replicas };
+  const order = Object.keys(replicas).sort((a, b) => dearness(b) - dearness(a));
   let left = count;
   for (const zone of order) {
     const others = order.filter((other) => other !== zone && next[other]! > 0).length;

@@ -58,8 +58,10 @@ const runningZones = (records: Records, deployment: Deployment): readonly string
 function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   return deploymentsMounting(view, namespace, name).flatMap((deployment) => {
-    const shares = distributionOf(records, sharedName(deployment));
-    return shares?.claims?.[name] === creationOf(claim) ? Object.keys(shares.copies) : [];
+    const distribution = distributionOf(records, sharedName(deployment));
+    return distribution?.claims?.[name] === creationOf(claim)
+      ? Object.keys(distribution.copies)
+      : [];
   });
 }
 
@@ -128,42 +130,42 @@ export function firstZone(
   view: ObjectView,
   records: Records,
   deployment: Deployment,
-  wish: DistributionRequest,
+  request: DistributionRequest,
 ): string {
   const self = ownZone(records) ?? '';
   const shared = sharedName(deployment);
   if (isMountedHere(view, shared.namespace, templateClaims(deployment))) return self;
   const largest = ({ copies }: Pick<ReplicaDistribution, 'copies'>): string | undefined =>
-    wish.market.zones
+    request.market.zones
       .filter((zone) => (copies[zone] ?? 0) > 0)
       .toSorted((a, b) => copies[b]! - copies[a]!)[0];
   const known = distributionOf(records, shared);
   return (
-    (known && largest(known)) ?? largest(decideDistribution({}, { ...wish, atLeast: 1 })) ?? self
+    (known && largest(known)) ?? largest(decideDistribution({}, { ...request, atLeast: 1 })) ?? self
   );
 }
 
 /** The same request, restricted to these zones. */
 export const confinedTo = (
-  wish: DistributionRequest,
+  request: DistributionRequest,
   zones: readonly string[],
 ): DistributionRequest => ({
-  ...wish,
+  ...request,
   zones,
-  market: { ...wish.market, zones: wish.market.zones.filter((zone) => zones.includes(zone)) },
+  market: { ...request.market, zones: request.market.zones.filter((zone) => zones.includes(zone)) },
 });
 
 /** Divides the replicas among the pinned zones. Pinned replicas have no failover target. */
 export function decidePinned(
   before: Pick<ReplicaDistribution, 'copies' | 'prices'>,
-  wish: DistributionRequest,
+  request: DistributionRequest,
   { zones, claims }: Pin,
 ): DistributionDecision & Pick<ReplicaDistribution, 'claims'> {
   // Replicas that follow their data are paid for already.
   const total = Object.values(before.copies).reduce((sum, count) => sum + count, 0);
-  const copies = zones.length === 1 ? { [zones[0]!]: total } : before.copies;
+  const replicas = zones.length === 1 ? { [zones[0]!]: total } : before.copies;
   return {
-    ...decideDistribution({ ...before, copies }, confinedTo(wish, zones)),
+    ...decideDistribution({ ...before, copies: replicas }, confinedTo(request, zones)),
     standIns: {},
     claims,
   };

@@ -18,7 +18,7 @@ const writtenBy = (prefix: string, duties: readonly string[]): RecordRule => ({
   refuse: (_record, { behalf }) =>
     behalf?.type === 'duty' && duties.includes(behalf.duty)
       ? undefined
-      : `it is kept by ${duties.join(' and ')}`,
+      : `only ${duties.join(' and ')} may write it`,
 });
 
 export const distributionRules: readonly RecordRule[] = [

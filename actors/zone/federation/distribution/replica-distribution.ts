@@ -32,38 +32,38 @@ export interface DistributionDecision extends Pick<
 
 type Before = Partial<Pick<ReplicaDistribution, 'copies' | 'standIns' | 'prices'>>;
 
-const sum = (copies: ReplicaCounts): number => Object.values(copies).reduce((a, b) => a + b, 0);
+const sum = (replicas: ReplicaCounts): number => Object.values(replicas).reduce((a, b) => a + b, 0);
 
 /** Lists all zones sorted by name, so that equal distributions serialise identically. */
-const inOrder = (zones: readonly string[], copies: ReplicaCounts): ReplicaCounts =>
-  Object.fromEntries([...zones].sort().map((zone) => [zone, copies[zone] ?? 0]));
+const inOrder = (zones: readonly string[], replicas: ReplicaCounts): ReplicaCounts =>
+  Object.fromEntries([...zones].sort().map((zone) => [zone, replicas[zone] ?? 0]));
 
 /** Whether the replicas must be redistributed. If not, no offers are needed. */
 export function isUnsettled(
   { copies }: Before,
-  { zones, replicas, ...wish }: DistributionRequest,
+  { zones, replicas, ...request }: DistributionRequest,
 ): boolean {
   if (copies === undefined || zones.length !== Object.keys(copies).length) return true;
   if (zones.some((zone) => copies[zone] === undefined) || sum(copies) !== replicas) return true;
   const having = zones.filter((zone) => copies[zone]! > 0).length;
-  const canHave = wish.market.zones.some((zone) => copies[zone] === 0);
-  return canHave && having < Math.min(wish.atLeast, replicas);
+  const canHave = request.market.zones.some((zone) => copies[zone] === 0);
+  return canHave && having < Math.min(request.atLeast, replicas);
 }
 
 /** Replicas for which their zone turned out to have no capacity. */
 const replicasWithoutCapacity = (
   { offers, asked }: CapacityOffers,
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
 ): ReplicaCounts =>
   Object.fromEntries(
     [...(offers ?? [])].flatMap(([zone, { fits, runs }]) => {
-      const missing = (copies[zone] ?? 0) - countOf(runs) - countOf(fits);
+      const missing = (replicas[zone] ?? 0) - countOf(runs) - countOf(fits);
       return missing > 0 && countOf(fits) < asked ? [[zone, missing]] : [];
     }),
   );
 
-const minus = (copies: ReplicaCounts, less: ReplicaCounts): ReplicaCounts =>
-  Object.fromEntries(Object.entries(copies).map(([zone, n]) => [zone, n - (less[zone] ?? 0)]));
+const minus = (replicas: ReplicaCounts, less: ReplicaCounts): ReplicaCounts =>
+  Object.fromEntries(Object.entries(replicas).map(([zone, n]) => [zone, n - (less[zone] ?? 0)]));
 
 function resized(
   before: ReplicaCounts,
@@ -85,10 +85,10 @@ function resized(
 
 /** Moves replicas from the zones that have the most to zones that have none. */
 function spread(
-  copies: ReplicaCounts,
+  counts: ReplicaCounts,
   { replicas, atLeast, zones, market }: DistributionRequest,
 ): ReplicaCounts {
-  const next: Record<string, number> = { ...copies };
+  const next: Record<string, number> = { ...counts };
   const having = (): number => zones.filter((zone) => next[zone]! > 0).length;
   const empty = market.zones.filter((zone) => next[zone] === 0 && capacityIn(market, zone) > 0);
   while (having() < Math.min(atLeast, replicas) && empty.length > 0) {
@@ -123,31 +123,34 @@ function affordable(
 
 function failoverTargetsFor(
   zone: string,
-  copies: ReplicaCounts,
+  replicas: ReplicaCounts,
   before: ReplicaCounts,
-  wish: DistributionRequest,
+  request: DistributionRequest,
 ): ReplicaCounts {
-  const others = wish.zones.filter((other) => other !== zone);
+  const others = request.zones.filter((other) => other !== zone);
   const known = inOrder(others, before);
-  const change = copies[zone]! - sum(known);
-  const market = { ...wish.market, zones: others.filter((one) => wish.market.zones.includes(one)) };
-  const beside = { beside: copies };
-  const roomFor = (other: string): number => capacityIn(market, other);
+  const change = replicas[zone]! - sum(known);
+  const market = {
+    ...request.market,
+    zones: others.filter((one) => request.market.zones.includes(one)),
+  };
+  const beside = { beside: replicas };
+  const capacityOf = (other: string): number => capacityIn(market, other);
   const housed = isEven(market)
-    ? growEvenly(known, market.zones, change, { ...beside, roomIn: roomFor })
+    ? growEvenly(known, market.zones, change, { ...beside, roomIn: capacityOf })
     : addReplicas(known, change, market);
   const next =
     change < 0
       ? shrinkEvenly(known, others, -change, beside)
-      : growEvenly(housed, others, copies[zone]! - sum(housed), beside);
+      : growEvenly(housed, others, replicas[zone]! - sum(housed), beside);
   return Object.fromEntries(Object.entries(next).filter(([, count]) => count > 0));
 }
 
 export function decideDistribution(
   before: Before,
-  wish: DistributionRequest,
+  request: DistributionRequest,
 ): DistributionDecision {
-  const { zones, market, replicas, money } = wish;
+  const { zones, market, replicas, money } = request;
   const known = inOrder(zones, before.copies ?? {});
   const prices = Object.fromEntries(
     [...zones].sort().flatMap((zone) => {
@@ -155,13 +158,16 @@ export function decideDistribution(
       return price === undefined ? [] : [[zone, price]];
     }),
   );
-  const wanted = inOrder(zones, spread(resized(known, wish), wish));
-  const copies = money === Infinity ? wanted : affordable(known, wanted, prices, money);
+  const wanted = inOrder(zones, spread(resized(known, request), request));
+  const counts = money === Infinity ? wanted : affordable(known, wanted, prices, money);
   const standIns = Object.fromEntries(
-    Object.keys(copies)
-      .filter((zone) => copies[zone]! > 0)
-      .map((zone) => [zone, failoverTargetsFor(zone, copies, before.standIns?.[zone] ?? {}, wish)]),
+    Object.keys(counts)
+      .filter((zone) => counts[zone]! > 0)
+      .map((zone) => [
+        zone,
+        failoverTargetsFor(zone, counts, before.standIns?.[zone] ?? {}, request),
+      ]),
   );
   const isPriced = Object.values(prices).some((price) => price > 0);
-  return { copies, standIns, ...(isPriced && { prices }), unpaid: replicas - sum(copies) };
+  return { copies: counts, standIns, ...(isPriced && { prices }), unpaid: replicas - sum(counts) };
 }

@@ -30,16 +30,16 @@ const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a +
 /** `tenth` is the number of pods that fit in a tenth of the free capacity. */
 export function nextStage(
   workloads: readonly FailedOverWorkload[],
-  wave: FailoverStage | undefined,
+  stage: FailoverStage | undefined,
   tenth: number,
   nowMs: number,
 ): NextStage {
   const ordered = workloads.toSorted((a, b) => (a.order < b.order ? -1 : 1));
-  const begun = ordered.filter(({ order }) => wave !== undefined && order <= wave.upTo);
-  const copies = sum(begun.map((one) => one.copies));
-  const isReady = sum(begun.map(({ ready }) => ready)) >= copies * READY_FRACTION;
-  if (wave !== undefined && !isReady && nowMs - wave.sinceMs < STAGE_TIMEOUT_MS) {
-    return { wave, lookInMs: CHECK_INTERVAL_MS };
+  const begun = ordered.filter(({ order }) => stage !== undefined && order <= stage.upTo);
+  const replicas = sum(begun.map((one) => one.copies));
+  const isReady = sum(begun.map(({ ready }) => ready)) >= replicas * READY_FRACTION;
+  if (stage !== undefined && !isReady && nowMs - stage.sinceMs < STAGE_TIMEOUT_MS) {
+    return { wave: stage, lookInMs: CHECK_INTERVAL_MS };
   }
   const size = Math.max(STAGE_PODS, tenth);
   let started = 0;

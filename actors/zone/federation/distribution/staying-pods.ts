@@ -35,12 +35,14 @@ function whyItStays(
   const isOfMachine = owner?.kind === 'DaemonSet' || owner?.kind === 'Node';
   if (!isPodActive(pod) || isOfMachine || namespace.startsWith('kube-')) return undefined;
   if (sharingOf(records, namespace) === undefined) {
-    return `only this zone has its namespace: skein spread ${namespace}`;
+    return `its namespace exists only in this zone: skein spread ${namespace}`;
   }
   if (claimNamesOf(pod).length > 0)
-    return `its volume is here, on ${pod.spec?.nodeName ?? 'no node yet'}`;
+    return `its volume is in this zone, on ${pod.spec?.nodeName ?? 'no node yet'}`;
   const set =
     owner?.kind === 'ReplicaSet' ? view.get('ReplicaSet', namespace, owner.name) : undefined;
   const isShared = set !== undefined && controllerOf(set)?.kind === 'Deployment';
-  return isShared ? undefined : 'it runs once, in one zone: only Deployments have copies elsewhere';
+  return isShared
+    ? undefined
+    : 'it runs in one zone only: only Deployments have replicas in other zones';
 }

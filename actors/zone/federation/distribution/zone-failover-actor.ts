@@ -70,24 +70,38 @@ function checkZones(
   if (state.isWriting) return state;
   const [monotonicMs, nowMs] = [ctx.clock.monotonicMs(), ctx.clock.wallMs()];
   const changes: Operation[] = [];
-  let lookInMs = Infinity;
+  let checkInMs = Infinity;
   for (const { name, isHeard, sinceMs } of ties.zones()) {
     const known = failoverStateOf(store.view, name);
     if (!isHeard) state.broken.set(name, nowMs);
-    const hearing = { isHeard, forMs: monotonicMs - sinceMs, brokenMs: state.broken.get(name) };
-    const next = applyStages(state, name, known, nextFailoverState(known, hearing, nowMs), nowMs);
-    lookInMs = Math.min(lookInMs, next.lookInMs ?? Infinity);
+    const reachability = {
+      isHeard,
+      forMs: monotonicMs - sinceMs,
+      brokenMs: state.broken.get(name),
+    };
+    const next = applyStages(
+      state,
+      name,
+      known,
+      nextFailoverState(known, reachability, nowMs),
+      nowMs,
+    );
+    checkInMs = Math.min(checkInMs, next.lookInMs ?? Infinity);
     if (next.standing === known) continue;
     const key = failoverStateKey(name);
     const value = JSON.stringify(next.standing);
     changes.push(
       next.standing === undefined ? { type: 'delete', key } : { type: 'put', key, value },
     );
-    const { state: standing = 'whole', covered = 0 } = next.standing ?? {};
-    ctx.log.info('a zone takes another part', { zone: name, standing, covered });
+    const { state: failoverState = 'whole', covered = 0 } = next.standing ?? {};
+    ctx.log.info('the failover state of a zone changed', {
+      zone: name,
+      standing: failoverState,
+      covered,
+    });
   }
   // A fraction of a millisecond may not advance the clock, which would make the actor poll forever.
-  if (lookInMs < Infinity) ctx.after('look', Math.max(1, Math.ceil(lookInMs)), CHECK);
+  if (checkInMs < Infinity) ctx.after('look', Math.max(1, Math.ceil(checkInMs)), CHECK);
   if (changes.length === 0) return state;
   const also = { compare: [fenceCompare(fence)], success: changes };
   ctx.run(
@@ -108,22 +122,24 @@ const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, Zone
       if (message.type === 'look') return checkZones(state, ctx);
       const rested = { ...state, isWriting: false };
       if (message.outcome.ok) return checkZones(rested, ctx);
-      ctx.log.warn('the standing of zones was not written', { why: message.outcome.error.message });
+      ctx.log.warn('failed to write the failover state of zones; retrying', {
+        why: message.outcome.error.message,
+      });
       ctx.after('look', RETRY_MS, CHECK);
       return rested;
     },
     stopped: ({ stop }) => stop(),
   };
 
-export const zoneFailoverDuty = (parts: ZoneFailoverDependencies): DutyDefinition => ({
+export const zoneFailoverDuty = (deps: ZoneFailoverDependencies): DutyDefinition => ({
   name: ZONE_FAILOVER_DUTY,
   writes: {},
-  need: whileFederated(parts.store),
+  need: whileFederated(deps.store),
   spawn: (spawn, fence) =>
     spawn(
       workName(ZONE_FAILOVER_DUTY, fence),
       zoneFailoverActor,
-      { ...parts, fence },
+      { ...deps, fence },
       WORK_SUPERVISION,
     ),
 });

@@ -33,9 +33,9 @@ export interface NextFailoverState {
   readonly lookInMs: number | undefined;
 }
 
-const stay = (standing: FailoverState | undefined, lookInMs?: number): NextFailoverState => ({
-  standing,
-  lookInMs,
+const stay = (failoverState: FailoverState | undefined, checkInMs?: number): NextFailoverState => ({
+  standing: failoverState,
+  lookInMs: checkInMs,
 });
 
 export function nextFailoverState(
@@ -65,8 +65,14 @@ function whileUnreachable(
   // While other zones run all of the zone's replicas, another outage moves none.
   const isFall = known === undefined || known.covered < 1;
   const fellMs = isFall ? [...lately, nowMs].slice(-FAILBACK_DELAY_MINUTES.length) : lately;
-  const wave = isFall ? undefined : known.wave;
-  return stay({ state: 'silent', sinceMs: nowMs, covered: 1, fellMs, ...(wave && { wave }) });
+  const stage = isFall ? undefined : known.wave;
+  return stay({
+    state: 'silent',
+    sinceMs: nowMs,
+    covered: 1,
+    fellMs,
+    ...(stage && { wave: stage }),
+  });
 }
 
 const failbackDelayMs = ({ fellMs }: FailoverState): number => {
@@ -79,13 +85,16 @@ function returning(known: FailoverState, nowMs: number): NextFailoverState {
   const steadyMs = Math.max(0, nowMs - known.sinceMs - failbackDelayMs(known));
   const isPatient = nowMs - known.sinceMs < failbackDelayMs(known);
   const steps = isPatient ? 0 : 1 + Math.floor(steadyMs / MINUTE_MS);
-  const covered = Math.min(known.covered, Math.max(0, 1 - steps * STEP));
-  if (covered > 0) {
+  const failedOver = Math.min(known.covered, Math.max(0, 1 - steps * STEP));
+  if (failedOver > 0) {
     const nextMs = known.sinceMs + failbackDelayMs(known) + steps * MINUTE_MS;
-    return stay(covered === known.covered ? known : { ...known, covered }, nextMs - nowMs);
+    return stay(
+      failedOver === known.covered ? known : { ...known, covered: failedOver },
+      nextMs - nowMs,
+    );
   }
   // The outage is remembered until then.
   const forgottenMs = (known.fellMs.at(-1) ?? 0) + DAY_MS;
   if (forgottenMs <= nowMs) return stay(undefined);
-  return stay(known.covered === 0 ? known : { ...known, covered }, forgottenMs - nowMs);
+  return stay(known.covered === 0 ? known : { ...known, covered: failedOver }, forgottenMs - nowMs);
 }

@@ -33,29 +33,29 @@ export interface ZoneLoss {
 /** Where a zone's replicas fail over to; undefined if it runs none. */
 export function moveOf(
   records: Records,
-  shares: ReplicaDistribution,
+  distribution: ReplicaDistribution,
   zone: string,
 ): Pick<MovedWorkload, 'copies' | 'to' | 'addedPrice'> | undefined {
   const self = ownZone(records) ?? '';
-  const absences = absencesOf(records, Object.keys(shares.copies));
-  const now = divideReplicas(shares, self, absences);
+  const absences = absencesOf(records, Object.keys(distribution.copies));
+  const now = divideReplicas(distribution, self, absences);
   const then = divideReplicas(
-    shares,
+    distribution,
     self,
     new Map(absences).set(zone, { state: 'drained', covered: 1 }),
   );
-  const copies = now.get(zone) ?? 0;
+  const replicas = now.get(zone) ?? 0;
   const to = Object.fromEntries(
     [...then]
       .map(([other, count]) => [other, count - (now.get(other) ?? 0)] as const)
       .filter(([, more]) => more > 0),
   );
-  if (copies === 0 || (then.get(zone) ?? 0) > 0) return undefined;
-  const { prices } = shares;
-  if (prices === undefined) return { copies, to };
-  const before = copies * (prices[zone] ?? 0);
+  if (replicas === 0 || (then.get(zone) ?? 0) > 0) return undefined;
+  const { prices } = distribution;
+  if (prices === undefined) return { copies: replicas, to };
+  const before = replicas * (prices[zone] ?? 0);
   const after = Object.entries(to).reduce((sum, [one, n]) => sum + n * (prices[one] ?? 0), 0);
-  return { copies, to, addedPrice: after - before };
+  return { copies: replicas, to, addedPrice: after - before };
 }
 
 const cpuMillisOf = ({ spec }: Stored<'Deployment'>): number =>
@@ -72,8 +72,8 @@ export function lossOf(
   const workloads = Object.keys(charterOf(records)?.namespaces ?? {}).flatMap((namespace) =>
     view.list('Deployment', namespace).flatMap((deployment): MovedWorkload[] => {
       const { name = '' } = deployment.metadata ?? {};
-      const shares = distributionOf(records, { resource: 'deployments', namespace, name });
-      const move = shares && moveOf(records, shares, zone);
+      const distribution = distributionOf(records, { resource: 'deployments', namespace, name });
+      const move = distribution && moveOf(records, distribution, zone);
       if (move === undefined) return [];
       for (const [other, more] of Object.entries(move.to)) {
         needed.set(other, (needed.get(other) ?? 0) + more * cpuMillisOf(deployment));
@@ -116,12 +116,12 @@ export const pinnedTo = (
 export function lossesExceedingCapacity(
   view: ObjectView,
   records: Records,
-  ties: Pick<FederationLinks, 'zones'>,
+  links: Pick<FederationLinks, 'zones'>,
 ) {
   const zones = Object.keys(charterOf(records)?.zones ?? {});
-  const room = freeCapacity(view, records, ties);
+  const capacity = freeCapacity(view, records, links);
   return zones.flatMap((zone) =>
-    Object.entries(lossOf(view, records, zone, room).missingMillis).map(
+    Object.entries(lossOf(view, records, zone, capacity).missingMillis).map(
       ([other, missingMillis]) => ({ zone, other, missingMillis }),
     ),
   );

@@ -71,9 +71,9 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
     .map(({ key }) => key)
     .filter((key) => !isObject(key) || readOrigin(records, key) !== undefined);
   const lacking = here.filter((key) => !keys.has(key));
-  const copies = here.filter(isObject).length;
+  const mirrors = here.filter(isObject).length;
   const lost = lacking.filter(isObject).length;
-  const isMuch = lost > LACKING_LIMIT && lost > copies * LACKING_FRACTION;
+  const isMuch = lost > LACKING_LIMIT && lost > mirrors * LACKING_FRACTION;
   const isBraked = isMuch || (lost > 0 && !isSameLog);
   return { conflicts, wanted, lacking, isBraked, unknown: [...unknown] };
 }

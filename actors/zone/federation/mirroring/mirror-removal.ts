@@ -43,7 +43,7 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   const self = ownZone(records);
   const { zones = {} } = charterOf(records) ?? {};
   const ending: string[] = [];
-  const kept: string[] = [];
+  const retained: string[] = [];
   const orphaned: string[] = [];
   const taken = new Map<string, string>();
   const { kvs } = records.range(originsPrefix, prefixEnd(originsPrefix));
@@ -77,9 +77,9 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       key.kind === 'Namespace'
         ? view.list('PersistentVolumeClaim', key.name).some(isBound)
         : key.kind === 'PersistentVolumeClaim' && isBound(object as PersistentVolumeClaim);
-    (isOurs || wasHere || hasData ? kept : ending).push(storeKey);
+    (isOurs || wasHere || hasData ? retained : ending).push(storeKey);
   }
-  return { ending, kept, orphaned, taken };
+  return { ending, kept: retained, orphaned, taken };
 }
 
 /** Whether the namespace is no mirror, as in the zone that was its last home. */
@@ -92,8 +92,8 @@ function ownsNamespace(view: ObjectView, records: StoreView, name: string): bool
 const isBound = (claim: PersistentVolumeClaim | undefined): boolean =>
   (claim?.spec?.volumeName ?? '') !== '';
 
-export async function leaveNamespaces(parts: MirrorWriterDependencies): Promise<void> {
-  const { objects, store } = parts;
+export async function leaveNamespaces(deps: MirrorWriterDependencies): Promise<void> {
+  const { objects, store } = deps;
   const { ending, kept, orphaned, taken } = planRemoval(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
@@ -102,8 +102,13 @@ export async function leaveNamespaces(parts: MirrorWriterDependencies): Promise<
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),
     ...staleRecords(objects.view, store.view),
-    ...expiredUnreplicatedWrites(store.view, parts.clock.wallMs()),
+    ...expiredUnreplicatedWrites(store.view, deps.clock.wallMs()),
   ];
-  const teller = ownZone(store.view) ?? '';
-  await createMirrorWriter(parts).changes({ teller, changes, last: [], isAdopting: () => false });
+  const ownZoneName = ownZone(store.view) ?? '';
+  await createMirrorWriter(deps).changes({
+    teller: ownZoneName,
+    changes,
+    last: [],
+    isAdopting: () => false,
+  });
 }

@@ -49,10 +49,10 @@ export function stepOf(here: MirrorContext, change: Change): MirrorStep | string
   const present: KubernetesObject | undefined = here.view.get(kind, namespace, name);
   const origin = readOrigin(here.records, change.key);
   if (change.value === undefined) return goneStep(here, key, change.key, present, origin);
-  const told = JSON.parse(change.value) as KubernetesObject;
-  const uid = told.metadata?.uid;
-  if (present === undefined) return createStep(here, key, told, change);
-  if (isEnding(present)) return `${formatObjectKey(key)} is still being deleted here`;
+  const original = JSON.parse(change.value) as KubernetesObject;
+  const uid = original.metadata?.uid;
+  if (present === undefined) return createStep(here, key, original, change);
+  if (isEnding(present)) return `${formatObjectKey(key)} is still being deleted in this zone`;
   const isSame = present.metadata?.uid === uid;
   const isStrange = origin === undefined && !isSame;
   if (isStrange && !here.isAdopting && !isMadeEverywhere(key)) {
@@ -60,11 +60,11 @@ export function stepOf(here: MirrorContext, change: Change): MirrorStep | string
   }
   const known = origin === undefined ? uid : (origin.uid ?? present.metadata?.uid);
   // The home zone now has a different object with this name, so the old object's dependents must be deleted with it.
-  if (known !== uid && !isAdoptedByNewHome(here, origin, present, told))
+  if (known !== uid && !isAdoptedByNewHome(here, origin, present, original))
     return { ...removal(here, kind, present, change.key), isFirst: true };
   // The other zone has become the home zone, and run-once workloads that started here stay here.
   const isActedOnHere = origin?.isActedOnHere ?? (isSame && RUNS_ONCE.has(kind));
-  return updateStep(here, key, told, present, change, isActedOnHere);
+  return updateStep(here, key, original, present, change, isActedOnHere);
 }
 
 /** A zone that has adopted an object keeps its own uid, which others first see when that zone becomes the home. */
@@ -72,10 +72,10 @@ const isAdoptedByNewHome = (
   { teller }: MirrorContext,
   origin: MirrorOrigin | undefined,
   present: KubernetesObject,
-  told: KubernetesObject,
+  original: KubernetesObject,
 ): boolean =>
   (origin?.home !== teller || origin.revision === 0) &&
-  present.metadata?.creationTimestamp === told.metadata?.creationTimestamp;
+  present.metadata?.creationTimestamp === original.metadata?.creationTimestamp;
 
 /** Count and distribution records are stored exactly as received. */
 function recordStep(records: StoreView, { key, value }: Change): MirrorStep {
@@ -178,14 +178,16 @@ function addressed(
 function createStep(
   here: MirrorContext,
   key: ObjectKey,
-  told: KubernetesObject,
+  original: KubernetesObject,
   { key: storeKey, revision }: Change,
 ): MirrorStep | string {
   const { kind, namespace } = key;
-  const copy = mirrorOf(kind, told, undefined);
-  if (typeof copy === 'string') return copy;
+  const mirror = mirrorOf(kind, original, undefined);
+  if (typeof mirror === 'string') return mirror;
   const { object, compare, success } =
-    kind === 'Service' ? addressed(here, copy as Service, undefined) : { ...NOTHING, object: copy };
+    kind === 'Service'
+      ? addressed(here, mirror as Service, undefined)
+      : { ...NOTHING, object: mirror };
   const charges = namespace === '' ? [] : chargeQuotas(here.view, namespace, [{ kind, object }]);
   if (charges instanceof SkeinError) return `${formatObjectKey(key)}: ${charges.message}`;
   return {
@@ -201,15 +203,15 @@ const withStatus = (object: KubernetesObject, status: unknown): KubernetesObject
 function updateStep(
   here: MirrorContext,
   { kind }: ObjectKey,
-  told: KubernetesObject,
+  original: KubernetesObject,
   present: KubernetesObject,
   { key: storeKey, revision }: Change,
   isActedOnHere: boolean,
 ): MirrorStep | string {
   const { status } = present as { readonly status?: unknown };
-  const copy = mirrorOf(kind, isActedOnHere ? withStatus(told, status) : told, present);
-  if (typeof copy === 'string') return copy;
-  const { uid } = told.metadata ?? {};
+  const mirror = mirrorOf(kind, isActedOnHere ? withStatus(original, status) : original, present);
+  if (typeof mirror === 'string') return mirror;
+  const { uid } = original.metadata ?? {};
   const origin = {
     revision,
     home: here.teller,
@@ -218,11 +220,11 @@ function updateStep(
   };
   const put = originPut(storeKey, origin);
   const isKnown = here.records.get(put.key)?.value === formatOrigin(origin);
-  if (sameValue(copy, present)) return isKnown ? NOTHING : { ...NOTHING, success: [put] };
+  if (sameValue(mirror, present)) return isKnown ? NOTHING : { ...NOTHING, success: [put] };
   const { object, compare, success } =
     kind === 'Service'
-      ? addressed(here, copy as Service, present as Service)
-      : { ...NOTHING, object: copy };
+      ? addressed(here, mirror as Service, present as Service)
+      : { ...NOTHING, object: mirror };
   const write = { type: 'update', kind, object } as const;
   return { writes: [write], compare, success: [...success, put] };
 }

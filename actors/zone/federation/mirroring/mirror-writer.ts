@@ -123,7 +123,7 @@ export function createMirrorWriter({
     const refused = new Map<string, string>();
     let at = 0;
     let tries = 0;
-    let isPlaceDue = false;
+    let isCursorDue = false;
     while (at < batch.changes.length) {
       const { count, step, refused: others } = group(batch, at);
       const isLast = at + count >= batch.changes.length;
@@ -138,13 +138,13 @@ export function createMirrorWriter({
           await wait(clock, PAUSE_MS * tries);
           continue;
         }
-        isPlaceDue = !isLast;
+        isCursorDue = !isLast;
       }
       others.forEach((why, key) => refused.set(key, why));
       at += count;
       tries = 0;
     }
-    if (isPlaceDue) await records(batch.last);
+    if (isCursorDue) await records(batch.last);
     return refused;
   };
   return { changes, records };

@@ -24,9 +24,12 @@ const isOwn = ([name]: readonly [string, string]): boolean =>
 
 type Annotations = Readonly<Record<string, string>>;
 
-function annotationsOf(told: Annotations = {}, here: Annotations = {}): Annotations | undefined {
+function annotationsOf(
+  original: Annotations = {},
+  here: Annotations = {},
+): Annotations | undefined {
   const all = [
-    ...Object.entries(told).filter((one) => !isOwn(one)),
+    ...Object.entries(original).filter((one) => !isOwn(one)),
     ...Object.entries(here).filter(isOwn),
   ];
   return all.length === 0 ? undefined : Object.fromEntries(all);
@@ -36,59 +39,77 @@ function annotationsOf(told: Annotations = {}, here: Annotations = {}): Annotati
  * Owner references are left to the home zone, which decides when an object is deleted. Finalizers belong to the local
  * controllers.
  */
-function metadataOf(told: ObjectMeta, here: ObjectMeta): ObjectMeta {
-  const { resourceVersion: _version, ownerReferences: _owners, finalizers: _kept, ...said } = told;
-  const { resourceVersion, ownerReferences, finalizers, uid = told.uid } = here;
-  const annotations = annotationsOf(told.annotations, here.annotations);
-  const next = { ...said, uid, annotations, resourceVersion, ownerReferences, finalizers };
+function metadataOf(original: ObjectMeta, here: ObjectMeta): ObjectMeta {
+  const {
+    resourceVersion: _version,
+    ownerReferences: _owners,
+    finalizers: _ignored,
+    ...fields
+  } = original;
+  const { resourceVersion, ownerReferences, finalizers, uid = original.uid } = here;
+  const annotations = annotationsOf(original.annotations, here.annotations);
+  const next = { ...fields, uid, annotations, resourceVersion, ownerReferences, finalizers };
   return Object.fromEntries(
     Object.entries(next).filter(([, value]) => value !== undefined),
   ) as ObjectMeta;
 }
 
 /** Each zone allocates its own addresses and ports. A headless Service is headless in every zone. */
-function serviceSpec(told: ServiceSpec, here: ServiceSpec | undefined): ServiceSpec {
-  const { clusterIP, clusterIPs, healthCheckNodePort: _port, ipFamilies: _here, ...said } = told;
+function serviceSpec(original: ServiceSpec, here: ServiceSpec | undefined): ServiceSpec {
+  const {
+    clusterIP,
+    clusterIPs,
+    healthCheckNodePort: _port,
+    ipFamilies: _here,
+    ...fields
+  } = original;
   const own =
     clusterIP === 'None'
       ? { clusterIP, clusterIPs }
       : here?.clusterIP === 'None'
         ? {}
         : { clusterIP: here?.clusterIP, clusterIPs: here?.clusterIPs };
-  const ports = told.ports?.map(({ nodePort, ...port }) => {
+  const ports = original.ports?.map(({ nodePort, ...port }) => {
     const known = here?.ports?.find(({ name, port: number }) =>
       port.name === undefined ? number === port.port : name === port.name,
     );
-    const kept = here === undefined ? nodePort : known?.nodePort;
-    return kept === undefined ? port : { ...port, nodePort: kept };
+    const retained = here === undefined ? nodePort : known?.nodePort;
+    return retained === undefined ? port : { ...port, nodePort: retained };
   });
   // This zone may have fewer IP families than the home zone.
   const ipFamilyPolicy =
-    told.ipFamilyPolicy === 'RequireDualStack' ? 'PreferDualStack' : told.ipFamilyPolicy;
+    original.ipFamilyPolicy === 'RequireDualStack' ? 'PreferDualStack' : original.ipFamilyPolicy;
   const families = { ipFamilyPolicy, ipFamilies: here?.ipFamilies };
-  const spec = { ...said, ...families, ...own, ports };
+  const spec = { ...fields, ...families, ...own, ports };
   return Object.fromEntries(
     Object.entries(spec).filter(([, value]) => value !== undefined),
   ) as ServiceSpec;
 }
 
 /** The part of the spec that the home zone decides. */
-function homeOwnedSpec(kind: KindId, told: KubernetesObject, here: KubernetesObject | undefined) {
+function homeOwnedSpec(
+  kind: KindId,
+  original: KubernetesObject,
+  here: KubernetesObject | undefined,
+) {
   if (kind === 'Service') {
-    const spec = serviceSpec((told as Service).spec ?? {}, (here as Service | undefined)?.spec);
-    return { ...told, spec };
+    const spec = serviceSpec((original as Service).spec ?? {}, (here as Service | undefined)?.spec);
+    return { ...original, spec };
   }
   if (kind === 'PersistentVolumeClaim') {
-    const { volumeName: _volume, ...said } = (told as PersistentVolumeClaim).spec ?? {};
+    const { volumeName: _volume, ...fields } = (original as PersistentVolumeClaim).spec ?? {};
     const volumeName = (here as PersistentVolumeClaim | undefined)?.spec?.volumeName;
-    return { ...told, spec: { ...said, ...(volumeName === undefined ? {} : { volumeName }) } };
+    return {
+      ...original,
+      spec: { ...fields, ...(volumeName === undefined ? {} : { volumeName }) },
+    };
   }
   if (kind === 'Namespace') {
-    const { spec: _theirs, ...said } = told as Namespace;
+    const { spec: _theirs, ...fields } = original as Namespace;
     const { spec } = (here ?? {}) as Namespace;
-    return spec === undefined ? said : { ...said, spec };
+    return spec === undefined ? fields : { ...fields, spec };
   }
-  return told;
+  return original;
 }
 
 /**
@@ -97,23 +118,23 @@ function homeOwnedSpec(kind: KindId, told: KubernetesObject, here: KubernetesObj
  */
 export function mirrorOf(
   kind: KindId,
-  told: KubernetesObject,
+  original: KubernetesObject,
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
-  const metadata = metadataOf(told.metadata ?? {}, here?.metadata ?? {});
+  const metadata = metadataOf(original.metadata ?? {}, here?.metadata ?? {});
   // No controller acts on the object here, so it is only displayed.
-  if (isCustom(kind) || mirrorModeOf(kind) === 'home') return { ...told, metadata };
+  if (isCustom(kind) || mirrorModeOf(kind) === 'home') return { ...original, metadata };
   const creation = { nowMs: 0, uid: metadata.uid ?? '' };
-  const given = { ...homeOwnedSpec(kind, told, here), metadata };
+  const given = { ...homeOwnedSpec(kind, original, here), metadata };
   const prepared = prepareCreate(kind, given, creation, 'Ignore');
   if (!prepared.ok) return prepared.message;
   const { status, ...object } = prepared.object as KubernetesObject & { readonly status?: unknown };
   const own = (here as { readonly status?: unknown } | undefined)?.status ?? status;
   const { finalizers } = object.metadata ?? {};
-  const kept = here === undefined && finalizers !== undefined ? { finalizers } : {};
+  const retained = here === undefined && finalizers !== undefined ? { finalizers } : {};
   return {
     ...object,
-    metadata: { ...metadata, ...kept },
+    metadata: { ...metadata, ...retained },
     ...(own === undefined ? {} : { status: own }),
   };
 }

@@ -87,8 +87,8 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
       const stream = opened.value;
       end = () => stream.destroy();
       try {
-        const parts = { ...state, clock: ctx.clock, log: ctx.log };
-        if (!isStopped) await mirrorZone(parts, zone, openMessageStream(stream));
+        const deps = { ...state, clock: ctx.clock, log: ctx.log };
+        if (!isStopped) await mirrorZone(deps, zone, openMessageStream(stream));
       } finally {
         stream.destroy();
       }
@@ -139,19 +139,22 @@ function again(
   state.failures.set(name, failures);
   const pauseMs = Math.min(FIRST_RETRY_MS * 2 ** Math.min(failures, 10), RETRY_LIMIT_MS);
   if (!outcome.ok)
-    ctx.log.info('a zone is not followed now', { zone: name, why: outcome.error.message });
+    ctx.log.info('mirroring of a zone was interrupted; retrying', {
+      zone: name,
+      why: outcome.error.message,
+    });
   ctx.after(`look ${name}`, Math.ceil(pauseMs * (0.5 + ctx.random.float() / 2)), CHECK);
 }
 
 const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments> = {
   start: (args, ctx) => {
     const { store, ties } = args;
-    const tell = (): void => ctx.self.tell(CHECK);
+    const notify = (): void => ctx.self.tell(CHECK);
     const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
       if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
     });
-    const stops = [whileFederated(store).watch(tell), ties.onZones(tell), stopDeletions];
-    tell();
+    const stops = [whileFederated(store).watch(notify), ties.onZones(notify), stopDeletions];
+    notify();
     return {
       ...args,
       followed: new Map(),
@@ -182,11 +185,11 @@ const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments
   },
 };
 
-export const mirroringDuty = (parts: MirroringDependencies): DutyDefinition => ({
+export const mirroringDuty = (deps: MirroringDependencies): DutyDefinition => ({
   name: MIRRORING_DUTY,
   writes: { all: ['create', 'update', 'delete'] },
   refuse: refuseMirroring,
-  need: whileFederated(parts.store),
+  need: whileFederated(deps.store),
   spawn: (spawn, fence) =>
-    spawn(workName(MIRRORING_DUTY, fence), mirroringActor, { ...parts, fence }, WORK_SUPERVISION),
+    spawn(workName(MIRRORING_DUTY, fence), mirroringActor, { ...deps, fence }, WORK_SUPERVISION),
 });

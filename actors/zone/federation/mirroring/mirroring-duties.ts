@@ -12,14 +12,14 @@ import type { SpreadingDependencies } from './spreading-actor.ts';
 import { zoneAdministratorsController } from './zone-administrators.ts';
 
 export const mirroringDuties = (
-  parts: MirroringDependencies & SpreadingDependencies,
+  deps: MirroringDependencies & SpreadingDependencies,
 ): readonly DutyDefinition[] => [
-  mirroringDuty(parts),
-  spreadingDuty(parts),
+  mirroringDuty(deps),
+  spreadingDuty(deps),
   ...[placementStatusController, missingDependenciesController, zoneAdministratorsController].map(
     (controller) => ({
-      ...controllerDuty(controller(parts.store), parts.objects),
-      need: whileFederated(parts.store),
+      ...controllerDuty(controller(deps.store), deps.objects),
+      need: whileFederated(deps.store),
     }),
   ),
 ];

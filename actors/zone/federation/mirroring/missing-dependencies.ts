@@ -50,8 +50,8 @@ export function missingIn(view: ObjectView, namespace: string): readonly string[
 function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, namespace: string): Plan {
   const key = needsKey(ownZone(records) ?? '', namespace);
   const known = records.get(key)?.value;
-  const isCopy = sharingOf(records, namespace)?.isHome === false;
-  const missing = isCopy ? named(missingIn(view, namespace)) : undefined;
+  const isMirror = sharingOf(records, namespace)?.isHome === false;
+  const missing = isMirror ? named(missingIn(view, namespace)) : undefined;
   const value = missing && JSON.stringify(missing);
   if (value === known) return NO_PLAN;
   const write: Operation =

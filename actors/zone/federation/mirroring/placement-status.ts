@@ -35,7 +35,7 @@ function describeConflict(
   { conflicts, lacking, isRollback, refused, unknown }: MirrorConflict,
 ): PlacementVerdict {
   if (conflicts !== undefined) {
-    const remedy = `\`skein spread ${namespace} --adopt\` replaces them by those of ${home}`;
+    const remedy = `\`skein spread ${namespace} --adopt\` replaces them with those of ${home}`;
     return { reason: 'Conflict', message: `${zone} has its own ${listed(conflicts)}: ${remedy}` };
   }
   if (lacking !== undefined && isRollback === true) {
@@ -45,15 +45,18 @@ function describeConflict(
     return { reason: 'Rollback', message: `${sentence}: ${keep}; ${accept}` };
   }
   if (lacking !== undefined) {
-    const remedy = `if they may go, run \`skein zones accept ${namespace}\` there`;
-    const sentence = `${zone} keeps ${listed(lacking)}, which ${home} does not have`;
+    const remedy = `to delete them, run \`skein zones accept ${namespace}\` there`;
+    const sentence = `${zone} still has ${listed(lacking)}, which ${home} does not have`;
     return { reason: 'Lacking', message: `${sentence}: ${remedy}` };
   }
   if (refused !== undefined) {
-    return { reason: 'Refused', message: `${zone} cannot take all: ${listed(refused)}` };
+    return {
+      reason: 'Refused',
+      message: `${zone} rejected some mirrored objects: ${listed(refused)}`,
+    };
   }
   const kinds = unknown === undefined ? 'some kinds' : listed(unknown);
-  return { reason: 'UnknownKind', message: `${zone} does not know ${kinds}: update it` };
+  return { reason: 'UnknownKind', message: `${zone} does not support ${kinds}: upgrade that zone` };
 }
 
 function verdictOn(
@@ -77,12 +80,12 @@ function verdictOn(
     const needs = records.get(needsKey(zone, namespace))?.value;
     if (needs !== undefined) {
       const missing = listed(JSON.parse(needs) as NameList);
-      return { reason: 'Missing', message: `${zone} has no ${missing}: make it there` };
+      return { reason: 'Missing', message: `${zone} has no ${missing}: create it there` };
     }
   }
   const { leaving = [] } = sharing;
   if (leaving.length > 0) {
-    const message = `${leaving.join(', ')} leaves once its copies run elsewhere, and it has no StatefulSet, Job, CronJob or data of a claim left`;
+    const message = `${leaving.join(', ')} leaves the namespace once its replicas run in other zones, and it has no StatefulSet, Job, CronJob or volume data left`;
     return { reason: 'Leaving', message };
   }
   return others.length === 0

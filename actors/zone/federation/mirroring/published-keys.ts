@@ -44,7 +44,7 @@ const ownPrefixes = (self: string, namespace: string): readonly string[] => [
 
 /** All prefixes that the zone `teller` may publish for a namespace, in the order in which they should be written. */
 export const prefixesOf = (
-  teller: string,
+  publisher: string,
   namespace: string,
   isHome: boolean,
 ): readonly string[] => [
@@ -55,7 +55,7 @@ export const prefixesOf = (
         `${distributionPrefix}${namespace}/`,
       ]
     : []),
-  ...ownPrefixes(teller, namespace),
+  ...ownPrefixes(publisher, namespace),
 ];
 
 /** The keys under a prefix, or the single key if the prefix is a complete key. */
@@ -67,19 +67,23 @@ export const rangeOf = (
   view.range(prefix, prefix.endsWith('/') ? prefixEnd(prefix) : `${prefix}\0`, options).kvs;
 
 /** The namespace that a key belongs to, if the zone `teller` is the authority for that key. */
-export function publishedNamespace(view: Records, teller: string, key: string): string | undefined {
+export function publishedNamespace(
+  view: Records,
+  publisher: string,
+  key: string,
+): string | undefined {
   const object = parseStoreKey(key);
   if (object !== undefined) {
     return mirrorModeOf(object.kind) === 'own'
       ? undefined
-      : sharedBy(view, namespaceOf(object), teller);
+      : sharedBy(view, namespaceOf(object), publisher);
   }
-  const shares = partAfter(key, distributionPrefix);
-  if (shares !== undefined) return sharedBy(view, shares, teller);
-  const own = [countsPrefix(teller), conflictKey(teller, ''), needsKey(teller, '')]
+  const distribution = partAfter(key, distributionPrefix);
+  if (distribution !== undefined) return sharedBy(view, distribution, publisher);
+  const own = [countsPrefix(publisher), conflictKey(publisher, ''), needsKey(publisher, '')]
     .map((prefix) => partAfter(key, prefix))
     .find((namespace) => namespace !== undefined);
-  return own !== undefined && isSharedWith(view, own, teller) ? own : undefined;
+  return own !== undefined && isSharedWith(view, own, publisher) ? own : undefined;
 }
 
 const partAfter = (key: string, prefix: string): string | undefined =>

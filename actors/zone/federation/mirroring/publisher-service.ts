@@ -48,34 +48,34 @@ function hasMirrored(
 }
 
 /** Returns a function that stops it. */
-export function serveSubscribers(parts: PublisherServiceDependencies): () => void {
-  const { ties, log } = parts;
-  const tell = async (zone: string, header: unknown, stream: Duplex): Promise<void> => {
+export function serveSubscribers(deps: PublisherServiceDependencies): () => void {
+  const { ties, log } = deps;
+  const publish = async (zone: string, header: unknown, stream: Duplex): Promise<void> => {
     const read = followHeader.safeParse(header);
     if (!read.success) {
       stream.destroy();
       return;
     }
     if (read.data.type === 'have') {
-      respondToZone(stream, { has: await hasMirrored(parts, zone, read.data.revision) });
+      respondToZone(stream, { has: await hasMirrored(deps, zone, read.data.revision) });
       return;
     }
     if (read.data.type === 'lacks') {
-      const { metadata } = parts.view.get('Namespace', '', read.data.namespace) ?? {};
+      const { metadata } = deps.view.get('Namespace', '', read.data.namespace) ?? {};
       const isEnded = metadata === undefined || metadata.deletionTimestamp !== undefined;
-      const [, epoch] = syncedNamespacesOf(parts.store.view, zone)[read.data.namespace] ?? [];
+      const [, epoch] = syncedNamespacesOf(deps.store.view, zone)[read.data.namespace] ?? [];
       respondToZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
       return;
     }
     const talk = openMessageStream(stream);
     try {
-      await publishToZone(parts, zone, talk, read.data);
+      await publishToZone(deps, zone, talk, read.data);
       talk.end();
     } catch (error) {
       const { message } = asSkeinError(error);
-      log.info('another zone does not follow this one any more', { zone, why: message });
+      log.info('another zone stopped mirroring this zone', { zone, why: message });
       stream.destroy();
     }
   };
-  return ties.handle('follow', (zone, header, stream) => void tell(zone, header, stream));
+  return ties.handle('follow', (zone, header, stream) => void publish(zone, header, stream));
 }

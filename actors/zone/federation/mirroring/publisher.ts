@@ -57,19 +57,19 @@ const uidOf = (kv: KeyValue, view: Pick<ObjectView, 'parsed'>): string =>
 
 /** Resolves when the other zone ends the stream. Errors: unavailable (no quorum, or no key for a Secret). */
 export async function publishToZone(
-  parts: PublisherDependencies,
+  deps: PublisherDependencies,
   zone: string,
   talk: MessageStream,
   from: { readonly place?: StreamCursor | undefined; readonly covered: SyncedNamespaces },
 ): Promise<void> {
-  const { store, view, clock } = parts;
+  const { store, view, clock } = deps;
   const records = store.view;
   const { wake, asleep } = createWake();
   const epoch = epochOf(records);
   const self = ownZone(records) ?? '';
   const isKnown = from.place?.epoch === epoch;
   /** The namespaces that the other zone has mirrored completely, with their terms. */
-  const covered = new Map(
+  const synced = new Map(
     Object.entries(from.covered).flatMap(([namespace, [term, of]]) =>
       isKnown && of === epoch ? [[namespace, term]] : [],
     ),
@@ -82,7 +82,7 @@ export async function publishToZone(
 
   const note = (key: string): void => {
     if (changed.size < CHANGED_LIMIT) changed.add(key);
-    else covered.clear();
+    else synced.clear();
   };
   let stopWatch = (): void => undefined;
   const watch = (): void => {
@@ -92,13 +92,13 @@ export async function publishToZone(
         for (const { kv } of events) {
           if (kv.key === charterKey) wake();
           const namespace = publishedNamespace(records, self, kv.key);
-          if (namespace === undefined || !covered.has(namespace)) continue;
+          if (namespace === undefined || !synced.has(namespace)) continue;
           note(kv.key);
           wake();
         }
       },
       ended: (reason) => {
-        if (reason === 'stopped') ended = new SkeinError('stopped', 'this peer closes');
+        if (reason === 'stopped') ended = new SkeinError('stopped', 'this peer is shutting down');
         else isBehind = true;
         wake();
       },
@@ -115,7 +115,7 @@ export async function publishToZone(
       .flatMap((prefix) => rangeOf(records, prefix))
       .filter((kv) => publishedValue(kv, view) !== undefined)
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
-    covered.set(namespace, term);
+    synced.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
     const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
     const about = { type: 'list', epoch, namespace, term, ...known } as const;
@@ -133,12 +133,12 @@ export async function publishToZone(
     const kv = publishedValue(records.get(key), view);
     if (kv === undefined) return { key, revision: records.revision() };
     if (key.startsWith(SECRETS_PREFIX) && isClosed(view.parsed(kv))) {
-      throw new SkeinError('unavailable', 'this peer cannot open Secrets now: ask another one');
+      throw new SkeinError('unavailable', 'this peer cannot decrypt Secrets now: try another peer');
     }
     return { key, revision: kv.modRevision, value: kv.value };
   };
 
-  const tellChanges = async (): Promise<void> => {
+  const publishChanges = async (): Promise<void> => {
     const upTo = reached;
     const keys = [...changed];
     changed.clear();
@@ -158,7 +158,7 @@ export async function publishToZone(
 
   const hear = async (): Promise<void> => {
     for await (const request of talk.hear<SubscriberMessage>(subscriberMessage)) {
-      if (request.type === 'list') covered.delete(request.namespace);
+      if (request.type === 'list') synced.delete(request.namespace);
       else
         for (const key of request.keys)
           if (publishedNamespace(records, self, key) !== undefined) note(key);
@@ -182,17 +182,17 @@ export async function publishToZone(
       if (isBehind) {
         isBehind = false;
         // Listing again recovers the missed changes.
-        covered.clear();
+        synced.clear();
         reached = records.revision();
         watch();
       }
       const shared = sharedWith(records, zone);
-      for (const namespace of covered.keys()) if (!shared.has(namespace)) covered.delete(namespace);
+      for (const namespace of synced.keys()) if (!shared.has(namespace)) synced.delete(namespace);
       for (const [namespace, term] of shared) {
-        if (covered.get(namespace) !== term) await list(namespace, term);
+        if (synced.get(namespace) !== term) await list(namespace, term);
       }
       if (changed.size > 0) {
-        await tellChanges();
+        await publishChanges();
         await wait(clock, PAUSE_MS);
       } else if (ended === undefined) await asleep();
     }

@@ -40,7 +40,7 @@ export const mirroringRules: readonly RecordRule[] = [
   ].map((prefix) => ({
     prefix,
     refuse: (_record: unknown, { behalf }: { readonly behalf: Behalf | undefined }) =>
-      isMirroringDuty(behalf) ? undefined : `the duty ${MIRRORING_DUTY} alone writes it`,
+      isMirroringDuty(behalf) ? undefined : `only the duty ${MIRRORING_DUTY} may write it`,
   })),
   {
     prefix: needsPrefix,
@@ -48,7 +48,7 @@ export const mirroringRules: readonly RecordRule[] = [
       const isNeeds = behalf?.type === 'duty' && behalf.duty === MISSING_DEPENDENCIES_DUTY;
       return isNeeds || isMirroringDuty(behalf)
         ? undefined
-        : `the duty ${MISSING_DEPENDENCIES_DUTY} writes it`;
+        : `only the duty ${MISSING_DEPENDENCIES_DUTY} may write it`;
     },
   },
   {
@@ -56,7 +56,7 @@ export const mirroringRules: readonly RecordRule[] = [
     refuse: ({ value }, { behalf }) => {
       if (isMirroringDuty(behalf) && value === undefined) return undefined;
       const isAccepting = behalf?.type === 'user' && behalf.deed.resource === ACCEPTANCES;
-      return isAccepting ? undefined : 'a person says what may go';
+      return isAccepting ? undefined : 'only a user may accept the deletion of mirrored objects';
     },
   },
 ];
@@ -76,7 +76,7 @@ export function refuseMirroring(
   if (sharing !== undefined && !sharing.isHome) return undefined;
   const isLeft = sharing === undefined && type !== 'create';
   if (isLeft && originOf(records, storeKey(key)) !== undefined) return undefined;
-  return `no other zone writes the namespace ${namespace} for this one`;
+  return `this zone does not mirror the namespace ${namespace}`;
 }
 
 /** Why a user may not write this object here: it is mirrored, or the home zone would not have it. */
@@ -87,13 +87,13 @@ export function refuseAtMirror(object: ProposedObject, records: Records): string
   const namespace = namespaceOf(key);
   const sharing = sharingOf(records, namespace);
   if (sharing === undefined || sharing.isHome) return undefined;
-  const isCopy =
+  const isMirror =
     type === 'create'
       ? isMirrorable(kind, object.after()!)
       : originOf(records, storeKey(key)) !== undefined;
   // Each zone writes the status of its own part.
   const isOwnStatus = mirrorModeOf(kind) === 'everywhere' && object.isOfStatus();
-  return isCopy && !isOwnStatus
-    ? `the namespace ${namespace} is written in zone ${sharing.home}: ask a peer there`
+  return isMirror && !isOwnStatus
+    ? `the home zone of namespace ${namespace} is ${sharing.home}: send the write to a peer there`
     : undefined;
 }

@@ -62,52 +62,52 @@ const endsOrigin = (type: string, key: string): boolean =>
 
 /** Whether that zone has seen that the namespace is gone, and which epoch of this zone it mirrors. */
 async function askMirror(
-  parts: SpreadingDependencies,
+  deps: SpreadingDependencies,
   zone: string,
   namespace: string,
   ctx: SpreadingContext,
 ) {
   const ask: ChangeStreamHeader = { type: 'lacks', namespace };
-  const answer = z.object({ has: z.boolean(), epoch: z.number().optional() });
-  const said = await requestFromZone(parts.ties, ctx.clock, {
+  const responseSchema = z.object({ has: z.boolean(), epoch: z.number().optional() });
+  const response = await requestFromZone(deps.ties, ctx.clock, {
     zone,
     service: 'follow',
     ask,
-    answer,
+    answer: responseSchema,
     withinMs: RESPONSE_TIMEOUT_MS,
   });
-  return said.ok ? said.value : undefined;
+  return response.ok ? response.value : undefined;
 }
 
 /** After a restore the Placement may be outdated, so no zone loses the namespace before it follows the new epoch. */
 async function mayDrop(
-  parts: SpreadingDependencies,
+  deps: SpreadingDependencies,
   zones: readonly string[],
   namespace: string,
   ctx: SpreadingContext,
 ): Promise<boolean> {
-  const { view } = parts.store;
+  const { view } = deps.store;
   if (view.get(epochKey) === undefined) return true;
-  const mirrors = await Promise.all(zones.map((zone) => askMirror(parts, zone, namespace, ctx)));
+  const mirrors = await Promise.all(zones.map((zone) => askMirror(deps, zone, namespace, ctx)));
   const epoch = epochOf(view);
   return mirrors.every((mirror) => mirror !== undefined && (mirror.epoch ?? epoch) === epoch);
 }
 
 /** One step for one namespace. Resolves with true when there is more to do later. */
 async function spread(
-  parts: SpreadingDependencies,
+  deps: SpreadingDependencies,
   namespace: string,
   ctx: SpreadingContext,
 ): Promise<Result<boolean>> {
-  const { store, objects, charter } = parts;
+  const { store, objects, charter } = deps;
   const step = spreadOf(objects.view, store.view, namespace);
   if (step.type === 'done') return ok(false);
   if (step.type === 'wait') {
     const mirrors = await Promise.all(
-      step.for.map((zone) => askMirror(parts, zone, namespace, ctx)),
+      step.for.map((zone) => askMirror(deps, zone, namespace, ctx)),
     );
     if (!mirrors.every((mirror) => mirror?.has === true)) return ok(true);
-  } else if (!(await mayDrop(parts, droppedBy(store.view, namespace, step), namespace, ctx))) {
+  } else if (!(await mayDrop(deps, droppedBy(store.view, namespace, step), namespace, ctx))) {
     return ok(true);
   }
   const change = step.type === 'wait' ? ({ type: 'end' } as const) : step;
@@ -116,7 +116,7 @@ async function spread(
     if (self === undefined) return failed(new SkeinError('conflict', 'this zone has no name yet'));
     const known = base.namespaces[namespace];
     if (known !== undefined && known.home !== self) {
-      const sentence = `the namespace ${namespace} is written in zone ${known.home} already`;
+      const sentence = `the namespace ${namespace} already has the home zone ${known.home}`;
       return failed(new SkeinError('conflict', sentence));
     }
     return ok(spreadIn(base, namespace, self, change));
@@ -130,11 +130,12 @@ function concerned({ store, objects }: SpreadingDependencies): readonly string[]
   return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];
 }
 
-async function spreadAll(parts: SpreadingDependencies, ctx: SpreadingContext): Promise<boolean> {
+async function spreadAll(deps: SpreadingDependencies, ctx: SpreadingContext): Promise<boolean> {
   let isLeft = false;
-  for (const namespace of concerned(parts)) {
-    const done = await spread(parts, namespace, ctx);
-    if (!done.ok) ctx.log.warn('a namespace is not spread', { namespace, why: done.error.message });
+  for (const namespace of concerned(deps)) {
+    const done = await spread(deps, namespace, ctx);
+    if (!done.ok)
+      ctx.log.warn('failed to spread a namespace', { namespace, why: done.error.message });
     isLeft ||= !done.ok || done.value;
   }
   return isLeft;
@@ -153,9 +154,9 @@ function reconcile(state: SpreadingState, ctx: SpreadingContext): void {
 const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments> = {
   start: (args, ctx) => {
     const { store, objects } = args;
-    const tell = (): void => ctx.self.tell(CHECK);
+    const notify = (): void => ctx.self.tell(CHECK);
     const stops = [
-      objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], tell),
+      objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], notify),
       watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
         events: (events) => {
           if (
@@ -164,12 +165,12 @@ const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments
                 kv.key === charterKey || isCount(kv.key) || endsOrigin(type, kv.key),
             )
           )
-            tell();
+            notify();
         },
-        skipped: tell,
+        skipped: notify,
       }),
     ];
-    tell();
+    notify();
     const unsubscribe = (): void => stops.forEach((stop) => stop());
     return { ...args, isBusy: false, isStale: false, unsubscribe };
   },
@@ -185,10 +186,10 @@ const spreadingActor: Actor<SpreadingMessage, SpreadingState, SpreadingArguments
   stopped: ({ unsubscribe }) => unsubscribe(),
 };
 
-export const spreadingDuty = (parts: SpreadingDependencies): DutyDefinition => ({
+export const spreadingDuty = (deps: SpreadingDependencies): DutyDefinition => ({
   name: SPREADING_DUTY,
   writes: {},
-  need: whileFederated(parts.store),
+  need: whileFederated(deps.store),
   spawn: (spawn, fence) =>
-    spawn(workName(SPREADING_DUTY, fence), spreadingActor, { ...parts, fence }, WORK_SUPERVISION),
+    spawn(workName(SPREADING_DUTY, fence), spreadingActor, { ...deps, fence }, WORK_SUPERVISION),
 });

@@ -36,7 +36,7 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
         !isSharedWith(records, namespace, zone) && !isLastReport(key, zone, namespace),
     ),
   ];
-  const covered = under(syncedNamespacesPrefix).flatMap(
+  const synced = under(syncedNamespacesPrefix).flatMap(
     ({ key, path: [zone = ''] }): readonly Change[] => {
       const all = Object.entries(syncedNamespacesOf(records, zone));
       const shared = all.filter(([namespace]) => isSharedWith(records, namespace, zone));
@@ -44,5 +44,5 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
       return shared.length === all.length ? [] : [{ key, revision: 0, value }];
     },
   );
-  return [...covered, ...stale.map(({ key }) => ({ key, revision: 0 }))];
+  return [...synced, ...stale.map(({ key }) => ({ key, revision: 0 }))];
 }

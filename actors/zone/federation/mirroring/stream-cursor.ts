@@ -14,10 +14,10 @@ const read = (view: Records, key: string): unknown => {
 export const cursorOf = (view: Records, zone: string): StreamCursor | undefined =>
   read(view, cursorsPrefix + zone) as StreamCursor | undefined;
 
-export const cursorPut = (zone: string, place: StreamCursor): Operation => ({
+export const cursorPut = (zone: string, cursor: StreamCursor): Operation => ({
   type: 'put',
   key: cursorsPrefix + zone,
-  value: JSON.stringify(place),
+  value: JSON.stringify(cursor),
 });
 
 /** The namespaces of the other zone that this zone has mirrored completely. */
@@ -28,9 +28,9 @@ export const syncedNamespacesOf = (view: Records, zone: string): SyncedNamespace
 export function syncedNamespacesPut(
   view: Records,
   zone: string,
-  covered: SyncedNamespaces,
+  synced: SyncedNamespaces,
 ): readonly Operation[] {
   const key = syncedNamespacesPrefix + zone;
-  const value = JSON.stringify(covered);
+  const value = JSON.stringify(synced);
   return (view.get(key)?.value ?? '{}') === value ? [] : [{ type: 'put', key, value }];
 }

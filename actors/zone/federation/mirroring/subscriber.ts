@@ -59,16 +59,16 @@ type Changes = Extract<PublisherMessage, { type: 'changes' }>;
 
 /** Resolves when the other zone ends the stream. Rejects when the stream breaks or nothing can be written. */
 export async function mirrorZone(
-  parts: SubscriberDependencies,
+  deps: SubscriberDependencies,
   zone: string,
   talk: MessageStream,
 ): Promise<void> {
-  const { store, objects, clock, log } = parts;
+  const { store, objects, clock, log } = deps;
   const records = store.view;
-  const write = createMirrorWriter(parts);
+  const write = createMirrorWriter(deps);
   const self = ownZone(records) ?? '';
-  let place: StreamCursor | undefined = cursorOf(records, zone);
-  const covered = new Map(Object.entries(syncedNamespacesOf(records, zone)));
+  let cursor: StreamCursor | undefined = cursorOf(records, zone);
+  const synced = new Map(Object.entries(syncedNamespacesOf(records, zone)));
   const lists = new Map<string, Map<string, { revision: number; uid: string }>>();
   const arriving = new Map<string, Arriving>();
   const held = new Set<string>();
@@ -88,17 +88,17 @@ export async function mirrorZone(
   const writeHere = async (changes: readonly Change[]): Promise<void> => {
     await write.changes({ teller: zone, changes, last: [], isAdopting: () => false });
   };
-  const keepCovered = (): Promise<void> => {
+  const storeSynced = (): Promise<void> => {
     const now: SyncedNamespaces = Object.fromEntries(
-      [...covered].sort(([a], [b]) => (a < b ? -1 : 1)),
+      [...synced].sort(([a], [b]) => (a < b ? -1 : 1)),
     );
     const puts = syncedNamespacesPut(records, zone, now);
-    const isNews = puts.length > 0 && place !== undefined;
-    return write.records(isNews ? [...puts, cursorPut(zone, place!)] : puts);
+    const hasChanges = puts.length > 0 && cursor !== undefined;
+    return write.records(hasChanges ? [...puts, cursorPut(zone, cursor!)] : puts);
   };
-  const setCovered = (namespace: string, term: number, epoch: number): Promise<void> => {
-    covered.set(namespace, [term, epoch]);
-    return keepCovered();
+  const setSynced = (namespace: string, term: number, epoch: number): Promise<void> => {
+    synced.set(namespace, [term, epoch]);
+    return storeSynced();
   };
 
   const report = async (namespace: string, found: Found): Promise<void> => {
@@ -106,7 +106,7 @@ export async function mirrorZone(
     if (records.get(change.key)?.value === change.value) return;
     await writeHere([change]);
     if (change.value === undefined) return;
-    log.warn('a namespace is not followed whole', { namespace, zone, why: change.value });
+    log.warn('a namespace is only partly mirrored', { namespace, zone, why: change.value });
   };
 
   /** Writes the withheld changes, unless they would roll something back. Resolves with whether it did. */
@@ -140,14 +140,14 @@ export async function mirrorZone(
     ];
     await writeHere(gone.map((key) => ({ key, revision: 0 })));
     await report(namespace, { refused, unknown, lacking: left });
-    if (refused.size === 0 && left.length === 0) await setCovered(namespace, term, epoch);
+    if (refused.size === 0 && left.length === 0) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
       // The new epoch is accepted, although something is still missing.
-      if (left.length === 0 && covered.has(namespace)) await setCovered(namespace, 0, epoch);
+      if (left.length === 0 && synced.has(namespace)) await setSynced(namespace, 0, epoch);
       askAgain(namespace);
     }
     const about = { namespace, home: zone };
-    await writeHere(await replayUnreplicatedWrites(objects.view, records, about, parts.writeLate));
+    await writeHere(await replayUnreplicatedWrites(objects.view, records, about, deps.writeLate));
   };
 
   const listed = async (message: List): Promise<void> => {
@@ -167,18 +167,18 @@ export async function mirrorZone(
       const takeover = { namespace, home: zone, known, nowMs: clock.wallMs() };
       const late = findUnreplicatedWrites(objects.view, records, takeover);
       if (late.length > 0) {
-        const words = 'the new home of a namespace never saw what was written here last';
-        log.warn(words, {
+        const warning = 'a namespace has unreplicated writes that its new home zone never received';
+        log.warn(warning, {
           namespace,
           home: zone,
           objects: late.length,
           remedy: 'skein zones late',
         });
       }
-      const copies = formerOriginals(objects.view, records, namespace, zone, known);
-      await writeHere([...late, ...copies]);
+      const mirrors = formerOriginals(objects.view, records, namespace, zone, known);
+      await writeHere([...late, ...mirrors]);
     }
-    const known = covered.get(namespace);
+    const known = synced.get(namespace);
     const isSameLog = known === undefined || known[1] === epoch;
     const mayRollBack =
       !isSameLog && sharing.home === zone && records.get(acceptedKey(namespace)) === undefined;
@@ -224,14 +224,14 @@ export async function mirrorZone(
     const taken = about.filter(
       (one) => one.namespace !== '' && !held.has(one.namespace) && !isWithheld(one),
     );
-    const next = reached === undefined ? place : { epoch, revision: reached };
+    const next = reached === undefined ? cursor : { epoch, revision: reached };
     const refused = await write.changes({
       teller: zone,
       changes: taken.map(({ change }) => change),
-      last: next === undefined || next === place ? [] : [cursorPut(zone, next)],
+      last: next === undefined || next === cursor ? [] : [cursorPut(zone, next)],
       isAdopting: (namespace) => adopting.has(namespace),
     });
-    place = next;
+    cursor = next;
     for (const { change, namespace } of about) {
       const list = arriving.get(namespace);
       const why = refused.get(change.key);
@@ -242,7 +242,7 @@ export async function mirrorZone(
         if (list.missing.size === 0) await finish(namespace, list);
       } else if (why !== undefined) {
         // The next list finds what is missing.
-        await setCovered(namespace, 0, epoch);
+        await setSynced(namespace, 0, epoch);
         askAgain(namespace, 0);
       } else if (held.has(namespace) && change.key === placementKey(namespace)) {
         askAgain(namespace, 0);

@@ -20,7 +20,7 @@ export function reachedWrite(
   const message = outcome.ok ? '' : outcome.error.message.slice(0, MESSAGE_LENGTH_LIMIT);
   const now = timestamp(nowMs);
   const reason = outcome.ok ? 'Told' : 'NotReached';
-  const told = { type: REACHED, status, reason, message, lastTransitionTime: now };
-  const next = withCondition(conditions, told, now);
+  const condition = { type: REACHED, status, reason, message, lastTransitionTime: now };
+  const next = withCondition(conditions, condition, now);
   return { ...receiver, status: { ...receiver.status, conditions: [...next] } };
 }

@@ -46,7 +46,7 @@ export function receiverOf(
   const { type = 'webhook', secret, to = [], from = to[0] ?? '' } = spec;
   const [namespace = '', key = ''] = (secret ?? '').split('/');
   const found = secret === undefined ? undefined : view.get('Secret', namespace, key);
-  if (secret !== undefined && found === undefined) return refuse(`there is no Secret ${secret}`);
+  if (secret !== undefined && found === undefined) return refuse(`Secret ${secret} not found`);
   const text = (part: string): string | undefined => {
     const value = found?.data?.[part];
     return value === undefined ? undefined : Buffer.from(value, 'base64').toString().trim();
@@ -56,14 +56,14 @@ export function receiverOf(
   const problem = receiverUrlProblem(address, type);
   if (problem !== undefined) return refuse(`\`url\` in Secret ${secret} ${problem}`);
   const url = new URL(address);
-  const said = (part: string): string | undefined => (part === '' ? undefined : plain(part));
-  const username = text('username') ?? said(url.username);
-  const password = text('password') ?? said(url.password);
+  const decoded = (part: string): string | undefined => (part === '' ? undefined : plain(part));
+  const username = text('username') ?? decoded(url.username);
+  const password = text('password') ?? decoded(url.password);
   url.username = '';
   url.password = '';
   const token = text('token');
   if (url.protocol === 'http:' && (token !== undefined || password !== undefined)) {
-    return refuse('a token or a password is sent by https only: change `url`');
+    return refuse('a token or password is only sent over https: change `url`');
   }
   const { name = '' } = metadata ?? {};
   return ok({ name, type, url, token, username, password, ca: text('ca.crt'), to, from });

@@ -35,7 +35,7 @@ export const createNotificationSender =
   (clock: Clock): NotifyReceiver =>
   (receiver, notice, signal) => {
     if (signal.aborted)
-      return Promise.resolve(failed(new SkeinError('stopped', 'this peer stops')));
+      return Promise.resolve(failed(new SkeinError('stopped', 'this peer is shutting down')));
     // The file is read for each notification, so a change takes effect at once.
     const trusted = { ...receiver, ca: receiver.ca ?? systemAuthorities() };
     if (receiver.type !== 'email') return post(trusted, notice, clock);
@@ -51,18 +51,21 @@ async function post(
   const method = notice === undefined ? 'GET' : 'POST';
   const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, answerLimitBytes: RESPONSE_LIMIT_BYTES };
   const ask = createUrlClient(clock);
-  const answer = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
-  if (!answer.ok) return answer;
-  const { status, body } = answer.value;
+  const response = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
+  if (!response.ok) return response;
+  const { status, body } = response.value;
   if (status >= 200 && status < 300) return ok(undefined);
   if (status >= 300 && status < 400) {
     // A notification may contain secrets, so redirects are not followed.
-    const why = `it answers ${status}, which leads elsewhere: give its final address`;
+    const why = `the receiver responded with the redirect ${status}: configure its final URL`;
     return failed(new SkeinError('invalid', why));
   }
-  const said = Buffer.from(body).toString().trim().slice(0, QUOTED_LENGTH_LIMIT);
+  const detail = Buffer.from(body).toString().trim().slice(0, QUOTED_LENGTH_LIMIT);
   return failed(
-    new SkeinError('unavailable', `it answers ${status}${said === '' ? '' : `: ${said}`}`),
+    new SkeinError(
+      'unavailable',
+      `the receiver responded with ${status}${detail === '' ? '' : `: ${detail}`}`,
+    ),
   );
 }
 
@@ -89,8 +92,8 @@ async function mail(
     disableUrlAccess: true,
   });
   try {
-    const letter = `${text}\n\n${dashboard}\n`;
-    await transport.sendMail({ from, to: [...to], subject: title, text: letter });
+    const mailBody = `${text}\n\n${dashboard}\n`;
+    await transport.sendMail({ from, to: [...to], subject: title, text: mailBody });
     return ok(undefined);
   } catch (error) {
     return failed(asSkeinError(error));

@@ -49,18 +49,18 @@ export function certificateSymptoms(
   );
   const named = hosts.filter((host) => host !== undefined).join(', ');
   const thing = { kind: 'Secret', namespace, name };
-  const told = {
+  const symptom = {
     ...thing,
     rule: 'certificate-ends',
     // An alert keeps its text, even after the certificate has expired.
     title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} is valid only until ${timestamp(endsMs)}`,
-    why: `it is in Secret ${namespace}/${name}, and browsers refuse it after that`,
-    remedy: `See why nobody renewed it: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
+    why: `it is in Secret ${namespace}/${name}, and browsers will reject it after that`,
+    remedy: `See why it was not renewed: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
     afterMs: 0,
   };
   // The urgent symptom replaces the other one when its time comes.
   return [
-    { ...told, severity: 'critical', sinceMs: endsMs - URGENT_MS },
-    { ...told, severity: 'warning', sinceMs: endsMs - SOON_MS },
+    { ...symptom, severity: 'critical', sinceMs: endsMs - URGENT_MS },
+    { ...symptom, severity: 'warning', sinceMs: endsMs - SOON_MS },
   ];
 }

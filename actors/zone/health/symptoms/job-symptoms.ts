@@ -71,7 +71,7 @@ function failure(
       severity: 'warning',
       title: `${subjectText(thing)} failed`,
       why: failed.message,
-      remedy: `Read what it said: skein logs job/${metadata?.name ?? ''} -n ${thing.namespace} --since 24h`,
+      remedy: `Read its logs: skein logs job/${metadata?.name ?? ''} -n ${thing.namespace} --since 24h`,
       sinceMs: failedMs,
       afterMs: 0,
       untilMs: failedMs + FAILURE_TTL_MS,

@@ -31,8 +31,8 @@ export function machineSymptoms({ metadata, status }: Stored<'Node'>): readonly 
         title: `Machine ${name} is ${isAway ? 'lost' : 'not ready'}`,
         why: ready.message,
         remedy: isAway
-          ? `Start it, or its peer. If it is gone for good: skein peers remove ${name}`
-          : `See what it says: skein describe node ${name}`,
+          ? `Start the machine or its peer. If it is permanently gone: skein peers remove ${name}`
+          : `Check its conditions: skein describe node ${name}`,
         sinceMs: parseTimestamp(ready.lastTransitionTime),
         afterMs: LOST_AFTER_MS,
       },
@@ -46,9 +46,9 @@ export function machineSymptoms({ metadata, status }: Stored<'Node'>): readonly 
         ...thing,
         rule: 'machine-short',
         severity: 'warning',
-        title: `Machine ${name} runs short of ${what}`,
+        title: `Machine ${name} is low on ${what}`,
         why: found.message,
-        remedy: `See what takes it: skein describe node ${name}; skein top pods -A`,
+        remedy: `See what is using it: skein describe node ${name}; skein top pods -A`,
         sinceMs: parseTimestamp(found.lastTransitionTime),
         afterMs: SHORT_AFTER_MS,
       },

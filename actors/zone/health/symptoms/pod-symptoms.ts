@@ -71,8 +71,8 @@ function endings(pod: Pod, thing: AlertSubject, nowMs: number): readonly Found[]
           rule: 'out-of-memory',
           severity: 'warning',
           title: `${subjectText(thing)} ran out of memory ${where}`,
-          why: `container ${container.name} of pod ${name} used more than it may, and was killed`,
-          remedy: `Raise its memory limit, or find what takes so much: skein top pods -n ${namespace}`,
+          why: `container ${container.name} of pod ${name} used too much memory, and was killed`,
+          remedy: `Raise its memory limit, or find out what uses the memory: skein top pods -n ${namespace}`,
           sinceMs: endedMs,
           afterMs: 0,
           untilMs: endedMs + MEMORY_MS,
@@ -82,14 +82,14 @@ function endings(pod: Pod, thing: AlertSubject, nowMs: number): readonly Found[]
     const ranMs = endedMs - (parseTimestamp(ended.startedAt) ?? endedMs);
     const isOften = container.restartCount >= RESTARTS_LIMIT && ranMs < RECENT_MS;
     if (!isOften || nowMs - endedMs >= RECENT_MS) return [];
-    const said = (ended.message ?? '').trim();
+    const terminationMessage = (ended.message ?? '').trim();
     return [
       {
         rule: 'crashing',
         severity: 'warning',
-        title: `${subjectText(thing)} crashes again and again ${where}`,
-        why: `container ${container.name} of pod ${name} ended with code ${ended.exitCode}, after ${container.restartCount} restarts${said === '' ? '' : `: ${short(said)}`}`,
-        remedy: `Read what it said: skein logs ${name} -n ${namespace} -c ${container.name} --previous`,
+        title: `${subjectText(thing)} keeps crashing ${where}`,
+        why: `container ${container.name} of pod ${name} exited with code ${ended.exitCode}, after ${container.restartCount} restarts${terminationMessage === '' ? '' : `: ${short(terminationMessage)}`}`,
+        remedy: `Read its logs: skein logs ${name} -n ${namespace} -c ${container.name} --previous`,
         log: { node, uid, container: container.name },
         sinceMs: endedMs,
         afterMs: 0,
@@ -110,7 +110,7 @@ function waitings(pod: Pod, thing: AlertSubject): readonly Found[] {
       {
         rule: 'no-room',
         severity: 'warning',
-        title: `${subjectText(thing)} finds no machine for a pod`,
+        title: `${subjectText(thing)} has an unschedulable pod`,
         why: short(placed.message ?? ''),
         remedy: `See what would help: skein why pod/${name} -n ${namespace}`,
         sinceMs: parseTimestamp(placed.lastTransitionTime ?? creationTimestamp),
@@ -128,7 +128,7 @@ function waitings(pod: Pod, thing: AlertSubject): readonly Found[] {
         severity: 'warning',
         title: `${subjectText(thing)} cannot start on ${pod.spec?.nodeName ?? ''}`,
         why: `container ${container.name} of pod ${name}: ${short(message === '' ? reason : message)}`,
-        remedy: `See its image and its settings: skein describe pod/${name} -n ${namespace}`,
+        remedy: `Check its image and its settings: skein describe pod/${name} -n ${namespace}`,
         sinceMs: Math.max(began, parseTimestamp(endOf(container)?.finishedAt) ?? 0),
         afterMs: START_AFTER_MS,
       },

@@ -58,7 +58,7 @@ export function createServiceSymptoms(): ServiceSymptoms {
         name,
         rule: 'service-down',
         severity: 'critical',
-        title: `Service ${key} has nobody to answer`,
+        title: `Service ${key} has no ready endpoints`,
         why:
           pods.length === 1
             ? 'its only pod is not ready'

@@ -104,10 +104,10 @@ export function createSymptoms(): SymptomsOf {
     const get = <K extends Kind>(of: K): Stored<K> | undefined => view.get(of, namespace, name);
     const from = <K extends Kind>(
       of: K,
-      judge: (object: Stored<K>) => readonly Symptom[],
+      evaluate: (object: Stored<K>) => readonly Symptom[],
     ): readonly Symptom[] => {
       const object = get(of);
-      return object === undefined ? [] : judge(object);
+      return object === undefined ? [] : evaluate(object);
     };
     if (isWorkload(kind)) {
       return from(kind, (object) =>

@@ -100,9 +100,9 @@ function tooFew(
   const isStuck = progress?.status === 'False';
   if (ready >= wanted && !isStuck) return [];
   const refusal = findCondition(conditions, 'ReplicaFailure');
-  const told = refusal?.status === 'True' ? refusal : isStuck ? progress : undefined;
+  const condition = refusal?.status === 'True' ? refusal : isStuck ? progress : undefined;
   const moves = pods.map(unreadySinceMs);
-  const who = subjectText(thing);
+  const subject = subjectText(thing);
   return [
     {
       ...thing,
@@ -110,11 +110,12 @@ function tooFew(
       severity: 'warning',
       title:
         ready >= wanted
-          ? `${who} does not get on with its new version`
-          : `${who} has ${ready} of ${wanted} pods ready`,
-      why: told?.message,
-      remedy: `See what keeps them: skein describe ${thing.kind.toLowerCase()}/${thing.name} -n ${thing.namespace}`,
-      sinceMs: moves.length === 0 ? parseTimestamp(told?.lastTransitionTime) : Math.max(...moves),
+          ? `${subject} has a stalled rollout`
+          : `${subject} has ${ready} of ${wanted} pods ready`,
+      why: condition?.message,
+      remedy: `See why: skein describe ${thing.kind.toLowerCase()}/${thing.name} -n ${thing.namespace}`,
+      sinceMs:
+        moves.length === 0 ? parseTimestamp(condition?.lastTransitionTime) : Math.max(...moves),
       afterMs: PROGRESS_MS,
     },
   ];

@@ -26,7 +26,7 @@ export interface AcmeClient {
     authority: AcmeAuthority,
     accountKey: string,
     hosts: readonly string[],
-    answer: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
+    publishChallenges: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
     signal: AbortSignal,
   ) => Promise<Result<AcmeCertificate>>;
 }

@@ -85,13 +85,13 @@ const acmeActor: Actor<AcmeMessage, AcmeState, AcmeArguments> = {
 function checkCertificates(state: AcmeState, ctx: Ctx): void {
   if (state.isBusy) return;
   const nowMs = ctx.clock.monotonicMs();
-  const wishes = acmeRequests(state.objects.view, ctx.clock.wallMs(), state.routes.table());
-  const untilMs = (wish: AcmeRequest): number => state.rests.get(keyOf(wish))?.untilMs ?? 0;
-  const due = wishes.filter((wish) => untilMs(wish) <= nowMs);
+  const requests = acmeRequests(state.objects.view, ctx.clock.wallMs(), state.routes.table());
+  const untilMs = (request: AcmeRequest): number => state.rests.get(keyOf(request))?.untilMs ?? 0;
+  const due = requests.filter((request) => untilMs(request) <= nowMs);
   const next = due.find(({ namespace }) => `${namespace}/` > `${state.lastNamespace}/`) ?? due[0];
   if (next === undefined) {
-    const soonestMs = wishes.reduce(
-      (ms, wish) => Math.min(ms, untilMs(wish) - nowMs),
+    const soonestMs = requests.reduce(
+      (ms, request) => Math.min(ms, untilMs(request) - nowMs),
       CHECK_INTERVAL_MS,
     );
     ctx.after('look', soonestMs, { type: 'look' });
@@ -115,12 +115,15 @@ function done(
   const [key, hosts] = [keyOf(wish), wish.hosts.join(', ')];
   if (outcome.ok) {
     state.rests.delete(key);
-    ctx.log.info('a certificate has come', { hosts, secret: `${wish.namespace}/${wish.secret}` });
+    ctx.log.info('a certificate has come from the ACME server', {
+      hosts,
+      secret: `${wish.namespace}/${wish.secret}`,
+    });
   } else {
     const failures = (state.rests.get(key)?.failures ?? 0) + 1;
     const restMs = Math.min(RETRY_LIMIT_MS, RETRY_MS * 2 ** (failures - 1));
     state.rests.set(key, { failures, untilMs: ctx.clock.monotonicMs() + restMs });
-    ctx.log.warn('no certificate has come, and it is tried again', {
+    ctx.log.warn('no certificate has come from the ACME server; retrying', {
       hosts,
       why: outcome.error.message,
     });
@@ -136,26 +139,32 @@ interface IssuanceDependencies {
 
 async function obtain(
   args: AcmeArguments,
-  wish: AcmeRequest,
+  request: AcmeRequest,
   means: IssuanceDependencies,
 ): Promise<Result<void>> {
   const { client } = args;
-  const key = await accountKey(args, wish, means);
+  const key = await accountKey(args, request, means);
   if (!key.ok) return key;
-  const answer = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
+  const publishChallenges = async (challenges: readonly AcmeChallenge[]): Promise<Result<void>> => {
     if (challenges.length === 0) return ok(undefined);
     const data = Object.fromEntries(challenges.map(({ token, answer: text }) => [token, text]));
     const put = await putSecret(args, ACME_NAMESPACE, CHALLENGES_SECRET, 'Opaque', data, means);
     if (put.ok) await wait(means.clock, SPREAD_MS);
     return put;
   };
-  const ordered = await client.order(wish, key.value, wish.hosts, answer, means.signal);
-  const kept = ordered.ok ? await storeCertificate(args, wish, ordered.value, means) : ordered;
-  const message = kept.ok
-    ? `Secret ${wish.secret} has a certificate for ${wish.hosts.join(', ')}`
-    : kept.error.message;
-  await note(args, wish, kept.ok, message, means);
-  return kept;
+  const ordered = await client.order(
+    request,
+    key.value,
+    request.hosts,
+    publishChallenges,
+    means.signal,
+  );
+  const stored = ordered.ok ? await storeCertificate(args, request, ordered.value, means) : ordered;
+  const message = stored.ok
+    ? `Secret ${request.secret} has a certificate for ${request.hosts.join(', ')}`
+    : stored.error.message;
+  await note(args, request, stored.ok, message, means);
+  return stored;
 }
 
 const storeCertificate = (

@@ -33,7 +33,7 @@ export function acmeRequests(
   nowMs: number,
   { certifiableHosts }: Pick<RouteTable, 'certifiableHosts'>,
 ): readonly AcmeRequest[] {
-  const wishes = new Map<string, Omit<AcmeRequest, 'hosts'> & { readonly hosts: Set<string> }>();
+  const requests = new Map<string, Omit<AcmeRequest, 'hosts'> & { readonly hosts: Set<string> }>();
   for (const ingress of view.list('Ingress')) {
     const ingressClass = servedClassOf(ingress, view);
     const authority = ingressClass && authorityOf(ingressClass);
@@ -49,19 +49,19 @@ export function acmeRequests(
       const hosts = named.filter((host) => allowed.has(host));
       // An authority does not validate wildcards by HTTP-01.
       if (secret === '' || hosts.length === 0 || hosts.some((one) => one.includes('*'))) continue;
-      const wish = wishes.get(key) ?? {
+      const request = requests.get(key) ?? {
         ...authority,
         ingress,
         namespace,
         secret,
         hosts: new Set(),
       };
-      for (const host of hosts) wish.hosts.add(host);
-      wishes.set(key, wish);
+      for (const host of hosts) request.hosts.add(host);
+      requests.set(key, request);
     }
   }
-  return [...wishes.values()]
-    .map((wish) => ({ ...wish, hosts: [...wish.hosts] }))
+  return [...requests.values()]
+    .map((request) => ({ ...request, hosts: [...request.hosts] }))
     .filter(({ namespace, secret, hosts }) =>
       isDue(view.get('Secret', namespace, secret), hosts, nowMs),
     );

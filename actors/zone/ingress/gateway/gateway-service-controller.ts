@@ -93,7 +93,7 @@ function written(
   const context = { view: records, isAlive, uid, seed };
   const made = prepareCreate('Service', wanted, { nowMs, uid });
   if (!made.ok) throw new Error(`the Service of a Gateway is not valid: ${made.message}`);
-  const kept = (port: number): number | undefined =>
+  const existingNodePort = (port: number): number | undefined =>
     old?.spec?.ports?.find((one) => one.port === port)?.nodePort;
   const { clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy, healthCheckNodePort } =
     old?.spec ?? {};
@@ -106,7 +106,7 @@ function written(
       ...(ipFamilyPolicy !== undefined && { ipFamilyPolicy }),
       ...(healthCheckNodePort !== undefined && { healthCheckNodePort }),
       ports: (made.object.spec?.ports ?? []).map((one) => {
-        const nodePort = kept(one.port);
+        const nodePort = existingNodePort(one.port);
         return nodePort === undefined ? one : { ...one, nodePort };
       }),
     },
@@ -186,7 +186,7 @@ function sliceWrites(
   { nowMs, random }: Moment,
 ): readonly ObjectWrite[] {
   const { namespace = '', name = '', uid = '' } = service.metadata ?? {};
-  const places = view
+  const addresses = view
     .list('Node')
     .filter((node) => servingAddressesOf(node).length > 0)
     .flatMap(({ metadata, status }) =>
@@ -197,7 +197,7 @@ function sliceWrites(
   return (service.spec?.ipFamilies ?? []).flatMap((family): readonly ObjectWrite[] => {
     const wanted = {
       addressType: family,
-      endpoints: places
+      endpoints: addresses
         .filter(({ address }) => familyOf(address) === family)
         .map(({ address, nodeName }) => ({
           addresses: [address],

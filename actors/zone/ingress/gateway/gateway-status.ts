@@ -132,16 +132,16 @@ export function gatewayStatus(
   return {
     addresses,
     conditions,
-    listeners: listeners.map((judged) => {
-      const { name } = judged.listener;
+    listeners: listeners.map((evaluated) => {
+      const { name } = evaluated.listener;
       const before = old?.listeners?.find((one) => one.name === name)?.conditions;
       return {
         name,
-        supportedKinds: judged.kinds.map((kind) => ({ group: GATEWAY_GROUP, kind })),
-        attachedRoutes: attachedRoutes.get(judged) ?? 0,
+        supportedKinds: evaluated.kinds.map((kind) => ({ group: GATEWAY_GROUP, kind })),
+        attachedRoutes: attachedRoutes.get(evaluated) ?? 0,
         conditions: listenerConditions(
-          judged,
-          portVerdict(judged, closed, view),
+          evaluated,
+          portVerdict(evaluated, closed, view),
           before,
           generation,
           now,
@@ -156,7 +156,7 @@ function acceptance(
   [problem]: readonly RouteProblem[],
 ): Verdict {
   if (gateway.spec.infrastructure?.parametersRef !== undefined) {
-    return { reason: 'InvalidParameters', message: 'there are no parameters for Gateways here' };
+    return { reason: 'InvalidParameters', message: 'parameters for Gateways are not supported' };
   }
   const refused = listeners.filter(
     (one) => one.refusal !== undefined || one.conflict !== undefined,
@@ -179,18 +179,18 @@ function addressTrouble({ spec }: Gateway, values: readonly string[], conflicts:
     value === undefined || values.includes(value) ? [] : [value],
   );
   if (missing.length > 0) {
-    const message = `${missing.join(', ')} is not to be had: name it in the pool with skein network set --pool`;
+    const message = `${missing.join(', ')} is not available: add it to the pool with skein network set --pool`;
     return { reason: 'AddressNotUsable', message };
   }
   return values.length > 0
     ? undefined
-    : { reason: 'AddressNotAssigned', message: conflicts || 'no address of the pool is free' };
+    : { reason: 'AddressNotAssigned', message: conflicts || 'the pool has no free address' };
 }
 
 const unanswered = (closed: readonly ClosedNode[]): string =>
   closed.length === 0
-    ? 'no machine answers for it yet'
-    : `no machine answers for it: ${describeNodes(closed)}`;
+    ? 'no machine serves it yet'
+    : `no machine serves it: ${describeNodes(closed)}`;
 
 /** Whether something else holds a listener's port, on some or all of the serving machines. */
 function portVerdict({ door }: EvaluatedListener, all: readonly ClosedNode[], view: View): Verdict {
@@ -202,19 +202,19 @@ function portVerdict({ door }: EvaluatedListener, all: readonly ClosedNode[], vi
 }
 
 function listenerConditions(
-  judged: EvaluatedListener,
+  evaluated: EvaluatedListener,
   port: Verdict,
   old: readonly GatewayCondition[] | undefined,
   generation: number | undefined,
   now: string,
 ): readonly GatewayCondition[] {
-  const { refusal, conflict, unresolved } = judged;
+  const { refusal, conflict, unresolved } = evaluated;
   const accepted = refusal ?? conflict ?? port;
-  const wrong = [accepted, unresolved].find(isBad);
+  const problem = [accepted, unresolved].find(isBad);
   const conditions = conditionsOf(old, generation, now, {
     Accepted: accepted,
     ResolvedRefs: unresolved,
-    Programmed: wrong && { ...wrong, reason: 'Invalid' },
+    Programmed: problem && { ...problem, reason: 'Invalid' },
   });
   // This condition is true when something is wrong.
   return withCondition<GatewayCondition>(
@@ -260,12 +260,12 @@ export function routeStatus(
     const conditions = conditionsOf(before, route.metadata?.generation, now, verdicts);
     return [{ parentRef, controllerName: GATEWAY_CONTROLLER, conditions }];
   });
-  const kept = old.flatMap((one) =>
+  const retained = old.flatMap((one) =>
     one.controllerName === GATEWAY_CONTROLLER
       ? own.filter(({ parentRef }) => isSameParent(one, parentRef))
       : [one],
   );
-  return { parents: [...kept, ...own.filter((one) => !kept.includes(one))] };
+  return { parents: [...retained, ...own.filter((one) => !retained.includes(one))] };
 }
 
 /** A route that loses a path to another one is still accepted, as the Gateway API prescribes. */

@@ -45,7 +45,7 @@ async function ensureSecret(
   const found = objects.view.get('Secret', namespace, name);
   const old = frontProxySecret(objects.view);
   if (found !== undefined && old === undefined) {
-    return failed(new SkeinError('unavailable', 'this peer cannot open Secrets yet'));
+    return failed(new SkeinError('unavailable', 'this peer cannot decrypt Secrets yet'));
   }
   const nowMs = ctx.clock.wallMs();
   const data = await make(old, nowMs);
@@ -63,9 +63,9 @@ async function ensureSecret(
 
 const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArguments> = {
   start: (args, ctx) => {
-    const look = (): void => ctx.self.tell({ type: 'look' });
+    const check = (): void => ctx.self.tell({ type: 'look' });
     const stop = args.objects.view.watch(['Secret'], ({ key }) => {
-      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) look();
+      if (key.name === FRONT_PROXY.name && key.namespace === FRONT_PROXY.namespace) check();
     });
     ctx.after('look', START_DELAY_MS, { type: 'look' });
     return { ...args, isBusy: false, stop };
@@ -81,7 +81,9 @@ const frontProxyActor: Actor<FrontProxyMessage, FrontProxyState, FrontProxyArgum
     }
     const { outcome } = message;
     if (!outcome.ok) {
-      ctx.log.debug('the front-proxy Secret is not kept yet', { why: outcome.error.message });
+      ctx.log.debug('failed to write the front-proxy Secret; retrying', {
+        why: outcome.error.message,
+      });
     }
     ctx.after('look', outcome.ok ? DAY_MS : RETRY_MS, { type: 'look' });
     return { ...state, isBusy: false };
@@ -95,7 +97,7 @@ export const frontProxyDuty = (objects: Objects, make: MakeFrontProxyKeys): Duty
   refuse: ({ kind, namespace, name }) =>
     kind !== 'Secret' || (namespace === FRONT_PROXY.namespace && name === FRONT_PROXY.name)
       ? undefined
-      : `the duty ${NAME} writes no other Secret`,
+      : `the duty ${NAME} may not write any other Secret`,
   spawn: (spawn, fence) =>
     spawn(workName(NAME, fence), frontProxyActor, { objects, make, fence }, WORK_SUPERVISION),
 });

@@ -12,8 +12,8 @@ import type { KeyedCertificate } from '../x509-authority.ts';
 const AUTHORITY_LIFE_MS = 3_650 * 86_400_000;
 const CLIENT_LIFE_MS = 365 * 86_400_000;
 
-const isAgeing = (certificate: string, lifeMs: number, nowMs: number): boolean =>
-  periodOf(certificate).notAfterMs - nowMs < lifeMs / 3;
+const isAgeing = (certificate: string, lifetimeMs: number, nowMs: number): boolean =>
+  periodOf(certificate).notAfterMs - nowMs < lifetimeMs / 3;
 
 const textOf = ({ data }: Secret, field: string): string =>
   Buffer.from(data?.[field] ?? '', 'base64').toString();
@@ -29,12 +29,12 @@ export async function frontProxyKeys(
   old: Secret | undefined,
   nowMs: number,
 ): Promise<Record<string, string> | undefined> {
-  const kept = authorityIn(old, nowMs);
-  if (kept !== undefined && !isAgeing(textOf(old!, 'tls.crt'), CLIENT_LIFE_MS, nowMs)) {
+  const existing = authorityIn(old, nowMs);
+  if (existing !== undefined && !isAgeing(textOf(old!, 'tls.crt'), CLIENT_LIFE_MS, nowMs)) {
     return undefined;
   }
   const authority =
-    kept ?? (await createApiAuthority('front-proxy', validity(nowMs, AUTHORITY_LIFE_MS)));
+    existing ?? (await createApiAuthority('front-proxy', validity(nowMs, AUTHORITY_LIFE_MS)));
   const subject = { user: FRONT_PROXY.user, groups: [] };
   const client = await issueClient(authority, subject, validity(nowMs, CLIENT_LIFE_MS));
   const texts = {

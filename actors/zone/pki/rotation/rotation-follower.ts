@@ -35,22 +35,22 @@ export function followRotation({ store, self, clock, take }: RotationFollowerOpt
     const { next } = parseCluster(kv.value);
     const value = next && stepTaken(next);
     const known = store.view.get(own);
-    const isTold = value === undefined || known?.value === value;
-    if (taken === kv.modRevision && isTold) return true;
+    const isReported = value === undefined || known?.value === value;
+    if (taken === kv.modRevision && isReported) return true;
     if (!(await take())) return false;
     taken = kv.modRevision;
-    if (isTold) return store.view.get(clusterKey)?.modRevision === taken;
-    const told = await store.transact({
+    if (isReported) return store.view.get(clusterKey)?.modRevision === taken;
+    const reported = await store.transact({
       compare: [
         { target: 'mod', key: own, is: '=', to: known?.modRevision ?? 0 },
         { target: 'mod', key: clusterKey, is: '=', to: kv.modRevision },
       ],
       success: [{ type: 'put', key: own, value }],
     });
-    return told.ok && told.value.succeeded;
+    return reported.ok && reported.value.succeeded;
   };
 
-  const look = (): void => {
+  const check = (): void => {
     if (isTaking || isStopped) return;
     isTaking = true;
     void follow()
@@ -58,13 +58,13 @@ export function followRotation({ store, self, clock, take }: RotationFollowerOpt
       .then((isDone) => {
         isTaking = false;
         again?.cancel();
-        if (!isDone && !isStopped) again = clock.setTimer(RETRY_MS, look);
+        if (!isDone && !isStopped) again = clock.setTimer(RETRY_MS, check);
       });
   };
 
-  const watcher = { events: look, skipped: look };
+  const watcher = { events: check, skipped: check };
   const stop = watchAlways(store, clusterKey, `${clusterKey}\0`, watcher);
-  look();
+  check();
   return () => {
     isStopped = true;
     again?.cancel();

@@ -56,7 +56,7 @@ export function leadRotation(options: RotationLeaderOptions): () => void {
   let isStopped = false;
   let again: Timer | undefined;
 
-  const look = (): void => {
+  const check = (): void => {
     again?.cancel();
     if (isStopped || isMoving || store.status().role !== 'leader') return;
     const at = rotationStateOf(store);
@@ -65,30 +65,30 @@ export function leadRotation(options: RotationLeaderOptions): () => void {
     const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
     const move = nextMove(cluster, wish?.wish, isTaken(options, cluster), isOld);
     const isQuiet = wish === undefined && cluster.next === undefined && !isOld;
-    again = clock.setTimer(isQuiet ? IDLE_INTERVAL_MS : RETRY_MS, look);
+    again = clock.setTimer(isQuiet ? IDLE_INTERVAL_MS : RETRY_MS, check);
     if (move === undefined) return;
     isMoving = true;
     const made = applyMove(options, at, move).catch((error: unknown) => {
-      log.error('the authority cannot be replaced', { why: String(error) });
+      log.error('failed to rotate the certificate authority', { why: String(error) });
       return false;
     });
     void made.then((isDone) => {
       isMoving = false;
       if (!isDone) return;
-      if (move.type === 'prolong') log.info('the certificate of the authority is renewed');
-      else log.info('the authority of the cluster is being replaced', { ...move });
-      look();
+      if (move.type === 'prolong') log.info('renewed the certificate of the certificate authority');
+      else log.info("rotating the cluster's certificate authority", { ...move });
+      check();
     });
   };
 
-  const watcher = { events: look, skipped: look };
+  const watcher = { events: check, skipped: check };
   const stops = [
-    store.onStatus(look),
+    store.onStatus(check),
     watchAlways(store, rotationKey, `${rotationKey}\0`, watcher),
     watchAlways(store, clusterKey, `${clusterKey}\0`, watcher),
     watchAlways(store, stepsPrefix, stepsEnd, watcher),
   ];
-  look();
+  check();
   return () => {
     isStopped = true;
     again?.cancel();
@@ -106,9 +106,9 @@ interface RotationState {
 function rotationStateOf({ view }: Pick<Store, 'view'>): RotationState | undefined {
   const kv = view.get(clusterKey);
   if (kv === undefined) return undefined;
-  const wishKv = view.get(rotationKey);
-  const wish = wishKv && (JSON.parse(wishKv.value) as RotationRequest);
-  return { kv, cluster: parseCluster(kv.value), wishKv, wish };
+  const requestKv = view.get(rotationKey);
+  const request = requestKv && (JSON.parse(requestKv.value) as RotationRequest);
+  return { kv, cluster: parseCluster(kv.value), wishKv: requestKv, wish: request };
 }
 
 /** A peer that is dead now applies all steps at once when it returns. */

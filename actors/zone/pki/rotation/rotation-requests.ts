@@ -54,11 +54,11 @@ export function lastRead(
 }
 
 export function rotationStatus(
-  parts: RotationDependencies | undefined,
+  deps: RotationDependencies | undefined,
   { next }: TrustedCluster,
 ): RotationStatus {
-  if (parts === undefined || next === undefined) return { waitingFor: [], away: [] };
-  const { store, mesh } = parts;
+  if (deps === undefined || next === undefined) return { waitingFor: [], away: [] };
+  const { store, mesh } = deps;
   const isAlive = (peer: PeerId): boolean =>
     peer === mesh.self || mesh.member(peer)?.status === 'alive';
   const taken = stepTaken(next);
@@ -81,46 +81,51 @@ export function rotationStatus(
  * progress changes nothing.
  */
 export async function requestRotation(
-  wish: RotationRequest['wish'],
-  parts: RotationDependencies,
+  requested: RotationRequest['wish'],
+  deps: RotationDependencies,
   behalf: Behalf,
 ): Promise<Result<void>> {
-  const { view, transact } = parts.store;
+  const { view, transact } = deps.store;
   const kv = view.get(clusterKey);
   const cluster = kv && parseCluster(kv.value);
-  if (wish === 'begin' && cluster?.next !== undefined) return ok(undefined);
+  if (requested === 'begin' && cluster?.next !== undefined) return ok(undefined);
   if (!speaks(view, 'new-authority')) {
     const sentence =
-      'peers of an older version could not follow: upgrade all, then run `skein upgrade finish`';
+      'peers of an older version do not support rotation: upgrade all peers, then run `skein upgrade finish`';
     return failed(new SkeinError('forbidden', sentence));
   }
-  if (wish === 'finish') {
-    const refusal = whyNotFinished(cluster, parts);
+  if (requested === 'finish') {
+    const refusal = whyNotFinished(cluster, deps);
     if (refusal !== undefined) return failed(new SkeinError('forbidden', refusal));
   }
   const known = view.get(rotationKey);
   const written = await transact(
     {
       compare: [{ target: 'mod', key: rotationKey, is: '=', to: known?.modRevision ?? 0 }],
-      success: [{ type: 'put', key: rotationKey, value: JSON.stringify({ wish }) }],
+      success: [{ type: 'put', key: rotationKey, value: JSON.stringify({ wish: requested }) }],
     },
     inNameOf(behalf),
   );
   if (!written.ok) return written;
   if (written.value.succeeded) return ok(undefined);
-  return failed(new SkeinError('conflict', 'somebody else asked for it just now: look again'));
+  return failed(
+    new SkeinError(
+      'conflict',
+      'another rotation request was made at the same time: check its status',
+    ),
+  );
 }
 
 function whyNotFinished(
   cluster: ClusterRecord | undefined,
-  parts: RotationDependencies,
+  deps: RotationDependencies,
 ): string | undefined {
   if (cluster?.next === undefined) {
-    return 'no authority is being replaced: begin with `skein authority rotate`';
+    return 'no rotation is in progress: start one with `skein authority rotate`';
   }
-  const { step, waitingFor } = rotationStatus(parts, cluster);
+  const { step, waitingFor } = rotationStatus(deps, cluster);
   if (step === 'serving') return undefined;
   if (step === 'signing' && waitingFor.length === 0) return undefined;
   const names = waitingFor.length === 0 ? 'the leader' : waitingFor.join(', ');
-  return `the new authority is not everywhere yet: wait for ${names}, and ask again`;
+  return `not all peers have the new certificate authority yet: wait for ${names}, and try again`;
 }

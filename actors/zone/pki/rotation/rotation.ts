@@ -28,20 +28,20 @@ export type RotationMove =
  */
 export function nextMove(
   { next }: Pick<ClusterRecord, 'next'>,
-  wish: RotationRequest['wish'] | undefined,
+  requested: RotationRequest['wish'] | undefined,
   isTaken: boolean,
   isOld = false,
 ): RotationMove | undefined {
   if (next === undefined) {
-    if (wish === undefined) return isOld ? { type: 'prolong' } : undefined;
-    return { type: wish === 'begin' ? 'begin' : 'forget' };
+    if (requested === undefined) return isOld ? { type: 'prolong' } : undefined;
+    return { type: requested === 'begin' ? 'begin' : 'forget' };
   }
-  if (wish === 'begin') return { type: 'forget' };
+  if (requested === 'begin') return { type: 'forget' };
   switch (next.step) {
     case 'trusted':
       return isTaken ? { type: 'step', step: 'signing' } : undefined;
     case 'signing':
-      return isTaken && wish === 'finish' ? { type: 'step', step: 'serving' } : undefined;
+      return isTaken && requested === 'finish' ? { type: 'step', step: 'serving' } : undefined;
     case 'serving':
       return isTaken ? { type: 'end' } : undefined;
   }
@@ -93,7 +93,7 @@ export const publishedApis = (cluster: Parameters<typeof signersOf>[0]): string 
   cluster.next?.step === 'trusted' ? cluster.apiAuthority : trustedApis(cluster);
 
 const AGEING =
-  'this kubeconfig ends when the old authority of the cluster does: print a new one with `skein kubeconfig`';
+  "this kubeconfig stops working when the cluster's old certificate authority is retired: print a new one with `skein kubeconfig`";
 
 /** The warning for users whose certificate was issued by the authority with this common name. */
 export const ageingWarning = (

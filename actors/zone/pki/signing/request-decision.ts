@@ -35,7 +35,7 @@ export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>)
   const { signerName, usages = [], request, expirationSeconds } = spec;
   if (KUBELET_SIGNERS.has(signerName)) {
     const message =
-      'there are no kubelets here: a peer gets its certificates when it joins, and renews them itself';
+      'this cluster has no kubelets: a peer gets its certificates when it joins, and renews them itself';
     return { type: 'fail', reason: 'SignerNotServed', message };
   }
   if (signerName !== CLIENT_SIGNER || !has('Approved')) return LEAVE;
@@ -43,8 +43,8 @@ export function verdictOn({ spec, status }: Readonly<CertificateSigningRequest>)
     const message = `invalid usage for client certificate: ${JSON.stringify(usages)}`;
     return { type: 'fail', reason: 'SignerValidationFailed', message };
   }
-  const lifeMs = expirationSeconds === undefined ? undefined : expirationSeconds * 1_000;
-  return { type: 'sign', request: Buffer.from(request, 'base64').toString(), lifeMs };
+  const lifetimeMs = expirationSeconds === undefined ? undefined : expirationSeconds * 1_000;
+  return { type: 'sign', request: Buffer.from(request, 'base64').toString(), lifeMs: lifetimeMs };
 }
 
 /** Returns why no certificate may be issued for this user; undefined when it is allowed. */

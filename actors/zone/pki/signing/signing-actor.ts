@@ -27,7 +27,7 @@ export interface CertificateSigner {
   readonly signClient: (
     request: string,
     subject: ClientSubject,
-    lifeMs: number | undefined,
+    lifetimeMs: number | undefined,
   ) => Promise<Result<string>>;
 }
 
@@ -88,21 +88,21 @@ function settle(state: SigningState, request: Request, ctx: SigningContext): voi
   state.underWay.add(name);
   const moment = { nowMs: ctx.clock.wallMs(), random: ctx.random };
   const write = async (): Promise<Result<unknown>> => {
-    const answer = await answerTo(request, signer, timestamp(moment.nowMs));
+    const result = await answerTo(request, signer, timestamp(moment.nowMs));
     const also = { compare: [fenceCompare(fence)], success: [] };
     const behalf = { type: 'duty', duty: NAME } as const;
-    if (answer.ok) {
-      if (answer.value === undefined) return answer;
-      const object = { ...request, status: answer.value };
+    if (result.ok) {
+      if (result.value === undefined) return result;
+      const object = { ...request, status: result.value };
       const update = { type: 'update', kind: 'CertificateSigningRequest', object } as const;
       return objects.write([update], also, behalf);
     }
     const about = { kind: 'CertificateSigningRequest', about: request } as const;
-    const message = `it is signed as soon as it can be: ${answer.error.message}`;
+    const message = `cannot sign the request yet; retrying: ${result.error.message}`;
     const note = { ...about, type: 'Warning', reason: 'SignerUnavailable', message } as const;
-    const told = noteWrites(objects.view, [note], NAME, moment);
-    if (told.length > 0) await objects.write(told, also, behalf);
-    return answer;
+    const eventWrites = noteWrites(objects.view, [note], NAME, moment);
+    if (eventWrites.length > 0) await objects.write(eventWrites, also, behalf);
+    return result;
   };
   ctx.run(write, (outcome) => ({ type: 'done', name, outcome }));
 }
@@ -131,7 +131,7 @@ const signingActor: Actor<SigningMessage, SigningState, SigningArguments> = {
       return signPending(state, ctx);
     }
     const { code, message: why } = outcome.error;
-    ctx.log.warn('a certificate is not signed yet', { request: message.name, code, why });
+    ctx.log.warn('failed to sign a certificate; retrying', { request: message.name, code, why });
     // The request stays in the list during the pause, so that it is not tried sooner.
     const rested = ok(undefined);
     ctx.after(`again ${message.name}`, RETRY_MS, { ...message, outcome: rested });

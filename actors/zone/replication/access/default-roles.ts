@@ -18,7 +18,7 @@ const BOOTSTRAPPING = 'kubernetes.io/bootstrapping';
 
 const aggregateLabel = (name: string): string => `${RBAC_GROUP}/aggregate-to-${name}`;
 
-const listed = (words: string): string[] => words.split(/\s+/);
+const listed = (text: string): string[] => text.split(/\s+/);
 
 /** `resources` is a list separated by spaces. */
 const rule = (verbs: readonly string[], group: string, resources: string): PolicyRule => ({
@@ -27,7 +27,7 @@ const rule = (verbs: readonly string[], group: string, resources: string): Polic
   verbs: [...verbs],
 });
 
-const paths = (words: string): PolicyRule => ({ nonResourceURLs: listed(words), verbs: ['get'] });
+const paths = (text: string): PolicyRule => ({ nonResourceURLs: listed(text), verbs: ['get'] });
 
 const metadataOf = (name: string, aggregatesTo: readonly string[]) => ({
   name,

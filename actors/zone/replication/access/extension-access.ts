@@ -50,7 +50,8 @@ const OBJECTS = ['ConfigMap', 'Role', 'RoleBinding'] as const;
 
 function planFor(kind: (typeof OBJECTS)[number], given: object, { nowMs, random }: Moment): Plan {
   const made = prepareCreate(kind, given, { nowMs, uid: randomUuid(random) });
-  if (!made.ok) throw new Error(`the access of API servers is not valid: ${made.message}`);
+  if (!made.ok)
+    throw new Error(`a default object for extension API servers is not valid: ${made.message}`);
   return { writes: [{ type: 'create', kind, object: made.object }] };
 }
 

@@ -22,7 +22,8 @@ export function contentPlan<K extends 'ConfigMap' | 'ServiceAccount' | 'Service'
   }
   const made = { nowMs: moment.nowMs, uid: randomUuid(moment.random) };
   const prepared = prepareCreate(kind, given, made);
-  if (!prepared.ok) throw new Error(`what each namespace has is not valid: ${prepared.message}`);
+  if (!prepared.ok)
+    throw new Error(`a default object of the namespace is not valid: ${prepared.message}`);
   const key = storeKey({ kind: 'Namespace', namespace: '', name: namespaceName });
   const to = Number(namespace.metadata?.resourceVersion);
   return {

@@ -185,8 +185,8 @@ function decide(
     nowMs,
   };
   const { writes, notes, history } = decideScale(facts, autoscaler);
-  const told = noteWrites(objects.view, notes, NAME, { nowMs, random: ctx.random });
-  const all = [...writes, ...told];
+  const eventWrites = noteWrites(objects.view, notes, NAME, { nowMs, random: ctx.random });
+  const all = [...writes, ...eventWrites];
   const fenced = { compare: [fenceCompare(fence)], success: [] };
   ctx.run(
     () =>
@@ -210,7 +210,8 @@ function written(
   }
   const { code, message } = outcome.error;
   const isOvertaken = code === 'conflict';
-  if (!isOvertaken) ctx.log.warn('a new size was not written', { key, code, why: message });
+  if (!isOvertaken)
+    ctx.log.warn("failed to write an autoscaler's new replica count", { key, code, why: message });
   scheduleSync(key, isOvertaken ? CONFLICT_RETRY_MS : SYNC_INTERVAL_MS, ctx);
 }
 

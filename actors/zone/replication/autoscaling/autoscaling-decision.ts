@@ -123,17 +123,17 @@ function byMetrics(
     readMetric({ autoscaler, target, usages, exported, elsewhere, nowMs }, metric),
   );
   const readings = read.filter((one): one is Reading => 'status' in one);
-  const silent = read.filter((one): one is NoReading => !('status' in one));
+  const unread = read.filter((one): one is NoReading => !('status' in one));
   const statuses = read.map((one) => ('status' in one ? one.status : { type: '' }));
   const largest = readings.reduce<Reading | undefined>(
     (most, one) => (most === undefined || one.replicas > most.replicas ? one : most),
     undefined,
   );
-  const notes = silent.map(({ reason, message }) => warning(reason, message));
-  const [first] = silent;
+  const notes = unread.map(({ reason, message }) => warning(reason, message));
+  const [first] = unread;
   if (largest === undefined || (first !== undefined && largest.replicas < replicas)) {
     const { reason, message, what } = first!;
-    const count = `${silent.length} invalid out of ${metrics.length}`;
+    const count = `${unread.length} invalid out of ${metrics.length}`;
     const why = `invalid metrics (${count}), first error is: ${what}: ${message}`;
     const text = `the HPA was unable to compute the replica count: ${message}`;
     return {
@@ -215,7 +215,7 @@ export function decideScale(
     sizes: { readonly currentReplicas?: number; readonly desiredReplicas: number },
     history: ScalingHistory | undefined,
   ): ScalingDecision => {
-    const said = conditions.reduce<Conditions>(
+    const merged = conditions.reduce<Conditions>(
       (all, one) => withCondition(all, one, now),
       status?.conditions ?? [],
     );
@@ -224,16 +224,16 @@ export function decideScale(
       ...(generation !== undefined && { observedGeneration: generation }),
       ...sizes,
       currentMetrics: [...metrics],
-      conditions: [...said],
+      conditions: [...merged],
       ...(size !== undefined && { lastScaleTime: now }),
     };
-    const isNews = !sameJson(next, status);
+    const hasChanged = !sameJson(next, status);
     return {
       writes: [
         ...(size === undefined || typeof target === 'string'
           ? []
           : [resizeWrite(target, size.replicas)]),
-        ...(isNews
+        ...(hasChanged
           ? [
               {
                 type: 'update',

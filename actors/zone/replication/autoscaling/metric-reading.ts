@@ -58,8 +58,8 @@ type Rules = HPAScalingRules & { readonly tolerance?: string };
 
 function toleranceOf({ spec }: HorizontalPodAutoscaler): Tolerance {
   const read = (rules: Rules | undefined): number => {
-    const said = parseQuantity(rules?.tolerance ?? '');
-    return said === undefined ? DEFAULT_TOLERANCE : Number(said.nanos) / 1e9;
+    const parsed = parseQuantity(rules?.tolerance ?? '');
+    return parsed === undefined ? DEFAULT_TOLERANCE : Number(parsed.nanos) / 1e9;
   };
   return { up: read(spec?.behavior?.scaleUp), down: read(spec?.behavior?.scaleDown) };
 }
@@ -81,7 +81,7 @@ function readResource(
   const { pods, replicas } = target;
   const metrics = podMetrics(pods, usages, measure);
   const tolerance = toleranceOf(autoscaler);
-  const answer = proposeReplicas({
+  const proposal = proposeReplicas({
     measure,
     target: goal,
     tolerance,
@@ -92,16 +92,16 @@ function readResource(
     nowMs,
   });
   const isPercent = goal.type === 'utilization';
-  if (typeof answer === 'string') {
-    return `failed to get ${resource} ${isPercent ? 'utilization' : 'usage'}: ${answer}`;
+  if (typeof proposal === 'string') {
+    return `failed to get ${resource} ${isPercent ? 'utilization' : 'usage'}: ${proposal}`;
   }
-  const averageValue = (resource === 'cpu' ? millisQuantity : bytesQuantity)(answer.average);
+  const averageValue = (resource === 'cpu' ? millisQuantity : bytesQuantity)(proposal.average);
   const whose = container === undefined || !isPercent ? '' : 'container ';
   return {
-    replicas: answer.replicas,
+    replicas: proposal.replicas,
     name: `${resource} ${whose}resource${isPercent ? ' utilization (percentage of request)' : ''}`,
     current: {
-      ...(isPercent && { averageUtilization: answer.utilization }),
+      ...(isPercent && { averageUtilization: proposal.utilization }),
       averageValue,
     },
   };
@@ -127,14 +127,14 @@ function readPods(
     metrics.set(metadata?.uid ?? '', measured);
   }
   const what = 'failed to get pods metric value';
-  const silent = (why: string): NoReading => ({
+  const noReading = (why: string): NoReading => ({
     reason: 'FailedGetPodsMetric',
     message: `unable to get metric ${metric.name}: ${why}`,
     what,
   });
-  if (typeof now === 'string') return silent(now);
-  if (metrics.size === 0) return silent('no pod of the target exports it');
-  const answer = proposeReplicas({
+  if (typeof now === 'string') return noReading(now);
+  if (metrics.size === 0) return noReading('no pod of the target exports it');
+  const proposal = proposeReplicas({
     measure: { resource: metric.name },
     target: { type: 'average', value: quantityMillis(target.averageValue) },
     tolerance: toleranceOf(autoscaler),
@@ -144,10 +144,10 @@ function readPods(
     metrics,
     nowMs,
   });
-  if (typeof answer === 'string') return silent(answer);
-  const current = { averageValue: millisQuantity(answer.average) };
+  if (typeof proposal === 'string') return noReading(proposal);
+  const current = { averageValue: millisQuantity(proposal.average) };
   return {
-    replicas: answer.replicas,
+    replicas: proposal.replicas,
     name: `pods metric ${metric.name}`,
     status: { type: 'Pods', pods: { metric, current } },
   };
@@ -180,7 +180,7 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
 function readExternal(
   readable: Readable,
   { metric, target }: ExternalMetricSource,
-  now: MetricResult = 'nobody in the namespace exports it',
+  now: MetricResult = 'no pod in the namespace exports it',
 ): Reading | NoReading {
   if (typeof now === 'string') {
     const { namespace } = readable.autoscaler.metadata ?? {};

@@ -24,8 +24,8 @@ export function sumMetric(
 ): CurrentMetric {
   const pods = new Map<string, number>();
   let sum = 0;
-  for (const [pod, told] of values) {
-    const value = Math.max(-VALUE_LIMIT, Math.min(VALUE_LIMIT, told));
+  for (const [pod, reported] of values) {
+    const value = Math.max(-VALUE_LIMIT, Math.min(VALUE_LIMIT, reported));
     pods.set(pod, (pods.get(pod) ?? 0) + value);
     sum += value;
   }

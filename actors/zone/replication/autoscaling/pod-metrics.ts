@@ -59,9 +59,11 @@ export function requestOf(pod: Pod, { resource, container }: Measure): number | 
   const { name: podName } = pod.metadata ?? {};
   const counted = lasting(pod).filter(({ name }) => container === undefined || name === container);
   if (counted.length === 0) return `container ${container} not found in Pod ${podName}`;
-  const silent = counted.find(({ resources }) => resources?.requests?.[resource] === undefined);
-  if (silent !== undefined) {
-    return `missing request for ${resource} in container ${silent.name} of Pod ${podName}`;
+  const withoutRequest = counted.find(
+    ({ resources }) => resources?.requests?.[resource] === undefined,
+  );
+  if (withoutRequest !== undefined) {
+    return `missing request for ${resource} in container ${withoutRequest.name} of Pod ${podName}`;
   }
   const read = resource === 'cpu' ? quantityMillis : quantityUnits;
   return counted.reduce((sum, { resources }) => sum + read(resources?.requests?.[resource]), 0);

@@ -114,17 +114,17 @@ function requestsOf({ pods, measure, target }: ProposalInput): Values | string {
 }
 
 /** The proposal, or why there is none. */
-export function proposeReplicas(question: ProposalInput): ReplicaProposal | string {
-  const { target, tolerance, replicas, pods, metrics, measure, elsewhere = 0 } = question;
+export function proposeReplicas(input: ProposalInput): ReplicaProposal | string {
+  const { target, tolerance, replicas, pods, metrics, measure, elsewhere = 0 } = input;
   if (metrics.size === 0) {
     return `unable to get metrics for resource ${measure.resource}: no metrics returned from resource metrics API`;
   }
   if (pods.length === 0) return 'no pods returned by selector while calculating replica count';
-  const { counted, starting, missing } = groupsOf(question);
+  const { counted, starting, missing } = groupsOf(input);
   if (counted.size === 0) {
     return 'did not receive metrics for targeted pods (pods might be unready)';
   }
-  const requests = requestsOf(question);
+  const requests = requestsOf(input);
   if (typeof requests === 'string') return requests;
   const { ratio, ...seen } = loadOf(counted, requests, target);
   if (!Number.isFinite(ratio)) return 'no metrics returned matched known pods';

@@ -101,21 +101,23 @@ const scalingReason = (reason: string, what: string): ScalingReason => ({
 });
 
 /** Without a behaviour, the size doubles at most, but four pods are always possible. */
-function limitOf(wish: ScalingRequest): {
+function limitOf(request: ScalingRequest): {
   readonly replicas: number;
   readonly limit: ScalingReason;
 } {
-  const { behavior, min, max, replicas, desired } = wish;
+  const { behavior, min, max, replicas, desired } = request;
   if (desired > replicas) {
     const most =
-      behavior === undefined ? Math.max(2 * replicas, 4) : furthestSize(behavior.scaleUp, wish, 1);
+      behavior === undefined
+        ? Math.max(2 * replicas, 4)
+        : furthestSize(behavior.scaleUp, request, 1);
     const limit =
       max > most
         ? scalingReason('ScaleUpLimit', 'increasing faster than the maximum scale rate')
         : scalingReason('TooManyReplicas', 'more than the maximum replica count');
     return { replicas: Math.min(max, most), limit };
   }
-  const least = behavior === undefined ? 0 : furthestSize(behavior.scaleDown, wish, -1);
+  const least = behavior === undefined ? 0 : furthestSize(behavior.scaleDown, request, -1);
   const limit =
     min < least
       ? scalingReason('ScaleDownLimit', 'decreasing faster than the maximum scale rate')
@@ -123,16 +125,16 @@ function limitOf(wish: ScalingRequest): {
   return { replicas: Math.max(min, least), limit };
 }
 
-export function paceOf(wish: ScalingRequest): Pace {
-  const { replicas, desired } = wish;
-  const steady = stabilize(wish);
-  const isGrowing = wish.behavior !== undefined && desired >= replicas;
+export function paceOf(request: ScalingRequest): Pace {
+  const { replicas, desired } = request;
+  const steady = stabilize(request);
+  const isGrowing = request.behavior !== undefined && desired >= replicas;
   const [other, which] = isGrowing ? ['lower', 'lowest'] : ['higher', 'highest'];
   const stabilized = {
     reason: isGrowing ? 'ScaleUpStabilized' : 'ScaleDownStabilized',
     message: `recent recommendations were ${other} than current one, applying the ${which} recent recommendation`,
   };
-  const { replicas: bound, limit } = limitOf({ ...wish, desired: steady });
+  const { replicas: bound, limit } = limitOf({ ...request, desired: steady });
   const isLimited = steady > replicas ? steady > bound : steady < replicas && steady < bound;
   return {
     replicas: isLimited ? bound : steady,

@@ -96,7 +96,7 @@ function valuesIn({ status, body }: ServiceResponse): CurrentMetric | string {
   if (status !== 200) {
     return typeof message === 'string'
       ? message.slice(0, QUOTED_LENGTH_LIMIT)
-      : `it answers ${status}`;
+      : `the server responded with ${status}`;
   }
   if (!Array.isArray(items) || items.length === 0) return 'no metrics returned';
   const values = items.map((item: unknown) => {
@@ -107,31 +107,31 @@ function valuesIn({ status, body }: ServiceResponse): CurrentMetric | string {
     return [typeof name === 'string' ? name : '', Number(nanos) / 1e9] as const;
   });
   const now = sumMetric(values);
-  return Number.isFinite(now.sum) ? now : 'a value is no quantity';
+  return Number.isFinite(now.sum) ? now : 'a value is not a quantity';
 }
 
 /** Undefined if no extension server serves the API. */
-async function readFromServer(asker: MetricRequester, { api, steps, query }: MetricEndpoint) {
-  const { view, ask, namespace } = asker;
+async function readFromServer(requester: MetricRequester, { api, steps, query }: MetricEndpoint) {
+  const { view, ask, namespace } = requester;
   const [server] = API_SERVICES[api].flatMap((name) => view.get('APIService', '', name) ?? []);
   if (server === undefined) return undefined;
   if (typeof steps === 'string') return steps;
   const inside = ['namespaces', namespace, ...steps].map(encodeURIComponent).join('/');
   const path = `${discoveryPath(server)}/${inside}${queryText(query)}`;
-  const question = requestToServer(view, server, path, RESPONSE_TIMEOUT_MS);
-  if (question === undefined) return undefined;
-  const answer = await ask(question);
-  const now = answer.ok ? valuesIn(answer.value) : answer.error.message;
+  const request = requestToServer(view, server, path, RESPONSE_TIMEOUT_MS);
+  if (request === undefined) return undefined;
+  const response = await ask(request);
+  const now = response.ok ? valuesIn(response.value) : response.error.message;
   return typeof now === 'string' ? `unable to fetch metrics from ${api} metrics API: ${now}` : now;
 }
 
 export async function readFromServers(
-  asker: MetricRequester,
+  requester: MetricRequester,
   metrics: readonly MetricSpec[],
 ): Promise<CurrentMetrics> {
   const read = metrics.map(async (metric) => {
-    const place = endpointOf(asker, metric);
-    const now = place && (await readFromServer(asker, place));
+    const endpoint = endpointOf(requester, metric);
+    const now = endpoint && (await readFromServer(requester, endpoint));
     return now === undefined ? [] : [[metricKey(metric), now] as const];
   });
   return new Map((await Promise.all(read)).flat());

@@ -182,7 +182,7 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
   };
   const nextMs = suspend === true ? undefined : times.next(started.doneMs ?? sinceMs, nowMs);
   const nextInMs = nextMs === undefined ? Infinity : nextMs + LATE_MS - nowMs;
-  const lookInMs = started.isRefused === true ? Math.min(RETRY_MS, nextInMs) : nextInMs;
+  const checkInMs = started.isRefused === true ? Math.min(RETRY_MS, nextInMs) : nextInMs;
   return {
     writes: [
       ...old.writes,
@@ -199,7 +199,7 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
         : missedNotes(cronJob, times, Math.max(sinceMs, skippedMs), nowMs)),
       ...started.notes,
     ],
-    requeueAfterMs: Number.isFinite(lookInMs) ? lookInMs : undefined,
+    requeueAfterMs: Number.isFinite(checkInMs) ? checkInMs : undefined,
   };
 }
 

@@ -89,7 +89,7 @@ function daemonNodesOf(
     if (others === undefined) podsOf.set(node, [pod]);
     else others.push(pod);
   }
-  const places = view.list('Node').map((node): DaemonNode => {
+  const nodes = view.list('Node').map((node): DaemonNode => {
     const name = node.metadata?.name ?? '';
     const own = podsOf.get(name) ?? [];
     podsOf.delete(name);
@@ -103,7 +103,7 @@ function daemonNodesOf(
   const homeless = [...podsOf.values()]
     .flat()
     .filter((pod) => (pod.spec?.nodeName ?? '') === '' && !isPodTerminating(pod));
-  return { places, homeless };
+  return { places: nodes, homeless };
 }
 
 interface Step {
@@ -116,9 +116,9 @@ interface Step {
 /** Updates go on only while every node has what it should. */
 function nextStep(set: DaemonSet, { places, homeless }: DaemonNodes): Step {
   const limits = limitsOf(set, places.filter(({ fit }) => fit.shouldRun).length);
-  const steps = places.map((place) => ({
-    node: place.node,
-    ...settleNode(place, (limits?.maxSurge ?? 0) > 0),
+  const steps = places.map((daemonNode) => ({
+    node: daemonNode.node,
+    ...settleNode(daemonNode, (limits?.maxSurge ?? 0) > 0),
   }));
   const waitsMs = steps.flatMap(({ inMs }) => (inMs === undefined ? [] : [inMs]));
   const create = steps.filter(({ creates }) => creates).map(({ node }) => node);
@@ -160,10 +160,10 @@ function plan(
   });
   const made = createPods(view, wanted, moment);
   const created = new Map(made.pods.map((pod) => [targetNode(pod), pod]));
-  const after = found.places.map((place) => {
-    const pod = created.get(place.node);
-    if (pod === undefined) return place;
-    return { ...place, pods: [...place.pods, stateOf(set, pod, hash, nowMs)] };
+  const after = found.places.map((daemonNode) => {
+    const pod = created.get(daemonNode.node);
+    if (pod === undefined) return daemonNode;
+    return { ...daemonNode, pods: [...daemonNode.pods, stateOf(set, pod, hash, nowMs)] };
   });
   const status = daemonStatus(set, after, revisions.collisionCount);
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;

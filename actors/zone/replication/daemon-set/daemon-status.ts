@@ -5,17 +5,17 @@ import type { DaemonNode } from './daemon-node.ts';
 
 export function daemonStatus(
   set: DaemonSet,
-  places: readonly DaemonNode[],
+  nodes: readonly DaemonNode[],
   collisionCount: number | undefined,
 ): DaemonSetStatus {
-  const wanted = places.filter(({ fit }) => fit.shouldRun);
+  const wanted = nodes.filter(({ fit }) => fit.shouldRun);
   // Of several pods on a node, such as during a surge, the first stands for the node.
   const first = wanted.flatMap(({ pods }) => pods.slice(0, 1));
   const numberAvailable = first.filter(({ isAvailable }) => isAvailable).length;
   return {
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: first.length,
-    numberMisscheduled: places.filter(({ fit, pods }) => !fit.shouldRun && pods.length > 0).length,
+    numberMisscheduled: nodes.filter(({ fit, pods }) => !fit.shouldRun && pods.length > 0).length,
     numberReady: first.filter(({ isReady }) => isReady).length,
     updatedNumberScheduled: first.filter(({ isUpdated }) => isUpdated).length,
     numberAvailable,

@@ -24,27 +24,27 @@ interface Pair {
   readonly fresh: DaemonState | undefined;
 }
 
-function pairOf(place: DaemonNode): Pair {
-  const staying = place.pods.filter(({ isTerminating }) => !isTerminating);
+function pairOf(daemonNode: DaemonNode): Pair {
+  const staying = daemonNode.pods.filter(({ isTerminating }) => !isTerminating);
   return {
-    place,
+    place: daemonNode,
     old: staying.find(({ isUpdated }) => !isUpdated),
     fresh: staying.find(({ isUpdated }) => isUpdated),
   };
 }
 
-export function updateStep(places: readonly DaemonNode[], limits: UpdateLimits): UpdateStep {
-  const pairs = places
+export function updateStep(nodes: readonly DaemonNode[], limits: UpdateLimits): UpdateStep {
+  const pairs = nodes
     .filter(({ fit, pods }) => fit.shouldRun || pods.length > 0)
-    .map((place) => pairOf(place));
+    .map((daemonNode) => pairOf(daemonNode));
   return limits.maxSurge === 0 ? replace(pairs, limits.maxUnavailable) : surge(pairs, limits);
 }
 
 function replace(pairs: readonly Pair[], maxUnavailable: number): UpdateStep {
   const isAway = ({ old, fresh }: Pair): boolean => (fresh ?? old)?.isAvailable !== true;
   const outdated = pairs.filter(({ old, fresh }) => old !== undefined && fresh === undefined);
-  const room = Math.max(0, maxUnavailable - pairs.filter(isAway).length);
-  const serving = outdated.filter((pair) => !isAway(pair)).slice(0, room);
+  const allowance = Math.max(0, maxUnavailable - pairs.filter(isAway).length);
+  const serving = outdated.filter((pair) => !isAway(pair)).slice(0, allowance);
   return { create: [], end: [...outdated.filter(isAway), ...serving].map(({ old }) => old!) };
 }
 
@@ -53,10 +53,13 @@ function surge(pairs: readonly Pair[], { maxSurge }: UpdateLimits): UpdateStep {
   const outdated = pairs.filter(({ old, fresh }) => old !== undefined && fresh === undefined);
   const wanted = outdated.filter(({ place }) => place.fit.shouldRun);
   const unwanted = outdated.filter(({ place }) => !place.fit.shouldRun);
-  const room = Math.max(0, maxSurge - doubled.filter(({ fresh }) => !fresh!.isAvailable).length);
+  const allowance = Math.max(
+    0,
+    maxSurge - doubled.filter(({ fresh }) => !fresh!.isAvailable).length,
+  );
   const create = [
     ...wanted.filter(({ old }) => !old!.isAvailable),
-    ...wanted.filter(({ old }) => old!.isAvailable).slice(0, room),
+    ...wanted.filter(({ old }) => old!.isAvailable).slice(0, allowance),
   ];
   // On a node that may not get a new pod, the old pod serves until enough pods are available.
   const available = pairs.filter(({ old, fresh }) => (old ?? fresh)?.isAvailable === true).length;

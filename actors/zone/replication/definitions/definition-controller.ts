@@ -46,12 +46,12 @@ function emptied(view: ObjectView, definition: Definition, kind: CustomKind, now
   if (!finalizersOf(definition).includes(CLEANUP_FINALIZER)) return NO_PLAN;
   const left = view.list(kind);
   if (left.length === 0) return { writes: [withoutFinalizer(KIND, definition, CLEANUP_FINALIZER)] };
-  const told = withTerminating(definition, left, now);
-  const tell = told === definition ? [] : [updateOf(told)];
+  const updated = withTerminating(definition, left, now);
+  const statusWrites = updated === definition ? [] : [updateOf(updated)];
   const due = left
     .filter((object) => !isEnding(object) || finalizersOf(object).length === 0)
     .map((object): ObjectWrite => ({ type: 'delete', kind, object }));
-  return burstOf([...tell, ...due]);
+  return burstOf([...statusWrites, ...due]);
 }
 
 /** Sets the condition that says which objects block the definition's deletion, and what blocks them. */
@@ -60,13 +60,13 @@ function withTerminating(
   left: readonly KubernetesObject[],
   now: string,
 ): Definition {
-  const kept = left.filter((object) => isEnding(object) && finalizersOf(object).length > 0);
-  const named = kept.slice(0, NAMED_LIMIT).map((object) => {
+  const blocked = left.filter((object) => isEnding(object) && finalizersOf(object).length > 0);
+  const named = blocked.slice(0, NAMED_LIMIT).map((object) => {
     const { namespace, name } = object.metadata ?? {};
-    const place = namespace === undefined ? name : `${namespace}/${name}`;
-    return `${place} waits for ${finalizersOf(object).join(', ')}`;
+    const qualified = namespace === undefined ? name : `${namespace}/${name}`;
+    return `${qualified} waits for ${finalizersOf(object).join(', ')}`;
   });
-  const more = kept.length > NAMED_LIMIT ? `, and ${kept.length - NAMED_LIMIT} more` : '';
+  const more = blocked.length > NAMED_LIMIT ? `, and ${blocked.length - NAMED_LIMIT} more` : '';
   const condition: Condition = {
     type: 'Terminating',
     status: 'True',

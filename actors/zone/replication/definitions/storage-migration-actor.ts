@@ -66,18 +66,18 @@ async function migrate(state: State, { kind, objects }: Batch): Promise<Result<u
 function step(state: State, migration: Migration, ctx: MigrationContext): Promise<Result<unknown>> {
   const { view } = state.objects;
   const moment = { nowMs: ctx.clock.wallMs(), revision: view.revision() };
-  const tell = (...[type, message]: [Parameters<typeof withMigrationStatus>[1], string]) =>
+  const report = (...[type, message]: [Parameters<typeof withMigrationStatus>[1], string]) =>
     withMigrationStatus(migration, type, message, moment) ?? [];
   const batch = nextBatch(view, migration);
-  if (typeof batch === 'string') return writeAll(state, [tell('Failed', batch)].flat());
+  if (typeof batch === 'string') return writeAll(state, [report('Failed', batch)].flat());
   if (batch.objects.length === 0) {
-    const message = 'all objects are stored in the present version';
+    const message = 'all objects are stored in the current storage version';
     return writeAll(
       state,
-      [...forgetVersions(view, batch.kind.id), tell('Succeeded', message)].flat(),
+      [...forgetVersions(view, batch.kind.id), report('Succeeded', message)].flat(),
     );
   }
-  const running = [tell('Running', 'objects are written again')].flat();
+  const running = [report('Running', 'objects are being rewritten')].flat();
   return running.length > 0 ? writeAll(state, running) : migrate(state, batch);
 }
 
@@ -101,7 +101,9 @@ const migrationActor: Actor<Message, State, MigrationArguments> = {
     if (message.type === 'look') return startNextStep(state, ctx);
     const { outcome } = message;
     if (outcome.ok) return startNextStep({ ...state, isBusy: false }, ctx);
-    ctx.log.warn('a migration has to wait', { why: outcome.error.message });
+    ctx.log.warn('a storage version migration step failed; retrying', {
+      why: outcome.error.message,
+    });
     ctx.after('again', RETRY_MS, { type: 'look' });
     return { ...state, isBusy: false };
   },

@@ -66,7 +66,7 @@ export function withMigrationStatus(
   { nowMs, revision }: { readonly nowMs: number; readonly revision: number },
 ): ObjectWrite | undefined {
   const now = timestamp(nowMs);
-  const said = (of: Condition['type'], status: string): Condition => ({
+  const condition = (of: Condition['type'], status: string): Condition => ({
     type: of,
     status,
     reason: `StorageVersionMigration${of === 'Running' ? 'InProgress' : of}`,
@@ -75,10 +75,11 @@ export function withMigrationStatus(
   const before = migration.status?.conditions;
   const running = withCondition(
     before,
-    said('Running', type === 'Running' ? 'True' : 'False'),
+    condition('Running', type === 'Running' ? 'True' : 'False'),
     now,
   );
-  const conditions = type === 'Running' ? running : withCondition(running, said(type, 'True'), now);
+  const conditions =
+    type === 'Running' ? running : withCondition(running, condition(type, 'True'), now);
   if (conditions === before) return undefined;
   const status = { conditions: [...conditions], resourceVersion: String(revision) };
   return {

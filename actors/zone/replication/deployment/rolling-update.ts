@@ -30,8 +30,8 @@ const keepsAvailable = ({ wanted, available }: SetSize): number => Math.min(want
 function nextNewSize(budget: Budget, fresh: SetSize, old: readonly SetSize[]): number {
   if (fresh.wanted >= budget.desired) return budget.desired;
   const total = sum([fresh, ...old].map(({ wanted, existing }) => Math.max(wanted, existing)));
-  const room = budget.desired + budget.maxSurge - total;
-  return fresh.wanted + Math.max(0, Math.min(room, budget.desired - fresh.wanted));
+  const surgeLeft = budget.desired + budget.maxSurge - total;
+  return fresh.wanted + Math.max(0, Math.min(surgeLeft, budget.desired - fresh.wanted));
 }
 
 /** Removes up to `limit` pods from the sets, oldest first, and at most `surplus` from each. */

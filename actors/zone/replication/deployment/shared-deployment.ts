@@ -68,26 +68,26 @@ export function partOf(
   // A leftover mirrored Deployment is deleted soon, and must not scale up to the full size before that.
   if (sharing === undefined) return originOf(records, at) === undefined ? 'alone' : 'undecided';
   const shared = sharedName(namespace, name);
-  const shares = distributionOf(records, shared);
-  if (shares === undefined) return 'undecided';
+  const distribution = distributionOf(records, shared);
+  if (distribution === undefined) return 'undecided';
   const { self } = sharing;
-  const zones = Object.keys(shares.copies);
+  const zones = Object.keys(distribution.copies);
   const absences = absencesOf(records, zones, failoverOrder(view, deployment));
-  const told = new Map(
+  const reported = new Map(
     zones
       .filter((zone) => zone !== self && absences.get(zone)?.state !== 'silent')
       .map((zone) => [zone, countsOf(records, zone, shared)]),
   );
-  const desired = localReplicas(shares, self, absences, {
+  const desired = localReplicas(distribution, self, absences, {
     here: decidedUntilNow(sets),
     // Replicas that a zone is about to remove do not count as replacements.
     availableIn: (zone) => {
-      const { available = 0, wanted = available } = told.get(zone) ?? {};
+      const { available = 0, wanted = available } = reported.get(zone) ?? {};
       return Math.min(available, wanted);
     },
   });
-  const division = divideReplicas(shares, self, absences);
-  const elsewhere = [...told].flatMap(([zone, counts]) => {
+  const division = divideReplicas(distribution, self, absences);
+  const remote = [...reported].flatMap(([zone, counts]) => {
     if (counts !== undefined && counts.replicas > 0) return [counts];
     return (division.get(zone) ?? 0) > 0 ? [counts ?? NOTHING] : [];
   });
@@ -99,9 +99,9 @@ export function partOf(
   return {
     desired,
     wanted: division.get(self) ?? 0,
-    elsewhere: elsewhere.reduce(plus, NO_ZONE),
-    hasOldElsewhere: [...told.values()].some(isOld),
-    isTurn: [...told].every(([zone, counts]) => zone > self || isDone(zone, counts)),
+    elsewhere: remote.reduce(plus, NO_ZONE),
+    hasOldElsewhere: [...reported.values()].some(isOld),
+    isTurn: [...reported].every(([zone, counts]) => zone > self || isDone(zone, counts)),
   };
 }
 
@@ -133,8 +133,8 @@ const plus = (one: ZoneCounts, other: ZoneCounts): ZoneCounts => ({
  * The counts of all zones. Up-to-date pods that run only until a zone has fully returned are left out, so that a client
  * that waits for the desired number does not wait for them to end.
  */
-export function wholeOf(own: ZoneCounts, elsewhere: ZoneCounts, desired: number): ZoneCounts {
-  const all = plus(own, elsewhere);
+export function wholeOf(own: ZoneCounts, remote: ZoneCounts, desired: number): ZoneCounts {
+  const all = plus(own, remote);
   const replicas = all.replicas - Math.max(0, all.updated - desired);
   return {
     generation: all.generation,

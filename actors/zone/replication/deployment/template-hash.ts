@@ -14,8 +14,8 @@ export const templateHash = (template: PodTemplateSpec, collisions: number): str
 
 function withoutHash(template: PodTemplateSpec | undefined): PodTemplateSpec {
   const labels = Object.entries(template?.metadata?.labels ?? {});
-  const kept = Object.fromEntries(labels.filter(([key]) => key !== HASH_LABEL));
-  return { ...template, metadata: { ...template?.metadata, labels: kept } };
+  const retained = Object.fromEntries(labels.filter(([key]) => key !== HASH_LABEL));
+  return { ...template, metadata: { ...template?.metadata, labels: retained } };
 }
 
 /** Whether two templates produce the same pods; the hash label is ignored. */

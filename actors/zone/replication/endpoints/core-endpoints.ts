@@ -42,12 +42,12 @@ export function endpointsOf(slices: readonly EndpointSlice[]): Contents {
     group.endpoints.push(...endpoints);
     groups.set(key, group);
   }
-  let room = ADDRESS_LIMIT;
+  let slotsLeft = ADDRESS_LIMIT;
   let isTruncated = false;
   const take = (endpoints: readonly Endpoint[]): EndpointAddress[] => {
     const all = endpoints.map(addressOf).sort(byText(({ ip }) => ip));
-    const taken = all.slice(0, room);
-    room -= taken.length;
+    const taken = all.slice(0, slotsLeft);
+    slotsLeft -= taken.length;
     isTruncated ||= taken.length < all.length;
     return taken;
   };

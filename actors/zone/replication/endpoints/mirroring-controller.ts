@@ -54,12 +54,12 @@ export function reconcileMirror(view: ObjectView, key: string, moment: Moment): 
   const service = view.get('Service', namespace, name);
   const endpoints = view.get('Endpoints', namespace, name);
   const slices = slicesOfService(view, namespace, name).filter(isOwn);
-  const isByHand =
+  const isManual =
     service !== undefined &&
     selectorOfLabels(service.spec?.selector) === undefined &&
     endpoints !== undefined &&
     !isManagedByController(endpoints);
-  if (!isByHand || !isMirrored(endpoints)) return burstOf(removals(slices));
+  if (!isManual || !isMirrored(endpoints)) return burstOf(removals(slices));
   const owner = {
     reference: controllerReference('Endpoints', endpoints),
     namespace,

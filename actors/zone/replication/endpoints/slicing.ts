@@ -26,7 +26,7 @@ function fill(
   ports: readonly EndpointPort[],
   wanted: Map<string, Endpoint>,
 ): Slicing {
-  const kept = slices.map((slice) => ({
+  const retained = slices.map((slice) => ({
     slice,
     endpoints: (slice.endpoints ?? []).flatMap((known) => {
       const next = wanted.get(identity(known));
@@ -36,20 +36,22 @@ function fill(
   }));
   const homeless = [...wanted.values()];
   // The fullest slices are filled first, so that fewer stay half empty.
-  for (const { endpoints } of [...kept].sort((a, b) => b.endpoints.length - a.endpoints.length)) {
+  for (const { endpoints } of [...retained].sort(
+    (a, b) => b.endpoints.length - a.endpoints.length,
+  )) {
     if (homeless.length === 0) break;
     endpoints.push(...homeless.splice(0, SLICE_LIMIT - endpoints.length));
   }
   const create: { ports: readonly EndpointPort[]; endpoints: Endpoint[] }[] = [];
   while (homeless.length > 0) create.push({ ports, endpoints: homeless.splice(0, SLICE_LIMIT) });
   return {
-    update: kept
+    update: retained
       .filter(
         ({ slice, endpoints }) => endpoints.length > 0 && !sameJson(endpoints, slice.endpoints),
       )
       .map(({ slice, endpoints }) => ({ ...slice, endpoints })),
     create,
-    remove: kept.filter(({ endpoints }) => endpoints.length === 0).map(({ slice }) => slice),
+    remove: retained.filter(({ endpoints }) => endpoints.length === 0).map(({ slice }) => slice),
   };
 }
 

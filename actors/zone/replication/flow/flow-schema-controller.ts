@@ -90,8 +90,8 @@ function reconcileSchema(view: ObjectView, name: string, moment: Moment): Plan {
     return writing(SCHEMA, withDangling(made, view, moment.nowMs), true);
   }
   const next = healed<ObjectTypes[typeof SCHEMA]>(found, wanted);
-  const told = withDangling(next, view, moment.nowMs);
-  return told === found ? NO_PLAN : writing(SCHEMA, told, false);
+  const updated = withDangling(next, view, moment.nowMs);
+  return updated === found ? NO_PLAN : writing(SCHEMA, updated, false);
 }
 
 const schemaKeys = (view: ObjectView): readonly string[] =>

@@ -37,11 +37,11 @@ export const finishedPodCollector = (records: StoreView, limit = FINISHED_LIMIT)
   writes: { Pod: ['delete'] },
   kinds: ['Pod'],
   keysOf: ({ object, previous }) => {
-    const isNews =
+    const isRelevant =
       object !== undefined &&
       isPodTerminal(object as Pod) &&
       (previous === undefined || !isPodTerminal(previous as Pod));
-    return isNews ? [ONLY_KEY] : [];
+    return isRelevant ? [ONLY_KEY] : [];
   },
   allKeys: () => [ONLY_KEY],
   reconcile: (view) => reconcileFinished(view, records, limit),

@@ -59,9 +59,9 @@ function reportRemaining(
   const sinceMs = parseTimestamp(namespace.metadata?.deletionTimestamp) ?? 0;
   const waitMs = sinceMs + REPORT_AFTER_MS - nowMs;
   if (waitMs > 0) return { writes: [], requeueAfterMs: waitMs };
-  const told = withDeletionConditions(namespace, content, nowMs);
-  if (told === namespace) return NO_PLAN;
-  return { writes: [{ type: 'update', kind: 'Namespace', object: told }] };
+  const updated = withDeletionConditions(namespace, content, nowMs);
+  if (updated === namespace) return NO_PLAN;
+  return { writes: [{ type: 'update', kind: 'Namespace', object: updated }] };
 }
 
 /** The namespace is empty. Removes the zone's own finalizer, so that it disappears unless another finalizer keeps it. */

@@ -80,7 +80,7 @@ export function withDeletionConditions(
   const before = (namespace.status?.conditions ?? []) as readonly DeletionCondition[];
   const now = timestamp(nowMs);
   const after = [...ALWAYS_HEALTHY, remaining(content), kept(content)].reduce(
-    (conditions, said) => withCondition(conditions, said, now),
+    (conditions, condition) => withCondition(conditions, condition, now),
     before,
   );
   if (after === before) return namespace;

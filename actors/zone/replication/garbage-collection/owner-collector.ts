@@ -132,8 +132,8 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;
   const own = `${kind}/${key.namespace}/${key.name}`;
   if (object !== undefined) {
-    const isNews = previous === undefined || isEnding(object) || kind !== 'Pod';
-    return isNews && isConcerned(object) ? [own] : [];
+    const isRelevant = previous === undefined || isEnding(object) || kind !== 'Pod';
+    return isRelevant && isConcerned(object) ? [own] : [];
   }
   const uid = previous?.metadata?.uid;
   const dependents = uid === undefined ? [] : view.listDependents(uid);

@@ -18,8 +18,8 @@ function dueMs({ metadata, status }: CertificateSigningRequest): number {
     conditions.some(({ type }) => type === 'Denied' || type === 'Failed');
   const createdMs = parseTimestamp(metadata?.creationTimestamp) ?? 0;
   if (!isAnswered) return createdMs + OPEN_RETENTION_MS;
-  const saidMs = conditions.map((one) => parseTimestamp(one.lastUpdateTime) ?? createdMs);
-  return Math.max(createdMs, ...saidMs) + ANSWERED_RETENTION_MS;
+  const conditionTimesMs = conditions.map((one) => parseTimestamp(one.lastUpdateTime) ?? createdMs);
+  return Math.max(createdMs, ...conditionTimesMs) + ANSWERED_RETENTION_MS;
 }
 
 /** A key is the name of a request. */

@@ -76,8 +76,8 @@ function advance(
     ? { end: verdict === undefined ? [] : pods.filter(isPodActive), create: [] }
     : nextStep(job, pods, progress, limit, nowMs);
   const changes = changePods(job, pods, step.end, progress, verdict, limit, nowMs);
-  const room = changes.hasMore ? 0 : limit - changes.writes.length;
-  const wanted = step.create.slice(0, room).map((seat) => newJobPod(job, seat, moment));
+  const writesLeft = changes.hasMore ? 0 : limit - changes.writes.length;
+  const wanted = step.create.slice(0, writesLeft).map((slot) => newJobPod(job, slot, moment));
   const created = createPods(view, wanted, moment);
 
   const after = { ...changes, pods: [...changes.pods, ...created.pods] };
@@ -85,7 +85,7 @@ function advance(
   const isWaiting = changes.hasMore || step.create.length > 0;
   const outcome = verdict ?? (isWaiting ? undefined : completionOf(job, progress, active));
   const status = jobStatus(job, after, progress, outcome, nowMs);
-  const lookAtMs = Math.min(
+  const checkAtMs = Math.min(
     step.createAtMs ?? Infinity,
     outcome === undefined ? deadlineAtMs(job, nowMs) : Infinity,
     created.refusal === undefined ? Infinity : nowMs + RETRY_MS,
@@ -104,7 +104,7 @@ function advance(
       { deleted: changes.deleted, created: created.pods },
       created.refusal,
     ),
-    requeueAfterMs: Number.isFinite(lookAtMs) ? lookAtMs - nowMs : undefined,
+    requeueAfterMs: Number.isFinite(checkAtMs) ? checkAtMs - nowMs : undefined,
   };
 }
 

@@ -36,12 +36,12 @@ export interface JobStep {
 /** An Indexed Job keeps one pod for each of its indexes: the one whose loss would cost most. */
 function wellPlaced(job: Readonly<Job>, active: readonly Pod[]): readonly Pod[] {
   if (!isIndexed(job)) return active;
-  const kept = new Map<number, Pod>();
+  const retained = new Map<number, Pod>();
   for (const pod of deletionOrder(active, active)) {
     const index = indexOf(job, pod);
-    if (index !== undefined) kept.set(index, pod);
+    if (index !== undefined) retained.set(index, pod);
   }
-  return [...kept.values()];
+  return [...retained.values()];
 }
 
 function wantedPods({ spec }: Readonly<Job>, { succeeded }: Progress, active: number): number {
@@ -109,25 +109,25 @@ export function nextStep(
   const wanted = wantedPods(job, progress, active.length);
   const placed = wellPlaced(job, active);
   const surplus = Math.max(0, placed.length - wanted);
-  const kept = new Set(deletionOrder(placed, placed).slice(surplus));
-  const end = active.filter((pod) => !kept.has(pod));
+  const retained = new Set(deletionOrder(placed, placed).slice(surplus));
+  const end = active.filter((pod) => !retained.has(pod));
   if (end.length > 0) return { end, create: [] };
 
   const ending = waitsForEnds(job) ? pods.filter(isStillEnding).length : 0;
   const missing = Math.min(wanted - active.length - ending, limit);
   if (missing <= 0) return { end, create: [] };
-  const seats: readonly PodSlot[] = isIndexed(job)
+  const slots: readonly PodSlot[] = isIndexed(job)
     ? freeIndexes(job, pods, progress, missing).map((index) => ({ index }))
     : Array.from({ length: missing }, () => ({}));
   if (progress.failedIndexes === undefined) {
     const createAtMs = nextPodAtMs(pods);
-    return createAtMs > nowMs ? { end, create: [], createAtMs } : { end, create: seats };
+    return createAtMs > nowMs ? { end, create: [], createAtMs } : { end, create: slots };
   }
   const last = awaitingSuccessors(job, pods, progress);
-  const dues = seats.map((seat) => {
-    const replaces = last.get(seat.index!);
+  const dues = slots.map((slot) => {
+    const replaces = last.get(slot.index!);
     return {
-      ...seat,
+      ...slot,
       replaces,
       atMs: replaces === undefined ? -Infinity : successorAtMs(replaces),
     };

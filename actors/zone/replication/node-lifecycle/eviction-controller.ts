@@ -50,7 +50,7 @@ function unready(pod: Pod, nowMs: number): Pod {
 }
 
 const SUPERSEDED_MESSAGE =
-  'The node of this pod is silent, so a replacement runs elsewhere. If the node returns in time, this pod stays.';
+  'The node of this pod is unreachable, so a replacement runs on another node. If the node returns in time, this pod stays.';
 
 /** The pod with or without the condition that lets its controller start a replacement. */
 function withFate({ pod, action }: PodFate, nowMs: number): Pod {
@@ -150,16 +150,16 @@ function planUnattended(
   if (fates.length === 0) return NO_PLAN;
   const { nowMs } = moment;
   const isOff = isDeclaredOff(node);
-  const judged = fates
+  const evaluated = fates
     .filter(isDue)
     .map(({ pod }) => ({ pod, certainty: fenceCertainty(pod, name, records, isOff) }));
-  const gone = judged.filter(({ certainty }) => certainty === 'ended').map(({ pod }) => pod);
-  const waiting = judged.flatMap(({ pod, certainty }) => {
+  const gone = evaluated.filter(({ certainty }) => certainty === 'ended').map(({ pod }) => pod);
+  const waiting = evaluated.flatMap(({ pod, certainty }) => {
     if (certainty === 'ended') return [];
     const next = unready(awaitingFence(pod, name, certainty, nowMs), nowMs);
     // Its Node was deleted, but the peer may still be alive and then ends the pods that are marked as deleted.
-    const isKept = node !== undefined || isPodTerminating(pod);
-    return changed(pod, isKept ? next : podDeletion(next, nowMs).object);
+    const isRetained = node !== undefined || isPodTerminating(pod);
+    return changed(pod, isRetained ? next : podDeletion(next, nowMs).object);
   });
   const staying = fates
     .filter((fate) => !isDue(fate))
@@ -174,7 +174,7 @@ function planUnattended(
   const burst = gone.filter((_, at) => writes.includes(deletions[at]!));
   const released = releasePods(records, name, burst.map(uidOf));
   const reliesOnLease = !isOff && burst.some((pod) => isSingleWriter(pod) && !isPodTerminal(pod));
-  const isLeased = judged.some(({ certainty }) => certainty === 'lease');
+  const isLeased = evaluated.some(({ certainty }) => certainty === 'lease');
   const hasMore = writes.length < all.length;
   return {
     writes,
@@ -212,12 +212,12 @@ function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[
   const [now, before] = [object as Pod | undefined, previous as Pod | undefined];
   const node = now?.spec?.nodeName;
   if (node === undefined || now === undefined) return [];
-  const isNews =
+  const isRelevant =
     before?.spec?.nodeName !== node ||
     isPodTerminating(before) !== isPodTerminating(now) ||
     isHeldByFinalizer(before) !== isHeldByFinalizer(now) ||
     (isSuperseded(now) && isPodReady(now));
-  return isNews ? [node] : [];
+  return isRelevant ? [node] : [];
 }
 
 const nodeNames = (view: ObjectView): readonly string[] =>

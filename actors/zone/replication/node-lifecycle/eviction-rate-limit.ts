@@ -42,11 +42,11 @@ export interface EvictionTurn {
 
 /** The time between evictions of two nodes in a domain. */
 function intervalMs(nodes: readonly NodeHealth[], isEverywhere: boolean): number {
-  const silent = nodes.filter(({ isSilent }) => isSilent).length;
-  const share = silent / nodes.length;
-  if (silent < UNREACHABLE_LEAST || share < UNREACHABLE_SHARE) return 0;
-  if (share === 1) return isEverywhere ? Infinity : SLOW_MS;
-  return share >= SEVERE_SHARE ? SLOWEST_MS : SLOW_MS;
+  const unreachable = nodes.filter(({ isSilent }) => isSilent).length;
+  const fraction = unreachable / nodes.length;
+  if (unreachable < UNREACHABLE_LEAST || fraction < UNREACHABLE_SHARE) return 0;
+  if (fraction === 1) return isEverywhere ? Infinity : SLOW_MS;
+  return fraction >= SEVERE_SHARE ? SLOWEST_MS : SLOW_MS;
 }
 
 function byDomain(nodes: readonly NodeHealth[]): ReadonlyMap<string, readonly NodeHealth[]> {

@@ -25,9 +25,9 @@ export function fenceCertainty(
   pod: Readonly<Pod>,
   node: string,
   records: Pick<StoreView, 'get'>,
-  isSaidOff: boolean,
+  isDeclaredOff: boolean,
 ): FenceCertainty {
-  if (!isSingleWriter(pod) || isPodTerminal(pod) || isSaidOff) return 'ended';
+  if (!isSingleWriter(pod) || isPodTerminal(pod) || isDeclaredOff) return 'ended';
   if (!isMarkedSingleWriter(pod) || isUnfenced(pod)) return 'unknown';
   return leaseKeys(node).some((key) => records.get(key) !== undefined) ? 'lease' : 'ended';
 }
@@ -48,12 +48,12 @@ export function awaitingFence(
     certainty === 'lease'
       ? {
           reason: 'LeaseOfNode',
-          message: `Node ${node} is lost. This single writer is replaced once the lease under which it runs there has ended.`,
+          message: `Node ${node} is lost. This single writer is replaced once its lease on that node has expired.`,
         }
       : {
           reason: FENCE_UNKNOWN,
           message:
-            `Node ${node} is lost and nothing is known to have ended this single writer there. Make sure that the ` +
+            `Node ${node} is lost, and this single writer may still be running there. Make sure that the ` +
             `machine is off, then run: kubectl delete pod ${name} --force --grace-period=0`,
         };
   const condition = { type: AWAITING_FENCE, status: 'True', ...said };

@@ -54,11 +54,10 @@ function withReady(node: Node, next: NodeCondition, taints: Taint[], nowMs: numb
   };
 }
 
-const LOST = 'The zone has lost touch with the peer of this node.';
-const HELD = `${LOST} It has lost touch with many at once, so their pods are replaced slowly.`;
+const LOST = 'The peer of this node is unreachable.';
+const HELD = `${LOST} Many nodes became unreachable at once, so their pods are replaced at a limited rate.`;
 /** The message that explains why the pods of a node stay after its peer was stopped. */
-export const AWAITED =
-  'The peer of this node was stopped and said that it comes back: its pods stay for now.';
+export const AWAITED = 'The peer of this node was stopped for a restart: its pods stay for now.';
 
 const unreachableTaint = (node: Node, effect: string): Taint | undefined =>
   node.spec?.taints?.find((taint) => taint.key === UNREACHABLE && taint.effect === effect);

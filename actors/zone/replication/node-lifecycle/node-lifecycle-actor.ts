@@ -51,10 +51,15 @@ const NOTES: Readonly<Record<NodeVerdict, readonly [string, string, (name: strin
   hold: [
     'Warning',
     'NodeNotReady',
-    (name) => `Node ${name} is lost with many others: its pods are replaced in its turn`,
+    (name) =>
+      `Node ${name} is lost along with many others: the replacement of its pods is rate-limited`,
   ],
-  await: ['Normal', 'NodeNotReady', (name) => `Node ${name} restarts: its pods stay for now`],
-  evict: ['Normal', 'NodeEviction', (name) => `Node ${name} is still lost: its pods are replaced`],
+  await: ['Normal', 'NodeNotReady', (name) => `Node ${name} is restarting: its pods stay for now`],
+  evict: [
+    'Normal',
+    'NodeEviction',
+    (name) => `Node ${name} is still lost: its pods are being replaced`,
+  ],
   return: ['Normal', 'NodeReady', (name) => `Node ${name} is back`],
 };
 
@@ -157,9 +162,11 @@ function evaluateAll(
 
 function logHeld(before: number, held: number, ctx: NodeLifecycleContext): void {
   if (held > 0 && before === 0) {
-    ctx.log.warn('many nodes are lost at once: their pods are replaced slowly', { held });
+    ctx.log.warn('many nodes were lost at once; rate-limiting the replacement of their pods', {
+      held,
+    });
   } else if (held === 0 && before > 0) {
-    ctx.log.info('no lost node waits for its turn any more');
+    ctx.log.info('the replacement of pods on lost nodes is no longer rate-limited');
   }
 }
 
@@ -201,7 +208,7 @@ export const nodeLifecycleActor: Actor<
         const next = { ...state, writing };
         if (outcome.ok) return checkNodes(next, ctx);
         const { code, message: error } = outcome.error;
-        ctx.log.warn('a verdict on a node was not written', {
+        ctx.log.warn('failed to write the health of a node', {
           node: message.node,
           code,
           why: error,

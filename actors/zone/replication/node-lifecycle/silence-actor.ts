@@ -117,10 +117,10 @@ function check(state: SilenceState, ctx: SilenceContext): void {
     const name = node.metadata?.name ?? '';
     const member = mesh.memberNamed(name);
     if (member?.status === 'alive' || (member === undefined && !isLost(node))) continue;
-    const silent = known.get(name) ?? newSilentNode(node);
-    nodes.set(name, silent);
+    const unreachable = known.get(name) ?? newSilentNode(node);
+    nodes.set(name, unreachable);
     if (!speaks(store.view, 'eviction-policy')) continue;
-    if (checkNode(state, node, silent, member, ctx)) isWaiting = true;
+    if (checkNode(state, node, unreachable, member, ctx)) isWaiting = true;
   }
   if (nodes.size === 0) return;
   ctx.after('check', isWaiting ? PROBE_INTERVAL_MS : IDLE_INTERVAL_MS, { type: 'check' });
@@ -138,7 +138,7 @@ const newSilentNode = (node: Stored<'Node'>): SilentNode => ({
 function checkNode(
   state: SilenceState,
   node: Stored<'Node'>,
-  silent: SilentNode,
+  unreachable: SilentNode,
   member: Member | undefined,
   ctx: SilenceContext,
 ): boolean {
@@ -146,24 +146,24 @@ function checkNode(
   const nowMs = ctx.clock.monotonicMs();
   const stored = silenceOf(node);
   // A new leader continues from the duration that its predecessor recorded.
-  if (isLost(node)) silent.lostAtMs ??= nowMs - stored.seconds * 1_000;
+  if (isLost(node)) unreachable.lostAtMs ??= nowMs - stored.seconds * 1_000;
   const policy = evictionPolicy(store.view);
   const waits = objects.view
     .podsOnNode(node.metadata?.name ?? '')
-    .map((pod) => lossHandling(objects.view, pod, policy, silent).deleteAfterSeconds)
+    .map((pod) => lossHandling(objects.view, pod, policy, unreachable).deleteAfterSeconds)
     .filter((seconds) => seconds > stored.seconds && seconds !== Infinity);
-  if (waits.length === 0 && stored.kernelResponds === silent.kernelResponds) return false;
-  if (nowMs >= silent.nextProbeMs) probe(state, silent, member, ctx);
-  const { lostAtMs, kernelResponds, isWriting } = silent;
+  if (waits.length === 0 && stored.kernelResponds === unreachable.kernelResponds) return false;
+  if (nowMs >= unreachable.nextProbeMs) probe(state, unreachable, member, ctx);
+  const { lostAtMs, kernelResponds, isWriting } = unreachable;
   if (!isLost(node) || lostAtMs === undefined || kernelResponds === undefined || isWriting) {
     return true;
   }
   const over = waits.filter((seconds) => lostAtMs + seconds * 1_000 <= nowMs);
   if (over.length > 0 && nowMs >= state.releasedAtMs + 60_000 / policy.nodesPerMinute) {
     state.releasedAtMs = nowMs;
-    write(state, node, silent, { kernelResponds, seconds: Math.max(...over) }, ctx);
+    write(state, node, unreachable, { kernelResponds, seconds: Math.max(...over) }, ctx);
   } else if (kernelResponds !== stored.kernelResponds) {
-    write(state, node, silent, { kernelResponds, seconds: stored.seconds }, ctx);
+    write(state, node, unreachable, { kernelResponds, seconds: stored.seconds }, ctx);
   }
   return true;
 }
@@ -184,15 +184,15 @@ function probe(
 function write(
   { args }: SilenceState,
   node: Stored<'Node'>,
-  silent: SilentNode,
+  unreachable: SilentNode,
   silence: Silence,
   ctx: SilenceContext,
 ): void {
-  silent.isWriting = true;
-  ctx.log.info('a lost node is silent', { node: node.metadata?.name, ...silence });
+  unreachable.isWriting = true;
+  ctx.log.info('a lost node is still unreachable', { node: node.metadata?.name, ...silence });
   const update = { type: 'update', kind: 'Node', object: withSilence(node, silence) } as const;
   ctx.run(
     () => args.objects.write([update], undefined, { type: 'leader' }),
-    () => ({ type: 'written', node: silent }),
+    () => ({ type: 'written', node: unreachable }),
   );
 }

@@ -13,8 +13,8 @@ import type { ProbeKernel } from './silence-actor.ts';
 const PROBE_TIMEOUT_MS = 700;
 
 export const probeKernelByTcp: ProbeKernel = async (member) => {
-  const answers = await Promise.all(targetsOf(member).map(responds));
-  return answers.includes(true);
+  const responses = await Promise.all(targetsOf(member).map(responds));
+  return responses.includes(true);
 };
 
 interface Target {

@@ -39,13 +39,13 @@ const byPreference = (a: Pod, b: Pod): number =>
 /** The pods that are no longer needed because a preferred pod stands for the same original. */
 export function redundantPods(active: readonly Pod[]): readonly Pod[] {
   const replaced = new Set(active.filter(isReplacement).map(originalOf));
-  const kept = new Set<string>();
+  const retained = new Set<string>();
   return active
     .filter((pod) => replaced.has(originalOf(pod)))
     .sort(byPreference)
     .filter((pod) => {
-      const isRedundant = kept.has(originalOf(pod));
-      kept.add(originalOf(pod));
+      const isRedundant = retained.has(originalOf(pod));
+      retained.add(originalOf(pod));
       return isRedundant;
     });
 }

@@ -108,8 +108,11 @@ function scale(
   const superseded = live.filter(isSuperseded);
   const missing = replicas - active.length;
   if (missing > 0) {
-    const room = Math.min(Math.max(0, missing - lingering), burstSize(set, BURST_LIMIT, moment));
-    const fresh = Array.from({ length: room }, () => newPod(found, moment));
+    const allowance = Math.min(
+      Math.max(0, missing - lingering),
+      burstSize(set, BURST_LIMIT, moment),
+    );
+    const fresh = Array.from({ length: allowance }, () => newPod(found, moment));
     const wanted = asReplacements(fresh, superseded, active);
     const { pods: created, writes, refusal } = createPods(view, wanted, moment);
     const notes = [

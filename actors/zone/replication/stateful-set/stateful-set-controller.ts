@@ -119,7 +119,7 @@ function make(
     if (wanted.length === limit) break;
     const name = memberName(set, ordinal);
     if (view.get('Pod', namespace, name) !== undefined) {
-      const why = `create Pod ${name} in StatefulSet ${own} failed: a pod of that name belongs to somebody else`;
+      const why = `create Pod ${name} in StatefulSet ${own} failed: a pod of that name has another owner`;
       notes.push(note(set, 'FailedCreate', why, true));
     } else if (!isClaimEnding(view, set, name)) {
       wanted.push(create(set, ordinal, shapeOf(set), revisions, moment));
@@ -184,7 +184,7 @@ function plan(
   const ending = pods.filter((pod) => step.end.includes(ordinalOf(set, pod)!));
   const ended = takeBurst(ending, ending.length, moment);
   const status = setStatus(set, all, revisions, nowMs);
-  const isNews = !sameJson(status, set.status);
+  const hasChanged = !sameJson(status, set.status);
   const waits = pods
     .map((pod) => podAvailability(pod, set.spec?.minReadySeconds ?? 0, nowMs).inMs)
     .filter((inMs) => inMs !== undefined);
@@ -198,7 +198,7 @@ function plan(
       ...made.writes,
       ...claims,
       ...ended.map((pod) => podDeletion(pod, nowMs)),
-      ...(isNews
+      ...(hasChanged
         ? [{ type: 'update', kind: 'StatefulSet', object: { ...set, status } } as const]
         : []),
     ],

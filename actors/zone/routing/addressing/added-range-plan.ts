@@ -47,20 +47,21 @@ function problemOf(one: Range, records: StoreView, view: ObjectView): string | u
     const family = familyOf(range);
     const [least, most] = SIZES[family];
     const { bits } = parseCidr(range)!;
-    if (!families.includes(family)) return `this cluster has no ${family}: name ${families.join()}`;
+    if (!families.includes(family)) return `this cluster has no ${family}: use ${families.join()}`;
     if (bits < least || bits > most) {
       return `${range} must have a prefix from /${least} to /${most}`;
     }
     const met = pods.find((other) => doOverlap(range, other));
-    if (met !== undefined) return `${range} meets ${met}, where pods are: name another`;
+    if (met !== undefined) return `${range} overlaps the pod range ${met}: choose another range`;
     // All machines would treat the range as a Service range, and could no longer reach a machine inside it.
     const isNew = addedRanges(records)[range] === undefined;
     const machine = isNew ? machineIn(view, range) : undefined;
-    if (machine !== undefined) return `${range} has the address of ${machine}: name another`;
+    if (machine !== undefined)
+      return `${range} contains the address of ${machine}: choose another range`;
     const taken = pool.some(
       (text) => contains(range, text) || isInPool([text], range.split('/')[0]!),
     );
-    if (taken) return `${range} meets the pool of addresses for load balancers: name another`;
+    if (taken) return `${range} overlaps the address pool for load balancers: choose another range`;
   }
   return undefined;
 }
@@ -131,11 +132,11 @@ function recordWrite(
   records: StoreView,
   wanted: Readonly<Record<string, string>>,
 ): NonNullable<Plan['also']> {
-  const kept = records.get(addedRangesKey);
+  const stored = records.get(addedRangesKey);
   const value = JSON.stringify(wanted);
-  if ((kept?.value ?? '{}') === value) return { compare: [], success: [] };
+  if ((stored?.value ?? '{}') === value) return { compare: [], success: [] };
   return {
-    compare: [{ target: 'mod', key: addedRangesKey, is: '=', to: kept?.modRevision ?? 0 }],
+    compare: [{ target: 'mod', key: addedRangesKey, is: '=', to: stored?.modRevision ?? 0 }],
     success: [{ type: 'put', key: addedRangesKey, value }],
   };
 }
@@ -155,9 +156,13 @@ function shown(
         ? {
             status: 'False',
             reason: 'Terminating',
-            message: `Services have addresses there, such as ${first}: it goes with the last of them`,
+            message: `Services still have addresses in this range, such as ${first}: it is deleted when the last of them is gone`,
           }
-        : { status: 'True', reason: 'Served', message: 'Services get their addresses here' };
+        : {
+            status: 'True',
+            reason: 'Served',
+            message: 'Service addresses are allocated from this range',
+          };
   const now = timestamp(nowMs);
   const ready = { type: 'Ready', lastTransitionTime: now, ...verdict };
   const conditions = withCondition(known.status?.conditions ?? [], ready, now);

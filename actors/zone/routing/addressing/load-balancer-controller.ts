@@ -106,9 +106,9 @@ function shareOf(
   const families = (service?.spec?.ipFamilies ?? []) as readonly IpFamily[];
   const addresses = families.flatMap((family) => {
     const asked = wanted.find((address) => familyOf(address) === family);
-    const kept = own.find((address) => familyOf(address) === family);
+    const existing = own.find((address) => familyOf(address) === family);
     if (asked === undefined) {
-      const found = kept ?? firstFreePoolAddress(pool, family, isTaken);
+      const found = existing ?? firstFreePoolAddress(pool, family, isTaken);
       return found === undefined ? [] : [found];
     }
     const holder = held.get(asked) ?? key;
@@ -120,7 +120,7 @@ function shareOf(
     return [];
   });
   if (service !== undefined && addresses.length === 0 && notes.length === 0) {
-    const message = `no address of the pool is free: add some with skein network set --pool`;
+    const message = `the pool has no free address: add some with skein network set --pool`;
     notes.push(warning(service, message));
   }
   const freed = own.filter((address) => !addresses.includes(address)).map(poolKey);
@@ -173,17 +173,24 @@ function reconcile(
   const isOurs = service !== undefined && isBalancedHere(service, records);
   const hasPool = network.pool.length > 0;
   const asking = isOurs && hasPool ? service : undefined;
-  const share = shareOf(asking, key, network.pool, poolAllocations(records), takenByMachines(view));
-  const also = { compare: share.compare, success: share.success };
-  if (service === undefined) return share.success.length === 0 ? NO_PLAN : { writes: [], also };
+  const assignment = shareOf(
+    asking,
+    key,
+    network.pool,
+    poolAllocations(records),
+    takenByMachines(view),
+  );
+  const also = { compare: assignment.compare, success: assignment.success };
+  if (service === undefined)
+    return assignment.success.length === 0 ? NO_PLAN : { writes: [], also };
   // No other controller removes the addresses from a Service whose type has changed.
   if (isBalanced && !isOurs) return { writes: [], also };
   const onMachines = isOurs && !hasPool;
   const entries = onMachines
     ? reachableEntries(service, machinesFor(view, service), table, peerPorts)
-    : share.addresses.map((ip) => ({ ip }));
+    : assignment.addresses.map((ip) => ({ ip }));
   const writes = statusWrites(service, entries);
-  return { writes, also, notes: [...share.notes, ...(onMachines ? sshNotes(service) : [])] };
+  return { writes, also, notes: [...assignment.notes, ...(onMachines ? sshNotes(service) : [])] };
 }
 
 const sshNotes = (service: Stored<'Service'>): readonly Note[] =>
@@ -191,7 +198,7 @@ const sshNotes = (service: Stored<'Service'>): readonly Note[] =>
     ? [
         warning(
           service,
-          `port ${SSH_PORT} of the machines stays with their SSH: for an address of its own, name free ones with skein network set --pool, or take another port`,
+          `port ${SSH_PORT} of the machines is reserved for SSH: to give the Service its own address, add free addresses with skein network set --pool, or use another port`,
         ),
       ]
     : [];

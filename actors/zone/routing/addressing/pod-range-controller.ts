@@ -61,8 +61,8 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
     if (writes.length === NODES_LIMIT) break;
     const name = node.metadata?.name ?? '';
     const ranges = families.map((family) => {
-      const kept = own.get(`${name}/${family}`);
-      if (kept !== undefined) return kept;
+      const existing = own.get(`${name}/${family}`);
+      if (existing !== undefined) return existing;
       const range = freeNodeRange(pods, family, (part) => held.has(part));
       if (range === undefined) return undefined;
       held.set(range, name);
@@ -73,7 +73,7 @@ function reconcile(view: ObjectView, records: StoreView, isMember: Membership['i
     });
     const whole = ranges.filter((range) => range !== undefined);
     if (whole.length < families.length) {
-      const message = `no range for its pods is left in ${pods.join(', ')}: add one with skein network set --pod-range`;
+      const message = `no pod CIDR is left for this node in ${pods.join(', ')}: add a range with skein network set --pod-range`;
       notes.push({
         kind: 'Node',
         about: node,

@@ -171,7 +171,10 @@ export const poolActor: Actor<PoolMessage, PoolState, PoolOptions> = {
         const { address, why } = message;
         const last = refusals.get(address);
         if (last?.why !== why) {
-          ctx.log.warn('this machine cannot take an address: others shall', { address, why });
+          ctx.log.warn('cannot claim the load balancer address; leaving it to another node', {
+            address,
+            why,
+          });
         }
         const atMs = ctx.clock.monotonicMs();
         const isNext = last !== undefined && atMs - last.atMs < FORGET_MS;

@@ -76,7 +76,7 @@ function handleRenewal(
     return { ...state, failures };
   }
   if (untilMs === undefined) {
-    ctx.log.info('this machine has an address of a load balancer', { address });
+    ctx.log.info('this machine now holds a load balancer address', { address });
     for (const ms of ANNOUNCED_AT_MS) ctx.after(`announce ${ms}`, ms, { type: 'announce' });
   }
   return { ...state, untilMs: askedAtMs + HELD_SECONDS * 1_000, failures: 0 };

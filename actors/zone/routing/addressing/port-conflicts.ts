@@ -59,7 +59,7 @@ function conflictOf(
     return `${claim.address} belongs to ${owner}, and has no effect as an external IP: choose another address`;
   }
   if (peerPorts.includes(port) && type !== 'hostNetwork')
-    return `${name} belongs to the peers: choose another port`;
+    return `${name} is used by the peers: choose another port`;
   if (type === 'address' && isSshOfMachine(view, claim.address!, port)) {
     return `${name} at ${claim.address} belongs to the machine's SSH server: choose another port`;
   }

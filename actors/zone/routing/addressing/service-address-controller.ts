@@ -44,7 +44,7 @@ function reconcile(view: ObjectView, address: string, { nowMs, random }: Moment)
     spec: { parentRef: { resource: 'services', namespace, name } },
   };
   const made = prepareCreate('IPAddress', given, { nowMs, uid: randomUuid(random) });
-  if (!made.ok) throw new Error(`${address} is no address of a Service: ${made.message}`);
+  if (!made.ok) throw new Error(`${address} is not a valid Service address: ${made.message}`);
   return { writes: [{ type: 'create', kind: 'IPAddress', object: made.object }] };
 }
 

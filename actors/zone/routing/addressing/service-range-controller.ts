@@ -26,7 +26,7 @@ function reconcileOwnRange(
     type: 'Ready',
     status: 'True',
     reason: 'Served',
-    message: 'Services get their addresses here',
+    message: 'Service addresses are allocated from this range',
     lastTransitionTime: timestamp(nowMs),
   };
   const status = { conditions: [ready] };
@@ -35,7 +35,7 @@ function reconcileOwnRange(
   }
   const given = { metadata: { name: NAME }, spec: { cidrs } };
   const made = prepareCreate('ServiceCIDR', given, { nowMs, uid: randomUuid(random) });
-  if (!made.ok) throw new Error(`the range of Services is not valid: ${made.message}`);
+  if (!made.ok) throw new Error(`the Service range is not valid: ${made.message}`);
   return { writes: [{ type: 'create', kind: 'ServiceCIDR', object: { ...made.object, status } }] };
 }
 

@@ -49,20 +49,24 @@ const labels = (description: string): WrittenSchema => ({
     {
       matchLabels: {
         type: 'object',
-        description: 'Labels that must all be there, with these values.',
+        description: 'Labels that must all be present, with these values.',
         additionalProperties: { type: 'string' },
       },
       matchExpressions: {
         type: 'array',
-        description: 'Conditions that must all hold.',
+        description: 'Label requirements that must all be met.',
         items: fields(
-          'A condition for one label.',
+          'A requirement for one label.',
           {
-            key: text('The label.'),
-            operator: text('How its value is compared.', {
+            key: text('The label key.'),
+            operator: text("How the label's value is compared.", {
               enum: ['In', 'NotIn', 'Exists', 'DoesNotExist'],
             }),
-            values: { type: 'array', description: 'For In and NotIn.', items: { type: 'string' } },
+            values: {
+              type: 'array',
+              description: 'The values for In and NotIn.',
+              items: { type: 'string' },
+            },
           },
           ['key', 'operator'],
         ),
@@ -97,12 +101,12 @@ const port = (protocol: string): WrittenSchema => ({
   ...fields(
     `Connections by ${protocol}.`,
     {
-      destinationPort: oneOf('The port of the pod that is connected to.', {
+      destinationPort: oneOf('The destination port.', {
         number: portNumber('A single port.'),
         range: {
           ...fields(
-            'Ports that follow each other.',
-            { start: portNumber('The first one.'), end: portNumber('The last one.') },
+            'A range of ports.',
+            { start: portNumber('The first port.'), end: portNumber('The last port.') },
             ['start', 'end'],
           ),
           'x-kubernetes-validations': [
@@ -118,25 +122,29 @@ const port = (protocol: string): WrittenSchema => ({
 
 const rules = (
   peers: 'from' | 'to',
-  whom: Properties,
+  peerFields: Properties,
   validations: WrittenSchema = {},
 ): WrittenSchema =>
-  list('The first rule that fits a connection decides about it.', {
+  list('The first rule that matches a connection applies.', {
     ...fields(
-      'What happens to some connections.',
+      'An action for matching connections.',
       {
-        name: text('A name for people.', { maxLength: 100 }),
+        name: text('A descriptive name.', { maxLength: 100 }),
         action: text('Accept, Deny, or Pass, which leaves the decision to the next tier.', {
           enum: ['Accept', 'Deny', 'Pass'],
         }),
-        [peers]: list('The other end. One of them must fit.', oneOf('One kind of end.', whom), 1),
+        [peers]: list(
+          'The peers of the connection. One of them must match.',
+          oneOf('One type of peer.', peerFields),
+          1,
+        ),
         protocols: list(
-          'Protocols and ports. Without any, all fit.',
-          oneOf('A protocol, or a port by its name.', {
+          'Protocols and ports. If empty, all match.',
+          oneOf('A protocol, or a named port.', {
             tcp: port('TCP'),
             udp: port('UDP'),
             sctp: port('SCTP'),
-            destinationNamedPort: text('The name of a port in the pod that is connected to.'),
+            destinationNamedPort: text('The name of a port of the destination pod.'),
           }),
           1,
         ),
@@ -151,7 +159,7 @@ const NAMES_FOR_PODS: WrittenSchema = {
   'x-kubernetes-validations': [
     {
       rule: '!has(self.protocols) || !self.protocols.exists(one, has(one.destinationNamedPort)) || self.to.all(end, has(end.namespaces) || has(end.pods))',
-      message: 'only pods have ports with names: write the number for nodes and networks',
+      message: 'only pods have named ports: use a port number for nodes and networks',
     },
   ],
 };
@@ -160,12 +168,12 @@ const outside: Properties = {
   nodes: labels('The machines whose Nodes have these labels.'),
   networks: {
     ...list(
-      'Ranges of addresses, such as 10.0.0.0/8. Pods have addresses, too.',
+      'CIDR ranges, such as 10.0.0.0/8. They also match the addresses of pods.',
       {
         type: 'string',
         maxLength: 43,
         'x-kubernetes-validations': [
-          { rule: 'isCIDR(self)', message: 'must be a range: 10.0.0.0/8' },
+          { rule: 'isCIDR(self)', message: 'must be a CIDR range, such as 10.0.0.0/8' },
         ],
       },
       1,
@@ -175,16 +183,16 @@ const outside: Properties = {
   domainNames: {
     ...list('Not supported.', { type: 'string', maxLength: 255 }),
     'x-kubernetes-validations': [
-      { rule: 'false', message: 'names of domains are not supported: write their networks' },
+      { rule: 'false', message: 'domain names are not supported: use networks instead' },
     ],
   },
 };
 
 const spec = fields(
-  'Which connections are allowed or refused.',
+  'Which connections are allowed or denied.',
   {
     tier: text(
-      'Admin decides before NetworkPolicies, Baseline where no NetworkPolicy covers a pod.',
+      'Admin is evaluated before NetworkPolicies. Baseline applies where no NetworkPolicy selects a pod.',
       {
         enum: ['Admin', 'Baseline'],
       },
@@ -194,9 +202,9 @@ const spec = fields(
       format: 'int32',
       minimum: 0,
       maximum: 1_000,
-      description: 'Lower ones decide first.',
+      description: 'Policies with lower values are evaluated first.',
     },
-    subject: oneOf('The pods that it covers.', pods),
+    subject: oneOf('The pods to which the policy applies.', pods),
     ingress: rules('from', pods),
     egress: rules('to', { ...pods, ...outside }, NAMES_FOR_PODS),
   },
@@ -206,12 +214,16 @@ const spec = fields(
 const condition = fields(
   'A condition.',
   {
-    type: text('Its name.'),
-    status: text('Whether it holds.', { enum: ['True', 'False', 'Unknown'] }),
-    reason: text('Why, in one word.'),
-    message: text('Why, for people.'),
-    lastTransitionTime: text('Since when.', { format: 'date-time' }),
-    observedGeneration: { type: 'integer', format: 'int64', description: 'Of which generation.' },
+    type: text('The type of the condition.'),
+    status: text('The status of the condition.', { enum: ['True', 'False', 'Unknown'] }),
+    reason: text('A machine-readable reason.'),
+    message: text('A human-readable message.'),
+    lastTransitionTime: text('When the status last changed.', { format: 'date-time' }),
+    observedGeneration: {
+      type: 'integer',
+      format: 'int64',
+      description: 'The generation on which the condition is based.',
+    },
   },
   ['type', 'status', 'reason', 'message', 'lastTransitionTime'],
 );
@@ -250,18 +262,18 @@ export const clusterPolicyDefinition: CustomResourceDefinition = {
         schema: {
           // The published types lack the fields with a prefix.
           openAPIV3Schema: fields(
-            'Rules about connections of pods, for the whole cluster.',
+            'A cluster-wide network policy for pods.',
             {
               apiVersion: { type: 'string' },
               kind: { type: 'string' },
               metadata: { type: 'object' },
               spec,
               status: fields(
-                'What was seen of it.',
+                'The observed state of the policy.',
                 {
                   conditions: {
                     type: 'array',
-                    description: 'One for each type.',
+                    description: 'The conditions, one for each type.',
                     items: condition,
                     'x-kubernetes-list-type': 'map',
                     'x-kubernetes-list-map-keys': ['type'],

@@ -23,17 +23,17 @@ export interface AffinityRules {
   /** The topology keys that divide the nodes into domains. */
   readonly dividedBy: string;
   /** Equal for nodes that are in the same topology domain by these keys. */
-  readonly placeOf: (seat: NodeState) => string;
+  readonly placeOf: (nodeState: NodeState) => string;
   /** Whether the pod is currently refused by every node of this topology domain. */
-  readonly refusesPlace: (seat: NodeState) => boolean;
+  readonly refusesPlace: (nodeState: NodeState) => boolean;
   /** Whether individual nodes may be refused within a domain that is not. */
   readonly dependsOnNode: boolean;
   /** Why the pod cannot be on this node now, in Kubernetes' words; undefined when it can. */
-  readonly refuses: (seat: NodeState) => string | undefined;
+  readonly refuses: (nodeState: NodeState) => string | undefined;
   /** Whether `likings` depends on the topology domain at all. */
   readonly hasWishes: boolean;
   /** How much the pod prefers each of these domains, from 0 to 1 for each kind of preference. */
-  readonly likings: (seats: readonly NodeState[]) => readonly number[];
+  readonly likings: (nodeStates: readonly NodeState[]) => readonly number[];
 }
 
 /** The affinity and spread rules among the pods of a batch, and between them and running pods. */
@@ -43,9 +43,13 @@ export interface BatchAffinity {
   /** Undefined when no rule concerns the pod. */
   readonly rulesFor: (pending: PendingPod) => AffinityRules | undefined;
   /** Counts a placement. */
-  readonly settle: (pending: PendingPod, seat: NodeState) => void;
+  readonly settle: (pending: PendingPod, nodeState: NodeState) => void;
   /** The result of `look` if these running pods were gone from the node. */
-  readonly without: <T>(gone: readonly Stored<'Pod'>[], seat: NodeState, look: () => T) => T;
+  readonly without: <T>(
+    gone: readonly Stored<'Pod'>[],
+    nodeState: NodeState,
+    evaluate: () => T,
+  ) => T;
 }
 
 const SPREAD = "node(s) didn't match pod topology spread constraints";
@@ -72,24 +76,24 @@ interface Batch {
 }
 
 export function batchAffinity(
-  census: PodCounts,
+  podCounts: PodCounts,
   labelsOf: (namespace: string) => Labels,
-  seats: readonly NodeState[],
+  nodeStates: readonly NodeState[],
   pods: readonly PendingPod[],
 ): BatchAffinity {
-  const byName = new Map(seats.map((seat) => [seat.node.traits.name, seat]));
-  const places = new Map<string, TopologyDomains>();
-  const placesBy = (key: string): TopologyDomains => {
-    const found = places.get(key) ?? topologyDomainsOf(seats, key);
-    places.set(key, found);
+  const byName = new Map(nodeStates.map((nodeState) => [nodeState.node.traits.name, nodeState]));
+  const domains = new Map<string, TopologyDomains>();
+  const domainsBy = (key: string): TopologyDomains => {
+    const found = domains.get(key) ?? topologyDomainsOf(nodeStates, key);
+    domains.set(key, found);
     return found;
   };
   const batch: Batch = {
-    census,
-    seats,
+    census: podCounts,
+    seats: nodeStates,
     seatOf: (node) => byName.get(node),
     labelsOf,
-    placesBy,
+    placesBy: domainsBy,
     open: [],
     settled: [],
   };
@@ -99,7 +103,7 @@ export function batchAffinity(
   /** The terms of other pods that match this pod, with the pods that have them. */
   const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [ExistingPodTerm, Counts]> => {
     const found = new Map<string, [ExistingPodTerm, Counts]>();
-    for (const { term, counts } of census.termsAbout(pod)) found.set(term.text, [term, counts]);
+    for (const { term, counts } of podCounts.termsAbout(pod)) found.set(term.text, [term, counts]);
     for (const [text, term] of coming) {
       if (!found.has(text) && isInPodSet(term.pods, pod, labelsOf))
         found.set(text, [term, new Map()]);
@@ -122,25 +126,28 @@ export function batchAffinity(
         ? undefined
         : rulesOf(batch, pending, others);
     },
-    settle: (pending, seat) => {
-      batch.settled.push([pending, seat]);
-      for (const { crowd, isAbout } of batch.open) if (isAbout(pending)) crowd.add(seat, 1);
+    settle: (pending, nodeState) => {
+      batch.settled.push([pending, nodeState]);
+      for (const { crowd: domainCounts, isAbout } of batch.open)
+        if (isAbout(pending)) domainCounts.add(nodeState, 1);
     },
-    without: (gone, seat, look) => {
+    without: (gone, nodeState, evaluate) => {
       const crowds = gone.flatMap((pod) => {
         const left = pendingPod(pod, undefined);
-        return batch.open.filter(({ isAbout }) => isAbout(left)).map(({ crowd }) => crowd);
+        return batch.open
+          .filter(({ isAbout }) => isAbout(left))
+          .map(({ crowd: domainCounts }) => domainCounts);
       });
-      for (const crowd of crowds) crowd.add(seat, -1);
-      const found = look();
-      for (const crowd of crowds) crowd.add(seat, 1);
+      for (const domainCounts of crowds) domainCounts.add(nodeState, -1);
+      const found = evaluate();
+      for (const domainCounts of crowds) domainCounts.add(nodeState, 1);
       return found;
     },
   };
 }
 
 interface Rule {
-  readonly refuses: (seat: NodeState) => string | undefined;
+  readonly refuses: (nodeState: NodeState) => string | undefined;
   /** The rule's result is the same for nodes that share a domain in all of these topologies. */
   readonly places: readonly TopologyDomains[];
 }
@@ -158,15 +165,19 @@ function rulesOf(
   const { company } = pending;
   const about = (sets: readonly PodSet[], term: Term): DomainCounts =>
     countsOfTerm(batch, sets, term);
-  const standing = others.map(([term, counts]) => ({
+  const existing = others.map(([term, counts]) => ({
     weight: term.weight,
     crowd: countsOfHolders(batch, term, counts),
   }));
   const apart = company.apart.map((term) => about([term.pods], term));
-  const shunned = standing.flatMap(({ weight, crowd }) => (weight === undefined ? [crowd] : []));
-  const wishes = [
+  const shunned = existing.flatMap(({ weight, crowd: domainCounts }) =>
+    weight === undefined ? [domainCounts] : [],
+  );
+  const preferences = [
     ...company.wishes.map((term) => ({ weight: term.weight, crowd: about([term.pods], term) })),
-    ...standing.flatMap(({ weight, crowd }) => (weight === undefined ? [] : [{ weight, crowd }])),
+    ...existing.flatMap(({ weight, crowd: domainCounts }) =>
+      weight === undefined ? [] : [{ weight, crowd: domainCounts }],
+    ),
   ];
   const required = company.spreads.filter(({ isRequired }) => isRequired);
   const soft = company.spreads.filter(({ isRequired }) => !isRequired);
@@ -174,49 +185,52 @@ function rulesOf(
     spread,
     crowd: countsOfSpread(batch, pending, spread, soft),
   }));
-  const hasWishes = wishes.length + spreads.length > 0;
+  const hasPreferences = preferences.length + spreads.length > 0;
   const terms = [...company.near, ...company.apart, ...company.wishes, ...company.spreads];
   const keys = [...new Set([...terms, ...others.map(([term]) => term)].map((t) => t.topologyKey))];
   const isDividing = (key: string): boolean => {
     const { count } = batch.placesBy(key);
     // A pod's preferences are normalised across all domains.
-    return hasWishes || count <= Math.max(FEW_DOMAINS, batch.seats.length / LARGE_DOMAIN);
+    return hasPreferences || count <= Math.max(FEW_DOMAINS, batch.seats.length / LARGE_DOMAIN);
   };
   const dividing = keys.filter(isDividing);
-  const places = dividing.map(batch.placesBy);
-  const noneNear = (crowd: DomainCounts, reason: string): Rule => ({
-    refuses: (seat) => (crowd.near(seat) > 0 ? reason : undefined),
-    places: [crowd.places],
+  const domains = dividing.map(batch.placesBy);
+  const noneNear = (domainCounts: DomainCounts, reason: string): Rule => ({
+    refuses: (nodeState) => (domainCounts.near(nodeState) > 0 ? reason : undefined),
+    places: [domainCounts.places],
   });
   const rules: readonly Rule[] = [
     ...required.map((spread) => spreadRule(batch, pending, spread, required)),
     affinityRule(batch, pending),
-    ...apart.map((crowd) => noneNear(crowd, ANTI_AFFINITY_REASON)),
-    ...shunned.map((crowd) => noneNear(crowd, EXISTING_ANTI_AFFINITY_REASON)),
+    ...apart.map((domainCounts) => noneNear(domainCounts, ANTI_AFFINITY_REASON)),
+    ...shunned.map((domainCounts) => noneNear(domainCounts, EXISTING_ANTI_AFFINITY_REASON)),
   ];
-  const ofPlaces = rules.filter((rule) => rule.places.every((one) => places.includes(one)));
+  const domainRules = rules.filter((rule) => rule.places.every((one) => domains.includes(one)));
   return {
     dividedBy: JSON.stringify(dividing),
-    placeOf: (seat) => places.map(({ of }) => of[seat.at]).join(),
-    refusesPlace: (seat) => firstReason(ofPlaces, seat) !== undefined,
-    dependsOnNode: ofPlaces.length < rules.length,
-    refuses: (seat) => firstReason(rules, seat),
-    hasWishes,
-    likings: (seats) => {
+    placeOf: (nodeState) => domains.map(({ of }) => of[nodeState.at]).join(),
+    refusesPlace: (nodeState) => firstReason(domainRules, nodeState) !== undefined,
+    dependsOnNode: domainRules.length < rules.length,
+    refuses: (nodeState) => firstReason(rules, nodeState),
+    hasWishes: hasPreferences,
+    likings: (nodeStates) => {
       const wanted = scaled(
-        seats.map((seat) =>
-          wishes.reduce((sum, { weight, crowd }) => sum + weight * crowd.near(seat), 0),
+        nodeStates.map((nodeState) =>
+          preferences.reduce(
+            (sum, { weight, crowd: domainCounts }) => sum + weight * domainCounts.near(nodeState),
+            0,
+          ),
         ),
       );
-      const even = evenness(seats, spreads);
-      return seats.map((_seat, at) => wanted[at]! + even[at]!);
+      const even = evenness(nodeStates, spreads);
+      return nodeStates.map((_nodeState, at) => wanted[at]! + even[at]!);
     },
   };
 }
 
-function firstReason(rules: readonly Rule[], seat: NodeState): string | undefined {
+function firstReason(rules: readonly Rule[], nodeState: NodeState): string | undefined {
   for (const rule of rules) {
-    const reason = rule.refuses(seat);
+    const reason = rule.refuses(nodeState);
     if (reason !== undefined) return reason;
   }
   return undefined;
@@ -234,13 +248,13 @@ function scaled(values: readonly number[]): readonly number[] {
  * one of the labels is the worst.
  */
 function evenness(
-  seats: readonly NodeState[],
+  nodeStates: readonly NodeState[],
   spreads: readonly { readonly spread: SpreadConstraint; readonly crowd: DomainCounts }[],
 ): readonly number[] {
-  const costs = seats.map((seat) =>
+  const costs = nodeStates.map((nodeState) =>
     spreads.reduce((sum, { spread, crowd }) => {
-      if (crowd.places.of[seat.at]! < 0) return Infinity;
-      return sum + crowd.near(seat) * Math.log(crowd.size + 2) + spread.maxSkew - 1;
+      if (crowd.places.of[nodeState.at]! < 0) return Infinity;
+      return sum + crowd.near(nodeState) * Math.log(crowd.size + 2) + spread.maxSkew - 1;
     }, 0),
   );
   const known = costs.filter(Number.isFinite);
@@ -255,19 +269,24 @@ function evenness(
 /** Adds the placements so far, and all that follow. */
 function opened(
   batch: Batch,
-  crowd: DomainCounts,
+  domainCounts: DomainCounts,
   isAbout: OpenDomainCounts['isAbout'],
 ): DomainCounts {
-  for (const [pending, seat] of batch.settled) if (isAbout(pending)) crowd.add(seat, 1);
-  batch.open.push({ crowd, isAbout });
-  return crowd;
+  for (const [pending, nodeState] of batch.settled)
+    if (isAbout(pending)) domainCounts.add(nodeState, 1);
+  batch.open.push({ crowd: domainCounts, isAbout });
+  return domainCounts;
 }
 
 /** Counts the pods that are in all of these sets, by the term's topology domains. */
 function countsOfTerm(batch: Batch, sets: readonly PodSet[], { topologyKey }: Term): DomainCounts {
   const counts = batch.census.count(inAll(sets, true));
-  const crowd = createDomainCounts({ ...batch, places: batch.placesBy(topologyKey), counts });
-  return opened(batch, crowd, ({ pod }) =>
+  const domainCounts = createDomainCounts({
+    ...batch,
+    places: batch.placesBy(topologyKey),
+    counts,
+  });
+  return opened(batch, domainCounts, ({ pod }) =>
     sets.every((set) => isInPodSet(set, pod, batch.labelsOf)),
   );
 }
@@ -278,8 +297,14 @@ function countsOfHolders(
   { topologyKey, text }: ExistingPodTerm,
   counts: Counts,
 ): DomainCounts {
-  const crowd = createDomainCounts({ ...batch, places: batch.placesBy(topologyKey), counts });
-  return opened(batch, crowd, ({ company }) => company.standing.some((term) => term.text === text));
+  const domainCounts = createDomainCounts({
+    ...batch,
+    places: batch.placesBy(topologyKey),
+    counts,
+  });
+  return opened(batch, domainCounts, ({ company }) =>
+    company.standing.some((term) => term.text === text),
+  );
 }
 
 /** Counts only nodes that have the labels of all these constraints and that the constraint's policies include. */
@@ -298,20 +323,24 @@ function countsOfSpread(
         demand.tolerations.some((toleration) => tolerates(toleration, taint)),
     );
   const isCounted = batch.seats.map(
-    (seat) =>
-      needed.every(({ of }) => of[seat.at]! >= 0) &&
-      (!honorsAffinity || matchesSelectors(demand, seat.node.traits)) &&
-      (!honorsTaints || isTolerated(seat)),
+    (nodeState) =>
+      needed.every(({ of }) => of[nodeState.at]! >= 0) &&
+      (!honorsAffinity || matchesSelectors(demand, nodeState.node.traits)) &&
+      (!honorsTaints || isTolerated(nodeState)),
   );
   const counts = batch.census.count(inAll([pods], false));
-  const places = placesBy(topologyKey);
-  const crowd = createDomainCounts({
+  const domains = placesBy(topologyKey);
+  const domainCounts = createDomainCounts({
     ...batch,
-    places,
+    places: domains,
     counts,
     counted: ({ at }) => isCounted[at]!,
   });
-  return opened(batch, crowd, ({ pod }) => isPodActive(pod) && isInPodSet(pods, pod, labelsOf));
+  return opened(
+    batch,
+    domainCounts,
+    ({ pod }) => isPodActive(pod) && isInPodSet(pods, pod, labelsOf),
+  );
 }
 
 function spreadRule(
@@ -320,14 +349,14 @@ function spreadRule(
   spread: SpreadConstraint,
   together: readonly SpreadConstraint[],
 ): Rule {
-  const crowd = countsOfSpread(batch, pending, spread, together);
+  const domainCounts = countsOfSpread(batch, pending, spread, together);
   const itself = isInPodSet(spread.pods, pending.pod, batch.labelsOf) ? 1 : 0;
-  const refuses = (seat: NodeState): string | undefined => {
-    if (crowd.places.of[seat.at]! < 0) return SPREAD_LABEL;
-    const least = crowd.size < spread.minDomains ? 0 : crowd.least();
-    return crowd.near(seat) + itself - least > spread.maxSkew ? SPREAD : undefined;
+  const refuses = (nodeState: NodeState): string | undefined => {
+    if (domainCounts.places.of[nodeState.at]! < 0) return SPREAD_LABEL;
+    const least = domainCounts.size < spread.minDomains ? 0 : domainCounts.least();
+    return domainCounts.near(nodeState) + itself - least > spread.maxSkew ? SPREAD : undefined;
   };
-  return { refuses, places: [crowd.places] };
+  return { refuses, places: [domainCounts.places] };
 }
 
 /**
@@ -338,11 +367,11 @@ function affinityRule(batch: Batch, { company, pod }: PendingPod): Rule {
   const sets = company.near.map(({ pods }) => pods);
   const crowds = company.near.map((term) => countsOfTerm(batch, sets, term));
   const isItself = sets.every((set) => isInPodSet(set, pod, batch.labelsOf));
-  const refuses = (seat: NodeState): string | undefined => {
-    if (crowds.every((crowd) => crowd.near(seat) > 0)) return undefined;
-    const hasPlaces = crowds.every(({ places }) => places.of[seat.at]! >= 0);
-    const isFirst = crowds.every((crowd) => crowd.total() === 0);
-    return hasPlaces && isFirst && isItself ? undefined : AFFINITY_REASON;
+  const refuses = (nodeState: NodeState): string | undefined => {
+    if (crowds.every((domainCounts) => domainCounts.near(nodeState) > 0)) return undefined;
+    const hasDomains = crowds.every(({ places }) => places.of[nodeState.at]! >= 0);
+    const isFirst = crowds.every((domainCounts) => domainCounts.total() === 0);
+    return hasDomains && isFirst && isItself ? undefined : AFFINITY_REASON;
   };
   return { refuses, places: crowds.map(({ places }) => places) };
 }

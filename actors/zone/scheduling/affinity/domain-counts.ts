@@ -10,20 +10,20 @@ export interface TopologyDomains {
 }
 
 export function topologyDomainsOf(
-  seats: readonly NodeState[],
+  nodeStates: readonly NodeState[],
   topologyKey: string,
 ): TopologyDomains {
   const known = new Map<string, number>();
-  const of = new Int32Array(seats.length);
-  for (const [at, { node }] of seats.entries()) {
+  const of = new Int32Array(nodeStates.length);
+  for (const [at, { node }] of nodeStates.entries()) {
     const value = node.traits.labels[topologyKey];
     if (value === undefined) {
       of[at] = -1;
       continue;
     }
-    const place = known.get(value) ?? known.size;
-    known.set(value, place);
-    of[at] = place;
+    const domain = known.get(value) ?? known.size;
+    known.set(value, domain);
+    of[at] = domain;
   }
   return { of, count: known.size };
 }
@@ -31,13 +31,13 @@ export function topologyDomainsOf(
 export interface DomainCounts {
   readonly places: TopologyDomains;
   /** The number of pods in this node's domain; 0 for nodes without the label. */
-  readonly near: (seat: NodeState) => number;
+  readonly near: (nodeState: NodeState) => number;
   readonly total: () => number;
   /** The lowest count among the eligible domains; Infinity when there are none. */
   readonly least: () => number;
   /** The number of eligible domains. */
   readonly size: number;
-  readonly add: (seat: NodeState, pods: number) => void;
+  readonly add: (nodeState: NodeState, pods: number) => void;
 }
 
 export interface DomainCountsOptions {
@@ -45,7 +45,7 @@ export interface DomainCountsOptions {
   readonly seatOf: (node: string) => NodeState | undefined;
   readonly counts: Counts;
   /** Selects the nodes whose pods and domains count. Default: all. */
-  readonly counted?: (seat: NodeState) => boolean;
+  readonly counted?: (nodeState: NodeState) => boolean;
   readonly seats: readonly NodeState[];
 }
 
@@ -58,26 +58,26 @@ export function createDomainCounts({
 }: DomainCountsOptions): DomainCounts {
   const pods = new Int32Array(places.count);
   const isOpen = new Uint8Array(places.count);
-  const isCounted = (seat: NodeState): boolean =>
-    places.of[seat.at]! >= 0 && (counted === undefined || counted(seat));
+  const isCounted = (nodeState: NodeState): boolean =>
+    places.of[nodeState.at]! >= 0 && (counted === undefined || counted(nodeState));
   let total = 0;
   let least: number | undefined;
-  const add = (seat: NodeState, more: number): void => {
-    if (!isCounted(seat)) return;
-    pods[places.of[seat.at]!]! += more;
+  const add = (nodeState: NodeState, more: number): void => {
+    if (!isCounted(nodeState)) return;
+    pods[places.of[nodeState.at]!]! += more;
     total += more;
     least = undefined;
   };
-  for (const seat of counted === undefined ? [] : seats) {
-    if (isCounted(seat)) isOpen[places.of[seat.at]!] = 1;
+  for (const nodeState of counted === undefined ? [] : seats) {
+    if (isCounted(nodeState)) isOpen[places.of[nodeState.at]!] = 1;
   }
   for (const [node, count] of counts) {
-    const seat = seatOf(node);
-    if (seat !== undefined) add(seat, count);
+    const nodeState = seatOf(node);
+    if (nodeState !== undefined) add(nodeState, count);
   }
   return {
     places,
-    near: (seat) => (places.of[seat.at]! < 0 ? 0 : pods[places.of[seat.at]!]!),
+    near: (nodeState) => (places.of[nodeState.at]! < 0 ? 0 : pods[places.of[nodeState.at]!]!),
     total: () => total,
     least: () =>
       (least ??= pods.reduce((low, n, at) => (isOpen[at] && n < low ? n : low), Infinity)),

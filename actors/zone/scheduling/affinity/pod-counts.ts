@@ -42,7 +42,7 @@ export interface HeldTerm {
 export type PodCountsView = Pick<ObjectView, 'get' | 'list' | 'listOwnedBy' | 'listSelected'>;
 
 export interface PodCounts {
-  readonly count: (question: PodQuery) => Counts;
+  readonly count: (query: PodQuery) => Counts;
   /** The terms of running pods that match this pod. */
   readonly termsAbout: (pod: Pod) => readonly HeldTerm[];
   /** The firmness of the running pod that is easiest to preempt; Infinity when no pod runs. */
@@ -170,7 +170,7 @@ const isAlike = (before: Pod, now: Pod): boolean =>
 
 /** Follows the view from now on, through `follow`. */
 export function createPodCounts(view: PodCountsView): PodCounts {
-  const answers = createFinder<QueryResult>();
+  const results = createFinder<QueryResult>();
   const held = createFinder<Held>();
   const firmness = new Map<number, number>();
   const labelsOf: NamespaceLabels = (name) =>
@@ -196,22 +196,22 @@ export function createPodCounts(view: PodCountsView): PodCounts {
    * Adds the pod to the results of the queries that it matches, or subtracts it. Returns whether pods may be waiting
    * for one of them.
    */
-  const tell = (pod: Pod, change: 1 | -1): boolean => {
+  const record = (pod: Pod, change: 1 | -1): boolean => {
     if (nodeOf(pod) === '') return false;
     const marks = [...marksIn(pod.metadata?.labels), ownerMark(controllerOf(pod)?.uid ?? '')];
-    const concerned = answers
+    const concerned = results
       .withAny(marks)
-      .filter(({ question }) => question.isAbout(pod, labelsOf));
+      .filter(({ question: query }) => query.isAbout(pod, labelsOf));
     for (const { tally } of concerned) add(tally, nodeOf(pod), change);
-    return concerned.some(({ question }) => question.isRule);
+    return concerned.some(({ question: query }) => query.isRule);
   };
 
   const podChanged = ({ object, previous }: ObjectChange<'Pod'>): boolean => {
     if (previous !== undefined && object !== undefined && isAlike(previous, object)) return false;
     if (previous !== undefined) hold(previous, -1);
     if (object !== undefined) hold(object, 1);
-    const wasMeant = previous !== undefined && tell(previous, -1);
-    const isMeantNow = object !== undefined && tell(object, 1);
+    const wasMeant = previous !== undefined && record(previous, -1);
+    const isMeantNow = object !== undefined && record(object, 1);
     return wasMeant || isMeantNow;
   };
 
@@ -220,24 +220,24 @@ export function createPodCounts(view: PodCountsView): PodCounts {
     if (JSON.stringify(object?.metadata?.labels) === JSON.stringify(previous?.metadata?.labels)) {
       return false;
     }
-    const outdated = [...answers.all()].filter(([, { question }]) => question.readsNamespaces);
-    for (const [text] of outdated) answers.delete(text);
+    const outdated = [...results.all()].filter(([, { question: query }]) => query.readsNamespaces);
+    for (const [text] of outdated) results.delete(text);
     return outdated.length > 0;
   };
 
   return {
-    count: (question) => {
-      const known = answers.get(question.text);
+    count: (query) => {
+      const known = results.get(query.text);
       if (known !== undefined) {
-        answers.renew(question.text, known);
+        results.renew(query.text, known);
         return known.tally;
       }
-      if (answers.size() >= QUERIES_LIMIT) answers.delete(answers.first()!);
+      if (results.size() >= QUERIES_LIMIT) results.delete(results.first()!);
       const tally: Tally = new Map();
-      for (const pod of question.candidates(view)) {
-        if (nodeOf(pod) !== '' && question.isAbout(pod, labelsOf)) add(tally, nodeOf(pod), 1);
+      for (const pod of query.candidates(view)) {
+        if (nodeOf(pod) !== '' && query.isAbout(pod, labelsOf)) add(tally, nodeOf(pod), 1);
       }
-      answers.put(question.text, question.marks, { question, tally });
+      results.put(query.text, query.marks, { question: query, tally });
       return tally;
     },
     termsAbout: (pod) =>

@@ -86,7 +86,7 @@ export function affinityTermsOf(pod: Pod): AffinityTerms {
   const term = (one: PodAffinityTerm): Term => termOf(pod, one);
   const near = (podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map(term);
   const apart = (podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []).map(term);
-  const wishes = [
+  const preferences = [
     ...(podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
       ({ weight, podAffinityTerm }) => ({ ...term(podAffinityTerm), weight }),
     ),
@@ -95,13 +95,13 @@ export function affinityTermsOf(pod: Pod): AffinityTerms {
     ),
   ];
   const spreads = topologySpreadConstraints.map((one) => spreadOf(pod, one));
-  const standing = [
+  const existing = [
     ...apart.map((one) => existingPodTerm(one, undefined)),
-    ...wishes.map((one) => existingPodTerm(one, one.weight)),
+    ...preferences.map((one) => existingPodTerm(one, one.weight)),
     ...near.map((one) => existingPodTerm(one, REQUIRED_WEIGHT)),
   ];
-  const text = JSON.stringify([near, apart, wishes, spreads]);
-  return { near, apart, wishes, spreads, standing, text };
+  const text = JSON.stringify([near, apart, preferences, spreads]);
+  return { near, apart, wishes: preferences, spreads, standing: existing, text };
 }
 
 function existingPodTerm({ pods, topologyKey }: Term, weight: number | undefined): ExistingPodTerm {

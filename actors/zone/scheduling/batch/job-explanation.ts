@@ -36,8 +36,8 @@ export interface JobExplanationRequest {
   readonly maySee: (namespace: string) => boolean;
 }
 
-export function explainJob(question: JobExplanationRequest, job: Stored<'Job'>): Explanation {
-  const { view } = question;
+export function explainJob(request: JobExplanationRequest, job: Stored<'Job'>): Explanation {
+  const { view } = request;
   const settled = settledSummary(job);
   if (settled !== undefined) return { summary: settled, nodes: [] };
   const active = view.podsOfJob(job.metadata?.uid ?? '').filter(isPodActive);
@@ -45,20 +45,20 @@ export function explainJob(question: JobExplanationRequest, job: Stored<'Job'>):
   const first = waiting[0];
   const progress = progressText(job, active);
   if (first === undefined) return { summary: progress, nodes: [] };
-  const queue = queuePositionOf(question, job);
-  const { nodes } = explainPod(view, question.pendingPod(first));
+  const queue = queuePositionOf(request, job);
+  const { nodes } = explainPod(view, request.pendingPod(first));
   const reasons = nodes.flatMap(({ reason }) => (reason === undefined ? [] : [reason]));
   const free = nodes.length - reasons.length;
-  const room =
+  const capacity =
     free > 0
-      ? `Nodes with room for one of its pods: ${free} of ${nodes.length}.`
+      ? `Nodes with capacity for one of its pods: ${free} of ${nodes.length}.`
       : explain(tally(reasons));
   const texts = [
     progress,
     queueText(queue),
-    ...(isInGang(first) ? [gangText(question, job, waiting)] : []),
-    room,
-    ...reservationTexts(question, waiting),
+    ...(isInGang(first) ? [gangText(request, job, waiting)] : []),
+    capacity,
+    ...reservationTexts(request, waiting),
   ];
   return { summary: texts.join(' '), nodes, queue };
 }
@@ -80,7 +80,7 @@ function settledSummary({ metadata, spec, status }: Stored<'Job'>): string | und
   const manager = spec?.managedBy ?? 'kubernetes.io/job-controller';
   return manager === 'kubernetes.io/job-controller'
     ? undefined
-    : `It waits for the controller ${manager}, which is not part of the cluster.`;
+    : `It is waiting for the controller ${manager}, which is not built into the cluster.`;
 }
 
 function progressText(job: Stored<'Job'>, active: readonly Pod[]): string {
@@ -92,7 +92,7 @@ function progressText(job: Stored<'Job'>, active: readonly Pod[]): string {
   const parts = [
     `${running} running`,
     ...(waiting > 0 ? [`${waiting} waiting for a node`] : []),
-    ...(missing > 0 ? [`${missing} not made yet`] : []),
+    ...(missing > 0 ? [`${missing} not created yet`] : []),
     `${succeeded}${completions === undefined ? '' : ` of ${completions}`} succeeded`,
   ];
   return `Pods: ${parts.join(', ')}.`;
@@ -107,12 +107,12 @@ function gangText(
   if (hasBegun(view, uid)) return 'It has lost pods, which are replaced one by one.';
   const missing = missingPods(view, uid);
   if (missing > 0) {
-    return `All start together, once ${missing} more ${missing === 1 ? 'is' : 'are'} made.`;
+    return `All pods start together, once ${missing} more ${missing === 1 ? 'is' : 'are'} created.`;
   }
   // Only the number of placements matters, so the random seed is irrelevant.
   const decisions = schedule(view, waiting.map(pendingPod), createSeededRandom(0));
   const fitting = decisions.filter(({ type }) => type === 'placed').length;
-  return `All ${waiting.length} start together or none, and there is room for ${fitting}.`;
+  return `All ${waiting.length} pods must start together, and there is capacity for ${fitting}.`;
 }
 
 const nominatedNode = ({ status }: Pod): string => status?.nominatedNodeName ?? '';
@@ -135,9 +135,9 @@ function reservationTexts(
     [...nodes].slice(0, SUMMARY_NAMES_LIMIT).join(', ') +
     (nodes.size > SUMMARY_NAMES_LIMIT ? ' and others' : '');
   return [
-    ...(own.size > 0 ? [`Room is kept for it on ${namesOf(own)}.`] : []),
+    ...(own.size > 0 ? [`Capacity is reserved for it on ${namesOf(own)}.`] : []),
     ...(others.length > 0
-      ? [`Room on ${namesOf(new Set(others.map(nominatedNode)))} is kept for others.`]
+      ? [`Capacity on ${namesOf(new Set(others.map(nominatedNode)))} is reserved for other pods.`]
       : []),
   ];
 }

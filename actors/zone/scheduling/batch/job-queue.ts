@@ -74,7 +74,7 @@ export function createJobQueue(): JobQueue {
   const jobs = new Map<string, Entry>();
   const jobOfKey = new Map<string, string>();
   /** The remainder of the current pass, in order. */
-  let look: Entry[] = [];
+  let toCheck: Entry[] = [];
   let changes = 0;
   let fresh = 0;
   /** Whether a Job that was tried before may fit now. */
@@ -102,15 +102,18 @@ export function createJobQueue(): JobQueue {
     const first = order(open, PASS_LIMIT);
     const known = new Set(first);
     const others = open.filter((job) => !known.has(job)).sort((a, b) => a.triedAt - b.triedAt);
-    look = [...first, ...others.slice(0, PASS_LIMIT)];
+    toCheck = [...first, ...others.slice(0, PASS_LIMIT)];
     isStirred = others.length > PASS_LIMIT;
   };
   /** Skips Jobs that have been placed, or tried since the pass began. */
   const head = (): Entry | undefined => {
-    while (look[0] !== undefined && !(jobs.get(look[0].uid) === look[0] && isOpen(look[0]))) {
-      look.shift();
+    while (
+      toCheck[0] !== undefined &&
+      !(jobs.get(toCheck[0].uid) === toCheck[0] && isOpen(toCheck[0]))
+    ) {
+      toCheck.shift();
     }
-    return look[0];
+    return toCheck[0];
   };
   const takeFrom = (job: Entry, limit: number): readonly string[] => {
     const isWhole = job.isGang || job.triedAt < changes;
@@ -119,7 +122,7 @@ export function createJobQueue(): JobQueue {
     const taken = keys.slice(0, limit);
     for (const key of taken) setFresh(job, key, false);
     for (const key of keys.slice(limit)) setFresh(job, key, true);
-    look.shift();
+    toCheck.shift();
     return taken;
   };
   const dueMs = (nowMs: number): number | undefined => {

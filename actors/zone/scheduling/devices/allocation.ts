@@ -72,9 +72,9 @@ export function allocate(
     const search = createSearch(wanted, sources);
     if (search.run()) return { ok: true, results: resultsOf(claims, search.picks) };
     const why = search.isExhausted()
-      ? 'there are too many combinations of devices: ask for fewer, or with fewer constraints'
+      ? 'there are too many combinations of devices: request fewer devices, or use fewer constraints'
       : (wanted.flatMap((one) => lackOf(one, sources) ?? [])[0] ??
-        `${nameOf(claims[0]!)}: no free devices fit together`);
+        `${nameOf(claims[0]!)}: no combination of free devices satisfies the claim`);
     return { ok: false, why };
   } catch (error) {
     if (error instanceof Unfulfillable) return { ok: false, why: error.message };
@@ -90,20 +90,29 @@ function optionsOf(
   pools: readonly Pool[],
   { deviceClass: classOf }: Sources,
 ): readonly Option[] {
-  const wishes =
+  const requests =
     exactly === undefined
-      ? firstAvailable.map((wish) => [`${name}/${wish.name}`, wish, false] as const)
+      ? firstAvailable.map((option) => [`${name}/${option.name}`, option, false] as const)
       : [[name, exactly, exactly.adminAccess === true] as const];
-  return wishes.map(([full, wish, isAdmin]) => {
+  return requests.map(([full, option, isAdmin]) => {
     const whose = `${nameOf(claim)}, request ${full}`;
-    const deviceClass = classOf(wish.deviceClassName);
+    const deviceClass = classOf(option.deviceClassName);
     if (deviceClass === undefined) {
-      throw new Unfulfillable(`${whose}: device class ${wish.deviceClassName} does not exist`);
+      throw new Unfulfillable(`${whose}: device class ${option.deviceClassName} does not exist`);
     }
-    const candidates = candidatesOf(wish, deviceClass, pools, whose);
-    const isAll = wish.allocationMode === 'All';
-    const count = isAll ? candidates.length : (wish.count ?? 1);
-    return { name: full, request: name, wish, deviceClass, isAdmin, isAll, count, candidates };
+    const candidates = candidatesOf(option, deviceClass, pools, whose);
+    const isAll = option.allocationMode === 'All';
+    const count = isAll ? candidates.length : (option.count ?? 1);
+    return {
+      name: full,
+      request: name,
+      wish: option,
+      deviceClass,
+      isAdmin,
+      isAll,
+      count,
+      candidates,
+    };
   });
 }
 
@@ -178,8 +187,8 @@ function lackOf({ claim, options }: Wanted, { isInUse }: Sources): string | unde
     const free = candidates.filter(({ key }) => isAdmin || !isInUse(key)).length;
     if (free >= count && count > 0) return undefined;
     const wanted = isAll ? 'all' : String(count);
-    const there = `${candidates.length} of class ${wish.deviceClassName} would do, ${free} free`;
-    return `request ${name} wants ${wanted}: ${there}`;
+    const there = `${candidates.length} of class ${wish.deviceClassName} match, ${free} free`;
+    return `request ${name} needs ${wanted}: ${there}`;
   });
   return lacks.includes(undefined) ? undefined : `${nameOf(claim)}: ${lacks.join('; ')}`;
 }

@@ -20,13 +20,13 @@ const answers = new WeakMap<Readonly<Device>, Map<string, boolean | Error>>();
 function answerFor(expression: string, { driver, device }: OfferedDevice): boolean {
   const known = answers.get(device) ?? new Map<string, boolean | Error>();
   answers.set(device, known);
-  let answer = known.get(expression);
-  if (answer === undefined) {
-    answer = ask(expression, driver, device);
-    known.set(expression, answer);
+  let result = known.get(expression);
+  if (result === undefined) {
+    result = ask(expression, driver, device);
+    known.set(expression, result);
   }
-  if (typeof answer === 'boolean') return answer;
-  throw answer;
+  if (typeof result === 'boolean') return result;
+  throw result;
 }
 
 function ask(expression: string, driver: string, device: Readonly<Device>): boolean | Error {
@@ -35,8 +35,8 @@ function ask(expression: string, driver: string, device: Readonly<Device>): bool
   try {
     return selector.matches(driver, device);
   } catch (error) {
-    const [words = ''] = (error as Error).message.split('\n', 1);
-    return new Error(`CEL runtime error: ${words}`);
+    const [firstLine = ''] = (error as Error).message.split('\n', 1);
+    return new Error(`CEL runtime error: ${firstLine}`);
   }
 }
 
@@ -75,21 +75,21 @@ const isTolerated = (
 const isWhole = ({ consumesCounters = [], bindingConditions = [] }: Device): boolean =>
   consumesCounters.length === 0 && bindingConditions.length === 0;
 
-const hasCapacity = ({ capacity = {} }: Device, wish: DeviceRequestOption): boolean =>
-  Object.entries(wish.capacity?.requests ?? {}).every(([name, amount]) => {
+const hasCapacity = ({ capacity = {} }: Device, option: DeviceRequestOption): boolean =>
+  Object.entries(option.capacity?.requests ?? {}).every(([name, amount]) => {
     const there = Object.hasOwn(capacity, name) ? parseQuantity(capacity[name]!.value) : undefined;
     return (there?.nanos ?? -1n) >= (parseQuantity(amount)?.nanos ?? 0n);
   });
 
 /** `whose` names the request in errors. */
 export function candidatesOf(
-  wish: DeviceRequestOption,
+  option: DeviceRequestOption,
   deviceClass: Stored<'DeviceClass'>,
   pools: readonly Pool[],
   whose: string,
 ): readonly OfferedDevice[] {
   const broken = pools.find(({ problem }) => problem !== undefined);
-  if (wish.allocationMode === 'All' && broken !== undefined) {
+  if (option.allocationMode === 'All' && broken !== undefined) {
     throw new Unfulfillable(`${whose} asks for all devices, but ${broken.problem}`);
   }
   return pools
@@ -98,9 +98,9 @@ export function candidatesOf(
     .filter(
       (offered) =>
         isSelected(deviceClass.spec ?? {}, offered, `class ${deviceClass.metadata?.name}`) &&
-        isSelected(wish, offered, whose) &&
+        isSelected(option, offered, whose) &&
         isWhole(offered.device) &&
-        hasCapacity(offered.device, wish) &&
-        isTolerated(offered, wish),
+        hasCapacity(offered.device, option) &&
+        isTolerated(offered, option),
     );
 }

@@ -103,9 +103,9 @@ export function createPools(
 function problemOf(name: string, slices: readonly Slice[]): string | undefined {
   const wanted = slices[0]?.spec?.pool.resourceSliceCount ?? 0;
   if (slices.length !== wanted) {
-    return `pool ${name} is being updated: ${slices.length} of ${wanted} slices are there`;
+    return `pool ${name} is being updated: ${slices.length} of ${wanted} slices exist`;
   }
   const names = slices.flatMap(({ spec }) => (spec?.devices ?? []).map((device) => device.name));
   const twice = names.find((device, i) => names.indexOf(device) < i);
-  return twice === undefined ? undefined : `pool ${name} has two devices of the name ${twice}`;
+  return twice === undefined ? undefined : `pool ${name} has two devices named ${twice}`;
 }

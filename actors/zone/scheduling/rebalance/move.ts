@@ -56,9 +56,9 @@ function isSettled({ node }: NodeState, nowMs: number): boolean {
 
 function reasonFor(home: Appraisal, best: Appraisal): string {
   const [here, there] = [home, best].map(({ seat }) => seat.node.traits.name);
-  if (home.reason !== undefined) return `it could not be placed on ${here} today: ${home.reason}`;
+  if (home.reason !== undefined) return `it could not be scheduled on ${here} now: ${home.reason}`;
   const gains: readonly (readonly [number, string])[] = [
-    [best.wishes - home.wishes, `${there} suits its preferences better than ${here}`],
+    [best.wishes - home.wishes, `${there} matches its preferences better than ${here}`],
     [best.spread - home.spread, `${here} runs more pods of the same owner than ${there}`],
     [best.room - home.room, `${here} is much fuller than ${there}: ${fullness(home, best)}`],
   ];
@@ -67,15 +67,15 @@ function reasonFor(home: Appraisal, best: Appraisal): string {
 
 /** Describes how much of the scarcer resource is allocated. */
 function fullness(home: Appraisal, best: Appraisal): string {
-  const parts = ({ seat }: Appraisal) => {
+  const fractions = ({ seat }: Appraisal) => {
     const { allocatable } = seat.node.traits;
     return {
       CPU: 1 - seat.cpuMillis / allocatable.cpuMillis,
       memory: 1 - seat.memoryBytes / allocatable.memoryBytes,
     };
   };
-  const [here, there] = [parts(home), parts(best)];
+  const [here, there] = [fractions(home), fractions(best)];
   const name = here.CPU - there.CPU >= here.memory - there.memory ? 'CPU' : 'memory';
   const percent = (part: number): string => `${Math.round(100 * part)} %`;
-  return `without it, ${percent(here[name])} of its ${name} is promised, and ${percent(there[name])} there`;
+  return `without this pod, ${percent(here[name])} of its ${name} is requested, against ${percent(there[name])} on the other node`;
 }

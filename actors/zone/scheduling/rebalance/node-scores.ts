@@ -32,24 +32,24 @@ export function appraise(view: ClusterView, pending: PendingPod): readonly Appra
   const { name, domain } = home.node.traits;
   add(name, domain, -1);
   return batch.company.without([pod], home, () => {
-    const reasons = batch.seats.map((seat) => refusedBy(batch, pending, rules, seat));
+    const reasons = batch.seats.map((nodeState) => refusedBy(batch, pending, rules, nodeState));
     const likings = new Map<NodeState, number>();
     if (rules?.hasWishes === true) {
-      const open = batch.seats.filter((_seat, at) => reasons[at] === undefined);
+      const open = batch.seats.filter((_nodeState, at) => reasons[at] === undefined);
       rules.likings(open).forEach((liking, at) => likings.set(open[at]!, liking));
     }
     const costOf = domainCost(pending, { rules }, inDomain);
-    return batch.seats.map((seat, at) => {
-      const { traits } = seat.node;
-      const idle = traitPoints(demand, { ...seat.node, load: () => undefined });
+    return batch.seats.map((nodeState, at) => {
+      const { traits } = nodeState.node;
+      const idle = traitPoints(demand, { ...nodeState.node, load: () => undefined });
       return {
-        seat,
+        seat: nodeState,
         reason: reasons[at],
-        isForGood: refusedPermanently(batch, pending, seat) !== undefined,
-        wishes: idle + PREFERENCE_POINTS * (likings.get(seat) ?? 0),
+        isForGood: refusedPermanently(batch, pending, nodeState) !== undefined,
+        wishes: idle + PREFERENCE_POINTS * (likings.get(nodeState) ?? 0),
         spread: -NODE_POINTS * onNode(traits.name) - costOf(inDomain.get(traits.domain) ?? 0),
-        room: resourcePoints(demand, seat),
-        load: traitPoints(demand, seat.node) - idle,
+        room: resourcePoints(demand, nodeState),
+        load: traitPoints(demand, nodeState.node) - idle,
       };
     });
   });

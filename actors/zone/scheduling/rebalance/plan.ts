@@ -74,10 +74,8 @@ function podCountsAfter(
     new Map(counts).set(from, (counts.get(from) ?? 0) - 1).set(to, (counts.get(to) ?? 0) + 1);
   return {
     ...census,
-    count: (question) =>
-      question.isAbout(pod, labelsOfNamespace)
-        ? moved(census.count(question))
-        : census.count(question),
+    count: (query) =>
+      query.isAbout(pod, labelsOfNamespace) ? moved(census.count(query)) : census.count(query),
     termsAbout: (other) =>
       census.termsAbout(other).map(({ term, counts }) => {
         const isHeld = company.standing.some(({ text }) => text === term.text);

@@ -117,7 +117,7 @@ function evict(
 ): Promise<Result<unknown>> {
   const nowMs = clock.wallMs();
   const { name = '', namespace = '' } = pod.metadata ?? {};
-  const message = `Moved from node ${from}, for ${to}: ${why}`;
+  const message = `Moved from node ${from} to ${to}: ${why}`;
   const note = { type: 'Normal', reason: 'Rebalanced' } as const;
   const notes: readonly Note[] = [
     { ...note, kind: 'Pod', about: pod, message },
@@ -157,11 +157,11 @@ function written(
   ctx: RebalanceContext,
 ): RebalanceState {
   const { pod, from, to, why } = move;
-  const told = { pod: pod.metadata?.name, from, to };
-  if (outcome.ok) ctx.log.info('a pod leaves for a better node', { ...told, why });
+  const fields = { pod: pod.metadata?.name, from, to };
+  if (outcome.ok) ctx.log.info('evicted a pod to move it to a better node', { ...fields, why });
   // A conflict is not reported: the next pass decides again.
   else if (outcome.error.code !== 'conflict') {
-    ctx.log.warn('a pod was not moved', { ...told, why: outcome.error.message });
+    ctx.log.warn('failed to move a pod', { ...fields, why: outcome.error.message });
   }
   ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   return { ...state, isBusy: false };
@@ -186,13 +186,13 @@ const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments
   stopped: ({ stop }) => stop(),
 };
 
-export const rebalanceDuty = (parts: RebalanceDependencies): DutyDefinition => ({
+export const rebalanceDuty = (deps: RebalanceDependencies): DutyDefinition => ({
   name: REBALANCE_DUTY,
   writes: { Pod: ['update-status', 'delete'], PodDisruptionBudget: ['update-status'] },
   need: {
-    exists: () => isRebalanced(parts.store.view),
-    watch: (changed) => watchSetting(parts.store, changed),
+    exists: () => isRebalanced(deps.store.view),
+    watch: (changed) => watchSetting(deps.store, changed),
   },
   spawn: (spawn, fence) =>
-    spawn(workName(REBALANCE_DUTY, fence), rebalanceActor, { ...parts, fence }, WORK_SUPERVISION),
+    spawn(workName(REBALANCE_DUTY, fence), rebalanceActor, { ...deps, fence }, WORK_SUPERVISION),
 });

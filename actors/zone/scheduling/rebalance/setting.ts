@@ -47,6 +47,8 @@ export const rebalanceRule: RecordRule = {
     const isSetting =
       behalf?.type === 'user' && behalf.deed.resource === REBALANCES && key === settingKey;
     const isReport = behalf?.type === 'duty' && behalf.duty === REBALANCE_DUTY && key === reportKey;
-    return isSetting || isReport ? undefined : 'rebalancing is switched on and off by its resource';
+    return isSetting || isReport
+      ? undefined
+      : 'rebalancing can only be switched on and off through its API resource';
   },
 };

@@ -90,9 +90,9 @@ function reconcileAttachments(view: ObjectView, name: string, moment: Moment): P
   let isTaken = !isForManyNodes(volume) && attached.size > 0;
   for (const node of missing) {
     if (isTaken) {
-      const said = heldElsewhere(view, volume, node) ?? `volume "${name}" is attached elsewhere`;
+      const detail = heldElsewhere(view, volume, node) ?? `volume "${name}" is attached elsewhere`;
       const waiting = users.filter(({ spec }) => spec?.nodeName === node);
-      notes.push(...waiting.map((pod) => waits(pod, `Multi-Attach error: ${said}`)));
+      notes.push(...waiting.map((pod) => waits(pod, `Multi-Attach error: ${detail}`)));
     } else if (hasDriver(view, volume, node)) {
       writes.push(attachment(volume, node, moment));
       isTaken = !isForManyNodes(volume);
@@ -115,7 +115,9 @@ function attachment(volume: StorageVolume, nodeName: string, moment: Moment): Ob
     { nowMs: moment.nowMs, uid: randomUuid(moment.random) },
   );
   if (!prepared.ok)
-    throw new Error(`an attachment of ${persistentVolumeName}: ${prepared.message}`);
+    throw new Error(
+      `the VolumeAttachment for ${persistentVolumeName} is not valid: ${prepared.message}`,
+    );
   return { type: 'create', kind: 'VolumeAttachment', object: prepared.object };
 }
 

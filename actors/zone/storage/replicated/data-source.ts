@@ -34,12 +34,12 @@ export function initialData(
       ? volumeOfSnapshot(view, namespace, source.name)
       : volumeOfClaim(view, namespace, source.name);
   if (volume === undefined) {
-    return `${what} is not there, or not ready, or not of a replicated volume`;
+    return `${what} does not exist, is not ready, or does not belong to a replicated volume`;
   }
   const data = dataOf(view, records, volume);
   if (typeof data === 'string') return `the data of ${what} cannot be copied: ${data}`;
   return storageBytes(claim.spec?.resources?.requests) < data.sizeBytes
-    ? `the claim must ask for ${bytesQuantity(data.sizeBytes)} at least, as ${what} has`
+    ? `the claim must request at least ${bytesQuantity(data.sizeBytes)}, the size of ${what}`
     : data;
 }
 
@@ -67,7 +67,7 @@ export function dataOf(view: View, records: StoreView, volume: string): InitialD
     return node !== undefined && makesClones(node);
   });
   if (nodes.length > 0) return { volume, sizeBytes: copies.sizeBytes, nodes };
-  return `that needs a data directory on XFS or Btrfs, and there is none on ${copies.current.join(' or ')}. Copy the files by a pod that uses both claims`;
+  return `cloning needs a data directory on XFS or Btrfs, and there is none on ${copies.current.join(' or ')}. Copy the files with a pod that mounts both claims`;
 }
 
 /** Whether another volume is cloned from this one, and does not have the data yet. */

@@ -25,7 +25,7 @@ const RESIZING = 'Resizing';
 const GROWING = {
   status: 'True',
   reason: 'Growing',
-  message: 'it grows once a pod uses it, and its data is on two machines',
+  message: 'the volume is expanded once a pod uses it and its data is on two machines',
 };
 
 /** The same objects where nothing changes. */
@@ -55,8 +55,8 @@ export function grow(
   const capacity = { ...volume.spec?.capacity };
   const conditions = [...withoutCondition(claim.status.conditions ?? [], RESIZING)];
   const done = { ...claim, status: { ...claim.status, capacity, conditions } };
-  const said = `Resized volume to ${capacity['storage']}`;
-  const notes = hasBytes < copies.sizeBytes ? [note(claim, 'Normal', said)] : [];
+  const message = `Resized volume to ${capacity['storage']}`;
+  const notes = hasBytes < copies.sizeBytes ? [note(claim, 'Normal', message)] : [];
   return { copies, volume, claim: done, notes };
 }
 
@@ -68,7 +68,7 @@ function whyNot(
 ): string | undefined {
   const name = storageClassOf(claim);
   if (view.get('StorageClass', '', name)?.allowVolumeExpansion !== true) {
-    return `class "${name}" does not let volumes grow: set its allowVolumeExpansion to true`;
+    return `class "${name}" does not allow volume expansion: set its allowVolumeExpansion to true`;
   }
   const promised = promisedStorage(view);
   const full = copies.find(({ node }) => {
@@ -76,7 +76,7 @@ function whyNot(
     const capacityBytes = (machine && localCapacityBytes(machine)) ?? 0;
     return (promised.get(node) ?? 0) + wantedBytes - sizeBytes > capacityBytes;
   });
-  return full && `node ${full.node} has not enough free storage for the larger volume`;
+  return full && `node ${full.node} does not have enough free storage for the larger volume`;
 }
 
 const withCapacity = (volume: StorageVolume, storage: string): StorageVolume => ({
@@ -97,7 +97,7 @@ function progress(
       notes: [],
     };
   }
-  const message = `the disk of ${full.join(' and of ')} has no room for the larger volume: free some there, and it goes on`;
+  const message = `the disk of ${full.join(' and of ')} has no space for the larger volume: free some there, and the expansion continues`;
   if (before?.message === message) return { claim, notes: [] };
   return {
     claim: resizing(claim, { status: 'False', reason: 'DiskFull', message }, nowMs),

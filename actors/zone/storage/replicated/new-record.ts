@@ -34,14 +34,14 @@ export function newRecord(
   random: Random,
 ): NonNullable<Plan['also']> | string {
   const taken = new Set(
-    [...allVolumeReplicas(records).values()].map(({ copies }) => copies.number),
+    [...allVolumeReplicas(records).values()].map(({ copies: replicas }) => replicas.number),
   );
   const number = firstFree(taken);
   if (number === undefined) {
-    return `the zone has ${REPLICATED_VOLUMES_LIMIT} replicated volumes, which is the most`;
+    return `the zone has reached its limit of ${REPLICATED_VOLUMES_LIMIT} replicated volumes`;
   }
   const isLarger = data !== undefined && sizeBytes > data.sizeBytes;
-  const copies: VolumeReplicas = {
+  const replicas: VolumeReplicas = {
     number,
     sizeBytes: data?.sizeBytes ?? sizeBytes,
     secret: randomHex(random, 16),
@@ -64,7 +64,7 @@ export function newRecord(
         to: view.revision() + 1,
       },
     ],
-    success: [{ type: 'put', key, value: encodeVolumeReplicas(copies) }],
+    success: [{ type: 'put', key, value: encodeVolumeReplicas(replicas) }],
   };
 }
 

@@ -100,23 +100,25 @@ function nodesFor(
   const freeOn = freeStorage(view, records);
   const whyNot = (name: string): string | undefined => {
     const machine = view.get('Node', '', name);
-    return machine === undefined ? 'it is gone' : obstacle(machine, freeOn(machine) >= sizeBytes);
+    return machine === undefined
+      ? 'it no longer exists'
+      : obstacle(machine, freeOn(machine) >= sizeBytes);
   };
   const why = whyNot(node);
   if (why !== undefined) {
-    return `node ${node}, which its pod was given, can have no copy: ${why}`;
+    return `node ${node}, which was selected for the pod, cannot hold a volume replica: ${why}`;
   }
   if (data !== undefined && !data.nodes.includes(node)) {
     const first = data.nodes.find((name) => whyNot(name) === undefined);
     return first === undefined
-      ? `${data.nodes.join(' and ')}, where its data is, can have no copy: ${whyNot(data.nodes[0]!)}`
+      ? `${data.nodes.join(' and ')}, where the source data is, cannot hold a volume replica: ${whyNot(data.nodes[0]!)}`
       : [first, node];
   }
   const { nodes, others } = replicaCandidates(view, records, sizeBytes, node);
   const [other] = nodes;
   if (other !== undefined) return [node, other];
-  const words = others === '' ? 'there is no other machine' : others;
-  return `its data needs two machines, and only ${node} can have a copy. ${words}`;
+  const detail = others === '' ? 'there is no other machine' : others;
+  return `the volume needs two machines, and only ${node} can hold a replica. ${detail}`;
 }
 
 const refuse = (about: Claim, message: string): Plan => ({

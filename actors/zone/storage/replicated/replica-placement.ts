@@ -71,13 +71,13 @@ export function replicaCandidates(
 }
 
 /** Why a node cannot host a new replica; undefined when it can. */
-export function obstacle(node: Stored<'Node'>, hasRoom: boolean): string | undefined {
+export function obstacle(node: Stored<'Node'>, hasSpace: boolean): string | undefined {
   if (!isNodeSchedulable(node)) return 'it is not ready, or cordoned';
   if (replicationAddress(node) === undefined) {
     return (
       node.metadata?.annotations?.[REPLICAS_MISSING_KEY] ??
-      'it does not say that it can keep copies'
+      'it does not report support for volume replicas'
     );
   }
-  return hasRoom ? undefined : 'it has not enough free storage';
+  return hasSpace ? undefined : 'it does not have enough free storage';
 }

@@ -29,28 +29,28 @@ const RETRY_MS = 60_000;
 export function replaceLost(
   view: ObjectView,
   records: StoreView,
-  copies: VolumeReplicas,
+  replicas: VolumeReplicas,
   { nowMs, random }: Moment,
 ): { readonly copies: VolumeReplicas; readonly requeueAfterMs?: number } {
-  const lost = lostReplica(view, copies, nowMs);
-  if (lost === undefined) return { copies };
-  if (lost.inMs > 0) return { copies, requeueAfterMs: lost.inMs };
-  const moved = elsewhere(view, records, copies, lost.node, random);
-  return moved === undefined ? { copies, requeueAfterMs: RETRY_MS } : { copies: moved };
+  const lost = lostReplica(view, replicas, nowMs);
+  if (lost === undefined) return { copies: replicas };
+  if (lost.inMs > 0) return { copies: replicas, requeueAfterMs: lost.inMs };
+  const moved = elsewhere(view, records, replicas, lost.node, random);
+  return moved === undefined ? { copies: replicas, requeueAfterMs: RETRY_MS } : { copies: moved };
 }
 
 /** Writes the record, unless it is the one that was read. */
 export const recording = (
   name: string,
   read: ReadVolumeReplicas,
-  copies: VolumeReplicas,
+  replicas: VolumeReplicas,
 ): Plan['also'] =>
-  copies === read.copies
+  replicas === read.copies
     ? undefined
     : {
         compare: [unchangedVolumeReplicas(name, read)],
         success: [
-          { type: 'put', key: volumeReplicasKey(name), value: encodeVolumeReplicas(copies) },
+          { type: 'put', key: volumeReplicasKey(name), value: encodeVolumeReplicas(replicas) },
         ],
       };
 
@@ -85,15 +85,15 @@ function elsewhere(
 ): VolumeReplicas | undefined {
   // The new replica has the size that all replicas have.
   const { writer, grown: _grown, full: _full, ...rest } = before;
-  const kept = before.copies.find(({ node }) => node !== lost)!;
-  const place = replicaCandidates(view, records, before.sizeBytes, kept.node).nodes.find(
+  const survivor = before.copies.find(({ node }) => node !== lost)!;
+  const target = replicaCandidates(view, records, before.sizeBytes, survivor.node).nodes.find(
     (node) => node !== lost,
   );
-  if (place === undefined) return undefined;
+  if (target === undefined) return undefined;
   return {
     ...rest,
-    copies: [kept, { node: place, id: replicaId(random) }],
-    current: [kept.node],
+    copies: [survivor, { node: target, id: replicaId(random) }],
+    current: [survivor.node],
     ...(writer !== undefined && writer !== lost && { writer }),
   };
 }

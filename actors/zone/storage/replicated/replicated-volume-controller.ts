@@ -63,13 +63,13 @@ function keysOf(
     case CONTENT:
       return [snapshotKey(key.name)];
     default: {
-      const said = (node: ObjectChange['object']): string => {
+      const summary = (node: ObjectChange['object']): string => {
         const one = node as Stored<'Node'> | undefined;
         return one === undefined
           ? ''
           : `${isNodeSchedulable(one)} ${replicationAddress(one)} ${makesClones(one)}`;
       };
-      return kind === 'Node' && said(object) === said(previous) ? [] : allKeys(view);
+      return kind === 'Node' && summary(object) === summary(previous) ? [] : allKeys(view);
     }
   }
 }

@@ -81,9 +81,9 @@ function begin(
   if (typeof data === 'string') return refuse(data);
   const { sizeBytes, nodes } = data;
   const first = nodes[0]!;
-  const places = replicaCandidates(view, records, sizeBytes, first);
-  const [other] = places.nodes;
-  if (other === undefined) return refuse(`a snapshot needs two machines. ${places.others}`);
+  const candidates = replicaCandidates(view, records, sizeBytes, first);
+  const [other] = candidates.nodes;
+  if (other === undefined) return refuse(`a snapshot needs two machines. ${candidates.others}`);
   const also = newRecord(view, records, { name, sizeBytes, nodes: [first, other], data }, random);
   return typeof also === 'string' ? refuse(also) : { writes: [], also };
 }

@@ -60,9 +60,14 @@ export function maintainVolume(
   const before = { copies: placed, volume };
   const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
   const { copies } = grown ?? before;
-  const told = reportLocation(view, { volume, claim }, grown ?? { ...before, claim }, moment.nowMs);
-  const notes = [...(grown?.notes ?? []), ...(told.notes ?? [])];
-  return { ...told, notes, also: recording(name, read, copies), requeueAfterMs };
+  const reported = reportLocation(
+    view,
+    { volume, claim },
+    grown ?? { ...before, claim },
+    moment.nowMs,
+  );
+  const notes = [...(grown?.notes ?? []), ...(reported.notes ?? [])];
+  return { ...reported, notes, also: recording(name, read, copies), requeueAfterMs };
 }
 
 /** The machines delete their replicas once the record is gone. */
@@ -125,10 +130,10 @@ function reportLocation(
 function withLocation(
   view: ObjectView,
   claim: Claim,
-  copies: VolumeReplicas,
+  replicas: VolumeReplicas,
   nowMs: number,
 ): { readonly claim: Claim; readonly note: Note } | undefined {
-  const condition = conditionOf(view, copies);
+  const condition = conditionOf(view, replicas);
   const before = findCondition(claim.status?.conditions, REPLICATED);
   if (before?.status === condition.status && before.message === condition.message) return undefined;
   const conditions = [...withCondition(claim.status?.conditions, condition, timestamp(nowMs))];
@@ -148,7 +153,7 @@ function conditionOf(view: ObjectView, { copies, current }: VolumeReplicas) {
   }
   const machine = view.get('Node', '', behind);
   const isHere = machine !== undefined && isNodeReady(machine);
-  const why = isHere ? `${behind} catches up` : `${behind} is lost`;
-  const message = `all data is on ${current.join()} alone: ${why}`;
+  const why = isHere ? `${behind} is catching up` : `${behind} is lost`;
+  const message = `the only current replica is on ${current.join()}: ${why}`;
   return { type: REPLICATED, status: 'False', reason: 'OneCopy', message };
 }

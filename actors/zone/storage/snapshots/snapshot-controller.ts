@@ -128,13 +128,13 @@ function begin(view: ObjectView, snapshot: VolumeSnapshot, name: string, moment:
     },
   };
   const finalizers = [...new Set([...finalizersOf(snapshot), ...SNAPSHOT_FINALIZERS])];
-  const kept = {
+  const retained = {
     ...snapshot,
     metadata: { ...snapshot.metadata, finalizers },
     spec: { ...snapshot.spec, ...named },
   };
   return {
-    writes: [{ type: 'create', kind: CONTENT, object: content }, update(SNAPSHOT, kept)],
+    writes: [{ type: 'create', kind: CONTENT, object: content }, update(SNAPSHOT, retained)],
   };
 }
 
@@ -153,13 +153,13 @@ function classFor(
     );
     if (usual.length === 1) return usual[0]!;
     if (driver === REPLICATED_PROVISIONER) return { driver, deletionPolicy: 'Delete' };
-    return `${usual.length === 0 ? 'no' : 'more than one'} default VolumeSnapshotClass for the driver ${driver}: name one`;
+    return `${usual.length === 0 ? 'no' : 'more than one'} default VolumeSnapshotClass for the driver ${driver}: specify one`;
   }
   const found = all.find(({ metadata }) => metadata?.name === named);
   if (found === undefined) return `volumesnapshotclass "${named}" not found`;
   return found.driver === driver
     ? found
-    : `volumesnapshotclass "${named}" is for the driver ${found.driver}, and the volume is of ${driver}`;
+    : `volumesnapshotclass "${named}" is for the driver ${found.driver}, but the volume uses ${driver}`;
 }
 
 /** Copies what the driver says. A content that was made by hand is bound first. */
@@ -189,9 +189,9 @@ function follow(snapshot: VolumeSnapshot, content: SnapshotContent, moment: Mome
   };
   const finalizers = [...new Set([...finalizersOf(snapshot), ...SNAPSHOT_FINALIZERS])];
   const next = { ...snapshot, metadata: { ...snapshot.metadata, finalizers }, status };
-  const isNews =
+  const isRelevant =
     !sameValue(status, snapshot.status) || finalizers.length > finalizersOf(snapshot).length;
-  if (isNews) writes.push(update(SNAPSHOT, next));
+  if (isRelevant) writes.push(update(SNAPSHOT, next));
   return { writes };
 }
 
@@ -260,8 +260,8 @@ function keysOf(
   }
   if (kind !== 'PersistentVolumeClaim') return allKeys(view);
   const [next, before] = [object, previous] as (Stored<'PersistentVolumeClaim'> | undefined)[];
-  const isNews = next?.status?.phase !== before?.status?.phase;
-  return isNews ? allKeys(view).filter((one) => one.startsWith(`${key.namespace}/`)) : [];
+  const isRelevant = next?.status?.phase !== before?.status?.phase;
+  return isRelevant ? allKeys(view).filter((one) => one.startsWith(`${key.namespace}/`)) : [];
 }
 
 export const snapshotController: Controller = {

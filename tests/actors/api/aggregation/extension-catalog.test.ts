@@ -72,7 +72,7 @@ const setUp = () => {
   return { clock, asked, away, catalog, register, names };
 };
 
-describe('what API servers of users offer', () => {
+describe('the discovery data of extension API servers', () => {
   it('is read from their own discovery', async () => {
     const { catalog, register } = setUp();
     await register('birds.example', 'v1', 100);
@@ -89,7 +89,7 @@ describe('what API servers of users offer', () => {
     assert.equal(catalog(), catalog());
   });
 
-  it('stands where its priority says, and replaces what may be replaced', async () => {
+  it('is ordered by priority, and replaces the groups that may be replaced', async () => {
     const { register, names } = setUp();
     await register('birds.example', 'v1', 100);
     await register('metrics.k8s.io', 'v1beta1', 100);
@@ -104,7 +104,7 @@ describe('what API servers of users offer', () => {
     ]);
   });
 
-  it('is kept while its server is away, which holds up nobody', async () => {
+  it('stays cached while its server is down, and blocks no request', async () => {
     const { catalog, register, names, away, clock, asked } = setUp();
     away.add('other.example');
     await register('birds.example', 'v1', 100);
@@ -123,7 +123,7 @@ describe('what API servers of users offer', () => {
 });
 
 describe('the APIServices of this API', () => {
-  it('follow from what it serves, but for what a server of a user may replace', () => {
+  it('are derived from what it serves, except for what an extension API server may replace', () => {
     const services = localApiServices(own, '2026-01-01T00:00:00Z');
     assert.deepEqual(
       services.map(({ metadata, spec }) => [metadata?.name, spec?.groupPriorityMinimum]),

@@ -21,7 +21,7 @@ const SERVICES = '/apis/apiregistration.k8s.io/v1/apiservices';
 const BIRDS = '/apis/birds.example.com/v1';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-describe('an API server of a user', () => {
+describe('an extension API server', () => {
   let https: HttpsFixture;
   let authority: TestAuthority;
   let proxies: TestAuthority;
@@ -119,7 +119,7 @@ describe('an API server of a user', () => {
     assert.deepEqual(https.fixture.log.errors, []);
   });
 
-  it('hears who asks from this API alone, by a certificate that this API does not take', async () => {
+  it("gets the user's identity only from this API, with a certificate that this API does not accept", async () => {
     await start();
     const answer = await call('PUT', `${BIRDS}/namespaces/a/geese/b/wings/left?dryRun=All`, {
       authorization: 'Bearer nothing',
@@ -161,7 +161,7 @@ describe('an API server of a user', () => {
     song.destroy();
   });
 
-  it('gets one request after the other by the same connection, and a new one when that ended', async () => {
+  it('gets consecutive requests on the same connection, and a new connection when that closed', async () => {
     await start();
     let connections = 0;
     backend.on('secureConnection', () => connections++);
@@ -174,7 +174,7 @@ describe('an API server of a user', () => {
     assert.equal(connections, 2);
   });
 
-  it('is told apart from one that only says it is', async () => {
+  it('is distinguished from an impostor', async () => {
     await start();
     const service = await https.fixture.json('GET', `${SERVICES}/v1.birds.example.com`);
     const other = { ...(service['spec'] as object), caBundle: base64(proxies.certificate) };
@@ -198,7 +198,7 @@ describe('an API server of a user', () => {
     assert.deepEqual(asked, []);
   });
 
-  it('leaves clients with a sentence while it is away', async () => {
+  it('gives clients an error message while it is down', async () => {
     const answer = await call('GET', `${BIRDS}/geese`);
     assert.equal(answer.status, 503);
     assert.match(
@@ -207,7 +207,7 @@ describe('an API server of a user', () => {
     );
   });
 
-  it('stands beside the groups that are served here, in every list of them', async () => {
+  it('is listed beside the built-in groups in all discovery documents', async () => {
     const { json } = https.fixture;
     const groups = await json('GET', '/apis');
     const names = (groups['groups'] as { name: string }[]).map(({ name }) => name);

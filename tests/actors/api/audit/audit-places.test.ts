@@ -19,7 +19,7 @@ const event = (auditID: string): AuditEvent => ({
   stage: 'ResponseComplete',
 });
 
-describe('the places of audit events', () => {
+describe('audit sinks', () => {
   const clock = createSystemClock();
   let folder: string;
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'skein-audit-'))));
@@ -31,7 +31,7 @@ describe('the places of audit events', () => {
       .split('\n')
       .map((line) => (JSON.parse(line) as AuditEvent).auditID);
 
-  it('put a full file aside, and keep as many as they were told to', async () => {
+  it('rotate a full file, and retain as many as configured', async () => {
     const log = createRingLogger(clock);
     const path = join(folder, 'audit.log');
     const line = JSON.stringify(event('1')).length + 1;
@@ -48,7 +48,7 @@ describe('the places of audit events', () => {
     assert.deepEqual([...old, 'audit.log'].flatMap(idsIn), ['3', '4', '5']);
   });
 
-  it('lose what the disk does not take, say so, and go on', async () => {
+  it('drop events that the disk does not take, report that, and continue', async () => {
     const log = createRingLogger(clock);
     const path = join(folder, 'audit.log');
     const file = createAuditFile({ path, sizeBytes: 1_000, count: 0, ageMs: 0 }, clock, log);
@@ -56,7 +56,7 @@ describe('the places of audit events', () => {
     rmSync(folder, { recursive: true });
     file.write(event('lost'));
     await file.close();
-    assert.match(JSON.stringify(log.lines()), /audit events are lost.*ENOENT/);
+    assert.match(JSON.stringify(log.lines()), /audit events were dropped.*ENOENT/);
     mkdirSync(folder);
     file.write(event('kept'));
     await file.close();
@@ -103,6 +103,6 @@ describe('the places of audit events', () => {
     const opened = () => openAudit({ policy }, clock, createRingLogger(clock));
     assert.throws(opened, /cannot use .*policy.yaml for the audit log: ENOENT/);
     writeFileSync(policy, 'rules: []');
-    assert.throws(opened, /this is no audit policy: .*rules: Required value/);
+    assert.throws(opened, /invalid audit policy: .*rules: Required value/);
   });
 });

@@ -81,7 +81,7 @@ describe('an audit policy', () => {
     );
     assert.match(
       refused('level: None, verbs: get'),
-      /rules\[0\].verbs: .* must be a list of texts/,
+      /rules\[0\].verbs: .* must be a list of strings/,
     );
     assert.match(
       refused('level: None', ', omitStages: [End]'),

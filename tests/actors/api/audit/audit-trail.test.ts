@@ -22,7 +22,7 @@ const setUp = async (policy: AuditPolicy) => {
 };
 
 describe('audit events', () => {
-  it('tell who did what, when, and how it ended', async () => {
+  it('record who did what, when, and with which result', async () => {
     const { ask, events, log } = await setUp({ rules: [{ level: 'Metadata' }] });
     log.infos.length = 0;
     const headers = {
@@ -84,7 +84,7 @@ describe('audit events', () => {
     assert.equal(inside(listed, 'responseObject', 'items', 'length'), 1);
   });
 
-  it('tell the beginning and the end of a watch', async () => {
+  it('record the start and the end of a watch', async () => {
     const { ask, told } = await setUp({ rules: [{ level: 'Metadata', verbs: ['watch'] }] });
     const watching = collect(await ask('GET', `${PODS}?watch=1`));
     assert.deepEqual(told('stage'), [['RequestReceived'], ['ResponseStarted']]);
@@ -93,7 +93,7 @@ describe('audit events', () => {
     assert.deepEqual(told('stage').slice(2), [['ResponseComplete']]);
   });
 
-  it('tell the end of what another server answers', async () => {
+  it('record the end of a proxied response', async () => {
     const { ask, json, told, events } = await setUp({
       rules: [{ level: 'Metadata', resources: [{ group: '', resources: ['pods/proxy'] }] }],
     });
@@ -107,7 +107,7 @@ describe('audit events', () => {
     assert.equal(inside(events[1], 'responseStatus', 'code'), 418);
   });
 
-  it('tell refusals: of strangers, and of users who act for others', async () => {
+  it('record refusals of unauthenticated and of impersonating users', async () => {
     const { ask, told, events } = await setUp({
       omitStages: ['RequestReceived'],
       rules: [{ level: 'Metadata' }],

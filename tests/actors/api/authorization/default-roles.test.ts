@@ -128,7 +128,7 @@ describe('the default roles', () => {
   });
 });
 
-describe('who may', () => {
+describe('authorization by RBAC', () => {
   const bob = { name: 'bob', groups: [] };
   const account = { name: 'system:serviceaccount:web:robot', groups: [] };
 
@@ -162,7 +162,7 @@ describe('who may', () => {
     assert.equal(may(), false, 'the binding is gone');
   });
 
-  it('is an account by its namespace, of the binding unless it says another', async () => {
+  it('identifies a ServiceAccount by its namespace, which defaults to that of the binding', async () => {
     const objects = await zone();
     const { authorize } = createAuthorization(objects.view);
     const subjects = [{ kind: 'ServiceAccount', name: 'robot' }];
@@ -241,14 +241,14 @@ describe('a node as itself', () => {
     [on('create clusterrolebindings.rbac.authorization.k8s.io', ''), false],
     [on('create tokenreviews.authentication.k8s.io', ''), true],
   ];
-  it('touches its own things and no others', async () => {
+  it('may access its own objects and no others', async () => {
     const { authorize } = await withPods();
     for (const [asked, expected] of cases) {
       assert.equal(authorize(node, asked).allowed, expected, JSON.stringify(asked));
     }
   });
 
-  it('is no node by its name alone', async () => {
+  it('is not a node by its user name alone', async () => {
     const { authorize } = await withPods();
     const named = { name: 'system:node:n1', groups: ['system:authenticated'] };
     assert.equal(authorize(named, on('get nodes', 'n1')).allowed, false);

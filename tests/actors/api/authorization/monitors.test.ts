@@ -56,7 +56,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
       assert.equal((await create('named', { matchNames: ['default'] }))['kind'], kind);
       assert.match(
         String((await create('other', { matchNames: ['default', 'bank'] }))['message']),
-        /chooses namespace "bank", which takes the right to list pods .*: put the monitor into/,
+        /selects namespace "bank", which requires permission to list pods .*: put the monitor into/,
       );
       assert.equal((await create('all', { any: true }))['code'], 403);
       const wider = { spec: { namespaceSelector: { any: true } } };
@@ -66,7 +66,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
       assert.equal((await create('all', { any: true }))['kind'], kind);
     });
 
-    it('of an administrator can be labelled and deleted by others, but not led elsewhere', async () => {
+    it('of an administrator can be labelled and deleted by others, but not pointed at other targets', async () => {
       const { ask } = await world();
       assert.equal((await ask('POST', path, monitor('all', { any: true }))).status, 201);
       const change = async (patch: object) =>
@@ -76,7 +76,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
       assert.equal((await ask('DELETE', `${path}/all`, undefined, as('carol'))).status, 200);
     });
 
-    it('is judged by the leader too', async () => {
+    it('is checked by the leader too', async () => {
       const { authorization, objects } = (await world()).options;
       const { refuseWrite } = createUserWriteGuard(authorization, objects.view.kinds);
       const place = { namespace: 'default', name: 'all' };
@@ -89,7 +89,7 @@ for (const kind of ['PodMonitor', 'ServiceMonitor']) {
         after: () => monitor('all', { any: true }),
       };
       const why = refuseWrite({ name: 'carol', groups: [] }, deed, written);
-      assert.match(why ?? '', /chooses all namespaces/);
+      assert.match(why ?? '', /selects all namespaces/);
     });
   });
 }

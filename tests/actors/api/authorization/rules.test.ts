@@ -38,7 +38,7 @@ const paths = (verbs: string[], ...nonResourceURLs: string[]): PolicyRule => ({
   nonResourceURLs,
 });
 
-describe('a rule speaks of', () => {
+describe('a rule matches', () => {
   const readPods = rule(['get', 'list'], [''], ['pods']);
   const cases: readonly (readonly [string, PolicyRule, Attributes, boolean])[] = [
     ['its verb, group and resource', readPods, deed('get', '-/pods', 'a'), true],
@@ -84,7 +84,7 @@ describe('a rule speaks of', () => {
   }
 });
 
-describe('what somebody holds', () => {
+describe('the rules that a user holds', () => {
   const missing = (held: readonly PolicyRule[], wanted: readonly PolicyRule[]): string[] => {
     const covering = uncovered(held, wanted);
     assert.equal(covering.type, 'judged');
@@ -92,11 +92,11 @@ describe('what somebody holds', () => {
   };
   const pods = (...verbs: string[]): PolicyRule => rule(verbs, [''], ['pods']);
 
-  it('covers the same and less', () => {
+  it('cover the same or fewer rights', () => {
     assert.deepEqual(missing([pods('get', 'list')], [pods('get')]), []);
   });
 
-  it('covers together what no rule covers alone', () => {
+  it('cover together what no rule covers alone', () => {
     const wanted = rule(['get', 'list'], ['', 'apps'], ['pods', 'deployments']);
     const held = [
       rule(['get'], ['', 'apps'], ['*']),
@@ -105,13 +105,13 @@ describe('what somebody holds', () => {
     assert.deepEqual(missing(held, [wanted]), []);
   });
 
-  it('does not cover more, and says what', () => {
+  it('do not cover more rights, and list the missing ones', () => {
     assert.deepEqual(missing([pods('get')], [pods('get', 'list', 'watch')]), [
       '{APIGroups:[""], Resources:["pods"], Verbs:["list" "watch"]}',
     ]);
   });
 
-  it('does not cover all by some', () => {
+  it('do not cover a wildcard with specific values', () => {
     const named = rule(['get'], [''], ['pods'], ['a']);
     assert.equal(missing([named], [pods('get')]).length, 1);
     assert.equal(missing([pods('get')], [named]).length, 0);
@@ -120,14 +120,14 @@ describe('what somebody holds', () => {
     assert.equal(missing([pods('get')], [rule(['get'], [''], ['*'])]).length, 1);
   });
 
-  it('covers paths by what they begin with', () => {
+  it('cover paths by prefix', () => {
     assert.equal(missing([paths(['get'], '/apis/*')], [paths(['get'], '/apis/apps')]).length, 0);
     assert.equal(missing([paths(['get'], '/apis/*')], [paths(['get'], '/apis/*')]).length, 0);
     assert.equal(missing([paths(['get'], '/apis/apps')], [paths(['get'], '/apis/*')]).length, 1);
     assert.equal(missing([rule(['*'], ['*'], ['*'])], [paths(['get'], '/metrics')]).length, 1);
   });
 
-  it('is not compared with more than a bounded number of deeds', () => {
+  it('are compared with a bounded number of actions', () => {
     const many = Array.from({ length: 100 }, (_, i) => `r${i}`);
     const wanted = rule(many, many, many);
     assert.deepEqual(uncovered([], [wanted]), {

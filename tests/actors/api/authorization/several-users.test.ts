@@ -34,7 +34,7 @@ const podReader = { apiGroups: [''], resources: ['pods'], verbs: ['get', 'list']
 const nodeReader = { apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list'] };
 
 describe('an admin of a namespace', () => {
-  it('may there what others may not', async () => {
+  it('may do there what others may not', async () => {
     const { json } = await withBob();
     assert.equal(
       (await json('GET', `/api/v1${HOME}/pods`, undefined, as('bob')))['kind'],
@@ -92,7 +92,7 @@ describe('an admin of a namespace', () => {
     });
   });
 
-  it('may be let grant more, by name', async () => {
+  it('may grant more with an explicit right, by name', async () => {
     const { json } = await withBob();
     const rules = [
       { apiGroups: ['rbac.authorization.k8s.io'], resources: ['roles'], verbs: ['escalate'] },
@@ -141,7 +141,7 @@ describe('roles and bindings', () => {
       message,
     ]);
 
-  it('get the API group of whom and what they name', async () => {
+  it('get default API groups for their subjects and roleRef', async () => {
     const { json } = await createFixture({ roles: true });
     const made = await json('POST', `${RBAC}/clusterrolebindings`, {
       metadata: { name: 'b' },
@@ -212,8 +212,8 @@ describe('roles and bindings', () => {
   });
 });
 
-describe('a peer whose roles are old', () => {
-  it('writes nothing that the leader does not let the user do, and tells him so in the same words', async () => {
+describe('a peer whose roles are stale', () => {
+  it('writes nothing that the leader forbids the user, and returns the same message', async () => {
     const { options } = await withBob();
     const authorize = () => ({ allowed: true, reason: '' });
     const authorization = { ...options.authorization, authorize };
@@ -238,7 +238,7 @@ describe('a review', () => {
     return (review['status'] as JsonObject)['allowed'];
   };
 
-  it('tells whoever asks what they may', async () => {
+  it('tells any user what they may do', async () => {
     const fixture = await withBob();
     const pods = { verb: 'list', resource: 'pods', namespace: 'default' };
     assert.equal(await can(fixture, 'bob', pods), true);
@@ -246,7 +246,7 @@ describe('a review', () => {
     assert.equal(await can(fixture, 'bob', { ...pods, namespace: '' }), false);
   });
 
-  it('tells of others to those who may ask', async () => {
+  it('reports on other users to those who may ask', async () => {
     const { json } = await withBob();
     const spec = {
       user: 'bob',
@@ -276,7 +276,7 @@ describe('a review', () => {
     assert.equal((await json('POST', path, { spec: { user: 'bob' } }))['code'], 422);
   });
 
-  it('lists the rules, and says who somebody is and whose a token is', async () => {
+  it('lists the rules, and identifies a user and the owner of a token', async () => {
     const { json } = await withBob();
     const spec = { namespace: 'default' };
     const rules = await json(
@@ -305,7 +305,7 @@ describe('a review', () => {
     assert.equal((await json('POST', path, { spec: {} }))['code'], 400);
   });
 
-  it('is created only, and refuses what it cannot be', async () => {
+  it('can only be created, and refuses invalid input', async () => {
     const { json } = await withBob();
     const path = `${AUTHORIZATION}/selfsubjectaccessreviews`;
     assert.equal((await json('GET', path))['code'], 405);
@@ -316,11 +316,11 @@ describe('a review', () => {
   });
 });
 
-describe('acting as somebody else', () => {
+describe('impersonation', () => {
   const path = `/api/v1${HOME}/pods`;
   const like = (name: string, more = {}) => ({ 'impersonate-user': name, ...more });
 
-  it('is being that somebody, for those who may', async () => {
+  it('acts as the other user, for those who may', async () => {
     const { json, ask } = await withBob();
     assert.equal((await ask('GET', path, undefined, like('bob'))).status, 200);
     const refused = await json('GET', path, undefined, like('carol'));
@@ -350,7 +350,7 @@ describe('acting as somebody else', () => {
     );
   });
 
-  it('takes on what else is known of a user, value by value', async () => {
+  it("takes on a user's extra attributes, value by value", async () => {
     const { json } = await withBob();
     const extra = like('carol', { 'impersonate-extra-example.com%2fscopes': 'view, edit' });
     const self = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
@@ -363,7 +363,7 @@ describe('acting as somebody else', () => {
     assert.match(String(refused['message']), /cannot impersonate resource "userextras\/a"/);
   });
 
-  it('needs a user, and a proof of who asks', async () => {
+  it('needs a user, and an authenticated requester', async () => {
     const { ask, gateway } = await withBob();
     const groups = { 'impersonate-group': 'system:masters' };
     assert.equal((await ask('GET', path, undefined, groups)).status, 400);

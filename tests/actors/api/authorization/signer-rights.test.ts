@@ -32,7 +32,7 @@ async function allow({ json }: Fixture, name: string, rule: object): Promise<voi
 }
 
 describe('the right on a signer', () => {
-  it('is needed to say whom to trust for it', async () => {
+  it('is needed to attest its trust bundles', async () => {
     const fixture = await newestZone();
     const { certificate: trustBundle } = await createAuthority('a');
     const post = (name: string, signerName: string) =>

@@ -17,7 +17,7 @@ const charter = (version: number): Charter => ({
 });
 
 describe('a shared namespace', () => {
-  it('takes no writes between being given away and the next charter', async () => {
+  it('accepts no writes between its handover and the next charter', async () => {
     const store = createMemoryStore();
     const put = (key: string, value: string): void =>
       void store.apply({ compare: [], success: [{ type: 'put', key, value }] });

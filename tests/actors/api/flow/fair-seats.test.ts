@@ -6,7 +6,7 @@ import { createTestRandom } from '../api-fixture.ts';
 
 const options = { seats: 4, lineLimit: 10, waitingLimit: 15 };
 
-describe('seats that flows take turns for', () => {
+describe('flow control seats', () => {
   it('are given at once while there are some, then by turns', () => {
     const seats = createFairSeats<string>(options);
     for (const item of ['a1', 'a2', 'a3', 'a4']) assert.equal(seats.ask('a', 1, item), 'seated');
@@ -49,7 +49,7 @@ describe('seats that flows take turns for', () => {
     assert.deepEqual(seats.release('holder', 4).toSorted(), ['a0', 'a1', 'b0', 'c1']);
   });
 
-  it('are never more than there are, never empty while somebody waits, and forget who is gone', () => {
+  it('never exceed their number, are never idle while a request waits, and forget withdrawn requests', () => {
     const random = createTestRandom(7);
     const seats = createFairSeats<number>(options);
     const held = new Map<number, { flow: string; width: number }>();

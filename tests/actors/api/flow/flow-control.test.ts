@@ -87,7 +87,7 @@ describe('flow control', () => {
     await assert.rejects(control.enter(place('e')), /priority level small/);
   });
 
-  it('gives up after a while, in words and with a time to come back', async () => {
+  it('times out with a message and a Retry-After', async () => {
     const { control, clock } = setUp();
     await Promise.all([control.enter(place('a')), control.enter(place('a'))]);
     const refused = control.enter(place('b')).catch((error: unknown) => error);
@@ -98,7 +98,7 @@ describe('flow control', () => {
     assert.equal(error.status.details?.retryAfterSeconds, 1);
     assert.equal(
       error.status.message,
-      'Too many requests, please try again later: no turn within 10 s for a request of "b" (priority level small)',
+      'Too many requests, please try again later: timed out after 10 s in the queue for "b" (priority level small)',
     );
     assert.deepEqual(control.counters(), { seated: 2, waiting: 0 });
   });
@@ -107,7 +107,7 @@ describe('flow control', () => {
     const { control } = setUp();
     await Promise.all([control.enter(place('a')), control.enter(place('a'))]);
     const waiting = Array.from({ length: 100 }, () => control.enter(place('a')));
-    await assert.rejects(control.enter(place('a')), /too many wait already among those of "a"/);
+    await assert.rejects(control.enter(place('a')), /the queue is full for "a"/);
     control.enter(place('b')).catch(assert.fail);
     assert.equal(control.counters().waiting, 101);
     for (const entering of waiting) entering.catch(assert.fail);

@@ -24,8 +24,8 @@ const setUp = async () => {
   return { ...fixture, placeOf };
 };
 
-describe('the place of a request', () => {
-  it('follows from who asks for what', async () => {
+describe('the priority level and width of a request', () => {
+  it('follows from the user and the request', async () => {
     const { placeOf } = await setUp();
     const levelOf = (groups: readonly string[], name = 'somebody', path = '/api/v1/pods') =>
       placeOf(name, groups, path).level;
@@ -56,7 +56,7 @@ describe('the place of a request', () => {
     assert.equal(widthOf('/readyz/ping'), 0);
   });
 
-  it('changes with the schemas of the zone, and is told in headers', async () => {
+  it('changes with the FlowSchemas of the zone, and is reported in headers', async () => {
     const { ask, json, placeOf } = await setUp();
     const placeOfJobs = () =>
       placeOf('robot', [AUTHENTICATED], '/apis/batch/v1/namespaces/ci/jobs');

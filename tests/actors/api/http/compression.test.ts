@@ -21,7 +21,7 @@ async function bytesOf(
   return { encoding: response.headers['content-encoding'], bytes: Buffer.concat(chunks) };
 }
 
-describe('a long answer', () => {
+describe('a long response', () => {
   let https: HttpsFixture;
 
   beforeEach(async () => {
@@ -43,7 +43,7 @@ describe('a long answer', () => {
     assert.deepEqual(gunzipSync(zipped.bytes), plain.bytes);
   });
 
-  it('is not what a short one or a watch is', async () => {
+  it('is compressed, unlike a short one or a watch', async () => {
     assert.equal((await bytesOf(https, `${PODS}/short`, GZIP)).encoding, undefined);
     const path = `${PODS}?watch=1`;
     const watch = await https.open({ path, headers: GZIP, identity: https.admin });
@@ -51,7 +51,7 @@ describe('a long answer', () => {
     watch.destroy();
   });
 
-  it('is compressed for those who say so', () => {
+  it('is compressed for clients that accept gzip', () => {
     for (const header of ['gzip', 'deflate, gzip', 'GZIP;q=0.5', '*'])
       assert.ok(acceptsGzip(header), header);
     for (const header of [undefined, '', 'identity', 'gzip;q=0', 'gzip; q=0.0', 'xgzip']) {

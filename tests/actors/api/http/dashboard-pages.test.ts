@@ -13,7 +13,7 @@ const get = (path: string, headers: Record<string, string> = {}) => ({
 describe('the files of the dashboard', () => {
   const pages = createDashboardPages((name) => `text of ${name}`);
 
-  it('are packed for browsers and come under a policy that loads nothing from elsewhere', () => {
+  it('are compressed for browsers and served with a policy that loads nothing from elsewhere', () => {
     const answer = pages(get('/ui/', { 'accept-encoding': 'gzip, br' }));
     if (answer?.type !== 'bytes') throw new Error(`not a file: ${answer?.type}`);
     equal(gunzipSync(answer.bytes).toString(), 'text of dist/program/dashboard/page.html');
@@ -25,7 +25,7 @@ describe('the files of the dashboard', () => {
     equal(pages(get('/ui/', { 'if-none-match': tag }))?.status, 304);
   });
 
-  it('leave all other paths to the API, and lead persons from its root to the page', () => {
+  it('leave all other paths to the API, and redirect browsers from its root to the page', () => {
     equal(pages(get('/api')), undefined);
     equal(pages(get('/', { accept: 'application/json' })), undefined);
     equal(pages(get('/', { accept: 'text/html,*/*' }))?.headers['location'], '/ui/');

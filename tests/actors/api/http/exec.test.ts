@@ -87,7 +87,7 @@ describe('a command in a pod', () => {
   }
 
   for (const protocol of ['channel.k8s.io', 'base64.channel.k8s.io']) {
-    it(`speaks ${protocol}, which has a word for a failure and none for success`, async () => {
+    it(`speaks ${protocol}, which has a message for a failure and none for success`, async () => {
       for (const [code, words] of [
         [0, undefined],
         [7, 'command terminated with non-zero exit code: exit status 7'],
@@ -232,7 +232,7 @@ describe('a command in a pod', () => {
     });
   }
 
-  it('is told in words to who asks without an upgrade, or with one that is not known', async () => {
+  it('is refused with a message without an upgrade, or with an unknown one', async () => {
     const identity = https.admin;
     const plain = await https.call({ path: EXEC, identity });
     assert.equal(plain.status, 400);
@@ -284,7 +284,7 @@ describe('a command in a pod', () => {
     assert.equal(client.seen.at(-1), 'go-away');
   });
 
-  it('speaks SPDY to clients that know no Status: words for a failure, nothing for success', async () => {
+  it('speaks SPDY to clients without Status support: a message for a failure, nothing for success', async () => {
     for (const [outcome, words] of [
       [ok(0), ''],
       [ok(3), 'command terminated with non-zero exit code: exit status 3'],

@@ -107,7 +107,7 @@ describe('the API over HTTP/2', () => {
     slow.write('{');
     const refused = await read(slow);
     assert.equal(refused.headers[':status'], 408);
-    assert.match(refused.body, /the body was not there within 30 s/);
+    assert.match(refused.body, /the body was not received within 30 s/);
     assert.equal(https.fixture.gateway.counters().seated, 0);
     assert.equal((await read(send(session, 'GET', '/healthz'))).body, 'ok');
   });
@@ -139,7 +139,7 @@ describe('the API over HTTP/2', () => {
     assert.equal((await read(send(open(), 'GET', '/healthz'))).body, 'ok');
   });
 
-  it('answers a request in HTTP/1.1 beside it, with the same words', async () => {
+  it('answers a request in HTTP/1.1 beside it, with the same content', async () => {
     await https.fixture.json('POST', PODS, pod('a'));
     const two = await read(send(open(), 'GET', PODS));
     const one = await https.call({ path: PODS, identity: https.admin });

@@ -101,7 +101,7 @@ describe('the API over TLS', () => {
     assert.deepEqual(items[7], JSON.parse(other.body));
   });
 
-  it('stops putting a list into words for a client that has gone', async () => {
+  it('stops serialising a list for a client that has disconnected', async () => {
     await fill(4_000);
     const gone = await https.open({ path: PODS, identity: https.admin });
     gone.destroy();
@@ -120,7 +120,7 @@ describe('the API over TLS', () => {
     assert.deepEqual([head.status, head.body], [200, '']);
   });
 
-  it('answers in lines when that is asked for, and to those who look with curl', async () => {
+  it('pretty-prints when that is requested, and for curl', async () => {
     const identity = https.admin;
     await https.fixture.json('POST', PODS, pod('a'));
     const isPretty = async (query: string, agent = ''): Promise<boolean> => {

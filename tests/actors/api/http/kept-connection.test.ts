@@ -10,7 +10,7 @@ const MAPS = '/api/v1/namespaces/default/configmaps';
 /** Together more than the buffers of both ends take. */
 const LARGE = { count: 24, length: 900_000 };
 
-describe('a connection of HTTP/1.1 that is kept', () => {
+describe('an HTTP/1.1 keep-alive connection', () => {
   let https: HttpsFixture;
 
   beforeEach(async () => {
@@ -18,7 +18,7 @@ describe('a connection of HTTP/1.1 that is kept', () => {
   });
   afterEach(() => https.server.close(0));
 
-  it('takes a write whose parts come while the answer before it is still on its way', async () => {
+  it('accepts a write that arrives while the previous response is still being sent', async () => {
     const data = { text: 'x'.repeat(LARGE.length) };
     for (let i = 0; i < LARGE.count; i++) {
       await https.fixture.json('POST', MAPS, { metadata: { name: `large-${i}` }, data });

@@ -62,7 +62,7 @@ describe('port-forwarding', () => {
         return { error, data: client.open({ streamtype: 'data', ...common }) };
       };
 
-      it('joins many connections at once, each end passed on by itself', async () => {
+      it('forwards many connections at once, and passes on each half-close separately', async () => {
         const wire = await open();
         const client = createSpdyClient(wire);
         const asked = Array.from({ length: 20 }, (_, id) => connect(client, 80 + id, id));
@@ -82,7 +82,7 @@ describe('port-forwarding', () => {
         wire.destroy();
       });
 
-      it('tells on the error stream what cannot be connected', async () => {
+      it('reports a failed connection on the error stream', async () => {
         const wire = await open();
         const client = createSpdyClient(wire);
         const { data, error } = connect(client, 9, 0);

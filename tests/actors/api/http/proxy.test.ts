@@ -100,7 +100,7 @@ describe('a proxied request', () => {
     assert.equal(answer.body, `POST / ${body.toString()}`);
   });
 
-  it('keeps the headers of one hop, and what proves the client, to itself', async () => {
+  it("does not forward hop-by-hop headers or the client's credentials", async () => {
     const answer = await call('GET', `${PROXY}/`, undefined, {
       authorization: 'Bearer admin-token',
       connection: 'x-private',
@@ -127,7 +127,7 @@ describe('a proxied request', () => {
     assert.deepEqual([moved.status, moved.headers.location], [302, `${PROXY}/there`]);
   });
 
-  it('has the links of its pages lead through the proxy, and changes nothing else of them', async () => {
+  it('has the links in its pages rewritten to go through the proxy, and nothing else changed', async () => {
     const page = PAGE.replaceAll('/a/', `${PROXY}/a/`).replace(`${PROXY}/a/text`, '/a/text');
     const answer = await call('GET', `${PROXY}/page`);
     assert.equal(answer.body, page);
@@ -189,7 +189,7 @@ describe('a proxied request', () => {
     ['a node', '/api/v1/nodes/n1/proxy/pods', 405, /nodes have no API of their own/],
   ];
   for (const [what, path, code, words] of refusals) {
-    it(`is refused in words for ${what}`, async () => {
+    it(`is refused with a message for ${what}`, async () => {
       const answer = await call('GET', path);
       const status = JSON.parse(answer.body) as Status;
       assert.equal(answer.status, code);
@@ -197,7 +197,7 @@ describe('a proxied request', () => {
     });
   }
 
-  it('is refused in words when what listens speaks no HTTP', async () => {
+  it('is refused with a message when the listener does not speak HTTP', async () => {
     const other = createTcpServer((socket) => socket.end('220 mail\r\n'));
     other.listen(0, '127.0.0.1');
     await once(other, 'listening');
@@ -209,7 +209,7 @@ describe('a proxied request', () => {
     other.close();
   });
 
-  it('of nobody in particular goes nowhere', async () => {
+  it('without authentication is not forwarded', async () => {
     assert.equal((await https.call({ path: `${PROXY}/` })).status, 401);
     assert.deepEqual(dialled, []);
   });

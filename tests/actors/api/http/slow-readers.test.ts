@@ -33,7 +33,7 @@ describe('slow readers of a long list', () => {
     for (let i = 0; i < 2; i++) slow.push((await list()).pause());
     const refused = await https.call({ path: MAPS, identity: https.admin });
     assert.equal(refused.status, 429);
-    assert.match(refused.body, /as many as this peer has memory for: ask again/);
+    assert.match(refused.body, /as many as this peer has memory for: try again/);
     const small = await https.call({ path: `${MAPS}/none`, identity: https.admin });
     assert.equal(small.status, 404);
     slow[0]!.destroy();
@@ -47,7 +47,7 @@ describe('slow readers of a long list', () => {
     slow[1]!.destroy();
   });
 
-  it('have less waiting for each the more they are', () => {
+  it('each get a smaller buffer as their number grows', () => {
     const room = createSendBudget(400 * MEBIBYTE);
     const shares = Array.from({ length: 40 }, () => {
       room.enterAnswer();

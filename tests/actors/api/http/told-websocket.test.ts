@@ -18,7 +18,7 @@ async function collect(socket: WebSocket): Promise<readonly string[]> {
   return messages;
 }
 
-describe('an endless answer over a WebSocket', () => {
+describe('a streaming response over a WebSocket', () => {
   let https: HttpsFixture;
 
   beforeEach(async () => {
@@ -32,7 +32,7 @@ describe('an endless answer over a WebSocket', () => {
     assert.deepEqual(https.fixture.log.errors, []);
   });
 
-  it('tells a log as it is, or in base64', async () => {
+  it('sends a log as it is, or in base64', async () => {
     for (const [protocols, words] of [
       [['binary.k8s.io'], 'hello\n'],
       [['base64.binary.k8s.io'], Buffer.from('hello\n').toString('base64')],
@@ -45,7 +45,7 @@ describe('an endless answer over a WebSocket', () => {
     }
   });
 
-  it('lets go of the log when its client goes', async () => {
+  it('closes the log when its client disconnects', async () => {
     const log = new PassThrough();
     https.streams.log = log;
     const socket = https.webSocket(`${PODS}/p/log?follow=true`, ['binary.k8s.io']);
@@ -55,7 +55,7 @@ describe('an endless answer over a WebSocket', () => {
     await once(log, 'close');
   });
 
-  it('tells each event of a watch in a message', async () => {
+  it('sends each event of a watch in one message', async () => {
     const socket = https.webSocket(`${PODS}?watch=true`, []);
     const read = async (): Promise<ApiEvent> => {
       const [data] = (await once(socket, 'message')) as [Buffer];

@@ -47,7 +47,7 @@ async function helloFor(servername: string | undefined): Promise<Buffer> {
 }
 
 describe('the hello of a TLS client', () => {
-  it('tells the name once it is complete, in however many records', async () => {
+  it('yields the server name once it is complete, in however many records', async () => {
     const hello = await helloFor('office.zone.skein.internal');
     for (let length = 0; length < hello.length; length++) {
       assert.deepEqual(readHello(hello.subarray(0, length)), { type: 'incomplete' });
@@ -183,13 +183,13 @@ describe('the API of every zone at one address', () => {
     assert.match(await ask({ zone: 'office' }), /"kind":"PodList"/);
   });
 
-  it('knows nobody by an authority that could be mistaken for its own', async () => {
+  it('authenticates no user by a CA that could be mistaken for its own', async () => {
     const eve = await authorities.get('lyon')!.issue('CN=eve, O=system:masters', 'client');
     assert.match(await ask({ identity: eve }), /"code":401/);
     assert.match(await ask({}), /"kind":"PodList"/);
   });
 
-  it('leads HTTP/2 there as well', async () => {
+  it('proxies HTTP/2 as well', async () => {
     const session = connectHttp2(`https://127.0.0.1:${servers.get('paris')!.port}`, {
       ca: authorities.get('office')!.certificate,
       servername: serverNameOf('office'),
@@ -223,7 +223,7 @@ describe('the API of every zone at one address', () => {
     relay.close();
   });
 
-  it('serves its own certificate to who names a stranger or says garbage, and breaks off for a silent zone', async () => {
+  it('serves its own certificate for an unknown name or garbage, and disconnects for an unreachable zone', async () => {
     const lyon = connectTls({
       port: servers.get('paris')!.port,
       host: '127.0.0.1',

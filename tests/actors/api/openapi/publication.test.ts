@@ -155,7 +155,7 @@ describe('OpenAPI', () => {
     assert.equal((await index(other)).get('apis/apps/v1'), url);
   });
 
-  it('refuses what it has not', async () => {
+  it('refuses documents that it does not have', async () => {
     const status = async (target: string, accept = 'application/json'): Promise<number> =>
       (await ask(fixture, target, { accept })).status;
     assert.equal(await status('/openapi'), 404);
@@ -205,7 +205,7 @@ describe('OpenAPI', () => {
     ]);
   });
 
-  it('has the kinds of users, each document made when it is asked for', async () => {
+  it('includes custom kinds, and builds each document on request', async () => {
     const party = version({
       type: 'object',
       description: 'What is wanted.',

@@ -92,7 +92,7 @@ async function opened() {
 }
 
 describe('/prometheus', () => {
-  it('answers an instant, with the peers that are missing', async () => {
+  it('answers an instant query, and lists the missing peers', async () => {
     const { asked } = await opened();
     assert.deepEqual(await asked('query?query=sum by (namespace) (busy{namespace=~".%2B"})'), {
       status: 'success',
@@ -109,7 +109,7 @@ describe('/prometheus', () => {
     assert.deepEqual(data, { resultType: 'scalar', result: [NOW, '2'] });
   });
 
-  it('answers a graph that is asked for by a form', async () => {
+  it('answers a range query that is posted as a form', async () => {
     const { ask } = await opened();
     const form = `query=busy{pod="web-0"}&start=${NOW - 60}&end=2026-11-22T12:00:00Z&step=30s`;
     const headers = { 'content-type': 'application/x-www-form-urlencoded' };
@@ -129,7 +129,7 @@ describe('/prometheus', () => {
     assert.deepEqual((await asked('metadata?metric=busy')).data, described);
   });
 
-  it('leaves out what the asker may not read, before any peer is asked', async () => {
+  it('excludes series that the user may not read, before any peer is queried', async () => {
     const { asked, sum, grant } = await opened();
     assert.equal(await sum('carol'), undefined);
     assert.deepEqual((await asked('labels', as('carol'))).data, []);
@@ -157,7 +157,7 @@ describe('/prometheus', () => {
     assert.equal(await sum('carol'), '3');
   });
 
-  it('refuses whom it does not know, and says what is wrong with a question', async () => {
+  it('refuses unauthenticated users, and says what is wrong with a query', async () => {
     const { ask, asked } = await opened();
     const nobody = await ask('GET', `${API}/query?query=up`, undefined, { authorization: '' });
     assert.equal(nobody.status, 401);
@@ -179,7 +179,7 @@ describe('/prometheus', () => {
     assert.equal((await ask('DELETE', `${API}/series`)).status, 405);
   });
 
-  it('tells the alerts that fire to those who may list them', async () => {
+  it('returns firing alerts to users who may list them', async () => {
     const { asked } = await opened();
     const { alerts } = (await asked('alerts')).data;
     assert.deepEqual(alerts[0]!.labels, {
@@ -207,7 +207,7 @@ busy{namespace="bank",pod="safe-0",instance="",job=""} 2 ${at}
     assert.equal(refused.type === 'stream' && (await textOf(refused.stream)), '');
   });
 
-  it('is what Grafana takes for a Prometheus', async () => {
+  it('is recognised by Grafana as a Prometheus', async () => {
     const { asked } = await opened();
     assert.equal((await asked('status/buildinfo')).data.version, '3.0.0');
     assert.deepEqual((await asked('query_exemplars?query=up')).data, []);

@@ -120,7 +120,7 @@ describe('a protobuf body', () => {
     [
       'a year that is none',
       raw('Secret', message([1, message([8, message([1, 1e15])])])),
-      /are no time/,
+      /are not a valid time/,
     ],
   ];
   for (const [what, bytes, words] of wrong) {
@@ -157,7 +157,7 @@ describe('a protobuf body', () => {
   });
 });
 
-describe('the gateway, asked in protobuf', () => {
+describe('the API server, with protobuf requests', () => {
   const path = '/apis/apps/v1/namespaces/default/deployments';
   let fixture: Fixture;
   beforeEach(async () => (fixture = await createFixture()));

@@ -95,7 +95,7 @@ describe('an object in protobuf', () => {
     assert.deepEqual(there(definition), definition);
   });
 
-  it('grows beyond the room that most need', () => {
+  it('grows beyond the initial buffer', () => {
     const data = Object.fromEntries(
       Array.from({ length: 500 }, (_, at) => [`key-${at}`, 'ä€😀'.repeat(at)]),
     );

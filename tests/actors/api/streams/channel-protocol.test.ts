@@ -56,7 +56,7 @@ describe('a message of exec', () => {
     assert.equal(chooseProtocol([]), '');
   });
 
-  it('tells the exit code as clients read it', () => {
+  it('reports the exit code as clients expect it', () => {
     assert.equal(exitStatus(ok(0)).status, 'Success');
     const failure = exitStatus(ok(7));
     assert.equal(failure.reason, 'NonZeroExitCode');

@@ -26,7 +26,7 @@ describe("a pod's log", () => {
     await make('loose', { containers: [container('main')] });
   });
 
-  it('is asked of the node that the pod is bound to, with what the query says', async () => {
+  it("is requested from the pod's node, with the options of the query", async () => {
     const query =
       'follow=true&previous=1&timestamps=true&tailLines=5&limitBytes=100&sinceSeconds=10';
     const response = await fixture.ask('GET', `${PODS}/one/log?${query}`);

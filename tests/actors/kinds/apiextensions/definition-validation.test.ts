@@ -45,7 +45,7 @@ describe('a definition', () => {
     ]);
   });
 
-  it('has a structural schema, whose words go together', () => {
+  it('has a structural schema with consistent keywords', () => {
     const cases: readonly (readonly [WrittenSchema, readonly string[]])[] = [
       [{}, [`${SPEC}.type: Required value: must not be empty for specified object fields`]],
       [{ type: 'array' }, [`${SPEC}.items: Required value: must be specified`]],

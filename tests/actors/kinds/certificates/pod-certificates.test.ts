@@ -49,7 +49,7 @@ describe('a PodCertificateRequest', () => {
     });
   }
 
-  it('has a key that can sign, and a life within bounds', async () => {
+  it('has a key that can sign, and a lifetime within bounds', async () => {
     assert.match(of({}), /spec.signerName: Required value/);
     assert.match(of(requestSpec('AAAA')), /must be a valid PKCS#10 CSR/);
     const { request } = await createPodKey('ED25519');

@@ -49,7 +49,7 @@ describe('a new object of core/v1', () => {
     assert.deepEqual(replaced.object.metadata?.annotations, annotations);
   });
 
-  it('says both ways what a claim is filled from', () => {
+  it('has its data source in both fields', () => {
     const dataSource = { kind: 'PersistentVolumeClaim', name: 'b' };
     const older = created(
       'PersistentVolumeClaim',
@@ -125,7 +125,7 @@ describe('an object of core/v1 that is there', () => {
     ]);
   });
 
-  it('keeps the place of a volume', () => {
+  it('keeps the source of a volume', () => {
     const { spec } = withSpec('PersistentVolume', { hostPath: { path: '/other' } });
     assert.deepEqual(
       errorsOf(updated('PersistentVolume', manifest('PersistentVolume'), { spec })),
@@ -152,7 +152,7 @@ describe('a claim that is there', () => {
     assert.deepEqual(errorsOf(change('1Gi', '2Gi', { phase: 'Pending' })), [fixed]);
   });
 
-  it('takes back a wish only as far as the volume has not grown', () => {
+  it("may lower its request only down to the volume's actual size", () => {
     assert.deepEqual(errorsOf(change('3Gi', '2Gi', bound)), []);
     assert.deepEqual(errorsOf(change('3Gi', '1Gi', bound)), [
       'spec.resources.requests.storage: Forbidden: field can not be less than status.capacity',

@@ -21,7 +21,10 @@ function sourcesOf(annotation: string): readonly string[] {
 describe('the size of a Service', () => {
   it('is limited to 20,000 combinations, unless it was stored with more', () => {
     assert.deepEqual(validateServiceSize(sized(100, 200)), []);
-    assert.match(validateServiceSize(sized(100, 201))[0]!.message, /are 20100, and may be 20000/);
+    assert.match(
+      validateServiceSize(sized(100, 201))[0]!.message,
+      /give 20100 combinations, and the limit is 20000/,
+    );
     assert.deepEqual(validateServiceSize(sized(100, 300), sized(100, 300)), []);
     assert.equal(validateServiceSize(sized(101, 300), sized(100, 300)).length, 1);
   });

@@ -39,7 +39,7 @@ const problemsOf = (schema: ReturnType<typeof schemaOf>, next: object, old?: obj
 const problems = (spec: Schemas, given: object): readonly string[] =>
   problemsOf(schemaOf(spec), given);
 
-describe('reading objects of users kinds', () => {
+describe('reading custom objects', () => {
   it('drops unknown fields and names them', () => {
     const schema = schemaOf({ known: text, list: listOf(objectOf({ a: text })) });
     const given = {
@@ -105,8 +105,8 @@ describe('reading objects of users kinds', () => {
   });
 });
 
-describe('judging objects of users kinds', () => {
-  it('speaks with the words of Kubernetes', () => {
+describe('validating custom objects', () => {
+  it("uses Kubernetes' wording", () => {
     const spec = {
       size: { type: 'integer', minimum: 1 },
       name: { ...text, maxLength: 3, pattern: '^[a-z]+$' },
@@ -142,7 +142,7 @@ describe('judging objects of users kinds', () => {
     assert.deepEqual(problems(spec, { size: 1, name: 'abc', mode: 'On', port: 80 }), []);
   });
 
-  it('tells the alternative that fits best', () => {
+  it('reports the alternative that fits best', () => {
     const either = { oneOf: [{ required: ['a'] }, { required: ['b'] }] };
     const schema = schemaOf({ a: text, b: text }, either);
     assert.deepEqual(problemsOf(schema, { a: 'x' }), []);
@@ -173,7 +173,7 @@ describe('judging objects of users kinds', () => {
     ]);
   });
 
-  it('does not judge again what an update leaves as it was', () => {
+  it('does not validate again what an update leaves unchanged', () => {
     const keyed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
     const item = objectOf({ name: text, size: { type: 'integer', maximum: 5 } });
     const schema = schemaOf({ list: listOf(item, keyed), other: text });

@@ -59,7 +59,7 @@ const rows: readonly (readonly [string, boolean | string])[] = [
   ['device.allowMultipleAllocations', false],
   [`${own}.colour == "red"`, 'no such key: colour'],
   ['device.attributes["nowhere.example.com"].a == 1', 'no such key: a'],
-  [`${own}.model`, 'the result is no bool but string'],
+  [`${own}.model`, 'the result must be a bool, not string'],
   ['device.colour', "compilation failed: ERROR: <input>:1:7: undefined field 'colour'"],
   ['1', 'must evaluate to bool or the unknown type, not int'],
   [

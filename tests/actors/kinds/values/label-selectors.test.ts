@@ -58,7 +58,7 @@ describe('label selectors', () => {
     '(a)',
     'a/b/c=1',
   ]) {
-    it(`refuses ${JSON.stringify(text)} with the place`, () => {
+    it(`refuses ${JSON.stringify(text)} with the position`, () => {
       const parsed = parseLabelSelector(text);
       assert.ok(!parsed.ok);
       assert.equal(parsed.error.code, 'invalid');

@@ -17,7 +17,7 @@ const refused = (why: string, reason?: string): Result<ServiceResponse> =>
   failed(new SkeinError('unavailable', why, reason === undefined ? {} : { reason }));
 
 describe('the availability of an API server', () => {
-  it('is asked for where each such server must answer', () => {
+  it('is probed at a path that every extension API server must serve', () => {
     assert.equal(discoveryPath(service('birds.example.com')), '/apis/birds.example.com/v1');
     assert.equal(discoveryPath(service('')), '/api/v1');
   });
@@ -39,7 +39,7 @@ describe('the availability of an API server', () => {
     assert.equal(reasonOf(refused('gone', 'ServiceNotFound')), 'False ServiceNotFound: gone');
   });
 
-  it('is written when it changes, and not when only the words differ', () => {
+  it('is written when its status changes, and not when only the message differs', () => {
     const first = withAvailability(service('a.b'), verdictOn('/', refused('port 1')), 'noon');
     assert.equal(first.status?.conditions?.[0]?.lastTransitionTime, 'noon');
     assert.equal(withAvailability(first, verdictOn('/', refused('port 2')), 'one'), first);

@@ -63,7 +63,7 @@ describe('the file of a backup', () => {
     await assert.rejects(lockFor('secret'), refusal('invalid', 'at least 12'));
   });
 
-  it('says where it is damaged, cut off or longer than it was', async () => {
+  it('reports where it is damaged, truncated or has trailing data', async () => {
     const end = file.length;
     const changed = (at: number): Buffer => {
       const copy = Buffer.from(file);
@@ -76,25 +76,25 @@ describe('the file of a backup', () => {
       return Buffer.concat([file.subarray(0, starts[2]), file.subarray(starts[3])]);
     };
     for (const [why, copy] of [
-      ['ends early', file.subarray(0, end - 1)],
-      ['ends early', file.subarray(0, end - 20)],
-      ['fails its check', changed(end - 1)],
-      ['fails its check', changed(end - 100)],
+      ['is truncated', file.subarray(0, end - 1)],
+      ['is truncated', file.subarray(0, end - 20)],
+      ['failed its integrity check', changed(end - 1)],
+      ['failed its integrity check', changed(end - 100)],
       // The label is readable, but cannot be changed.
-      ['fails its check', changed(file.indexOf('skein-1') + 6)],
-      ['fails its check', withoutThird()],
-      ['more follows', Buffer.concat([file, Buffer.from('x')])],
-      ['ends early', file.subarray(0, 40)],
+      ['failed its integrity check', changed(file.indexOf('skein-1') + 6)],
+      ['failed its integrity check', withoutThird()],
+      ['data after the last chunk', Buffer.concat([file, Buffer.from('x')])],
+      ['is truncated', file.subarray(0, 40)],
     ] as const) {
       await assert.rejects(readAll(copy, passphrase), refusal('corrupt', why, 'offset'), why);
     }
   });
 
-  it('refuses what is no backup, one of a later version, and one that is not there', async () => {
+  it('refuses a file that is not a backup, has a later version, or is missing', async () => {
     const later = Buffer.from(file);
     later.writeUInt32LE(2, 8);
     const read = (bytes: Uint8Array) => readLabel(holding(bytes), PATH);
-    await assert.rejects(read(Buffer.from('apiVersion: v1')), refusal('invalid', 'no backup'));
+    await assert.rejects(read(Buffer.from('apiVersion: v1')), refusal('invalid', 'not a backup'));
     await assert.rejects(read(later), refusal('unsupported', 'version 2', 'newer'));
     await assert.rejects(readLabel(holding(file), 'other'), refusal('not-found', 'other'));
   });

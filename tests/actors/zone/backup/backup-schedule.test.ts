@@ -16,7 +16,7 @@ const nightly = { everySeconds: 86_400, atSeconds: 3 * 3_600 };
 const made = (atMs: number) => ({ madeAtMs: atMs, by: 'one' });
 
 describe('the schedule of backups', () => {
-  it('wants one at once when there is none, and then one for each period', () => {
+  it('makes a backup due at once when there is none, and then once per period', () => {
     assert.equal(waitMs(nightly, undefined, at('05T14:00')), 0);
     const first = made(at('05T14:00'));
     assert.equal(waitMs(nightly, first, at('05T14:01')), 13 * HOUR_MS - 60_000);
@@ -34,7 +34,7 @@ describe('the schedule of backups', () => {
     assert.deepEqual(outdated(names, 'skein-1', 3), []);
   });
 
-  it('has something to tell when the last one failed or is too old', () => {
+  it('reports a problem when the last backup failed or is too old', () => {
     const setAtMs = at('05T00:00');
     const told = (report: object | undefined, nowMs: number) => {
       const values: Record<string, unknown> = { [reportKey]: report };

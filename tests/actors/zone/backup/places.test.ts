@@ -23,7 +23,7 @@ describe('a directory for backups', () => {
   const directory = mkdtempSync(join(tmpdir(), 'skein-place-'));
   after(() => rmSync(directory, { recursive: true, force: true }));
 
-  it('has whole files only, and must be there', async () => {
+  it('holds only complete files, and must exist', async () => {
     const place = openBackupDestination(directory, {}, signal);
     await place.write('one', pieces(2));
     await assert.rejects(place.write('two', pieces(1, broken)), broken);
@@ -51,7 +51,7 @@ describe('a bucket for backups', () => {
   before(async () => void (server = await startBucketServer('secret')));
   after(() => server.close());
 
-  it('gets short files at once and long ones in parts, and gives them up when they break off', async () => {
+  it('uploads small files at once and large ones in parts, and aborts interrupted uploads', async () => {
     const place = open();
     await place.write('short', pieces(1));
     await place.write('long', pieces(20));

@@ -44,7 +44,7 @@ async function check(place: BackupDestination): Promise<void> {
   await save(claims);
   assert.deepEqual(read, ['a', 'b', 'a']);
   assert.deepEqual(await place.list('one.backup.volumes'), ['shop.a', 'shop.b']);
-  await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: it waits/);
+  await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: the claim is waiting/);
   await place.remove('one.backup');
   assert.deepEqual(await place.list(), []);
 }

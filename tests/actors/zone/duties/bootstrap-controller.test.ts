@@ -22,7 +22,7 @@ describe('the RuntimeClass process', () => {
     zone.memory.apply({ compare: [], success });
   });
 
-  it('is made once: whoever deletes it means it', async () => {
+  it('is created once, and stays deleted if a user deletes it', async () => {
     sit();
     await zone.until('it is there', () => found()?.handler === 'process');
     void zone.peers[1]!.objects.write([{ type: 'delete', kind: 'RuntimeClass', object: found()! }]);
@@ -32,7 +32,7 @@ describe('the RuntimeClass process', () => {
     assert.equal(zone.peers[1]!.objects.view.get('RuntimeClass', '', 'process'), undefined);
   });
 
-  it('is left as somebody made it before', async () => {
+  it('is left unchanged if a user created it before', async () => {
     const object = { metadata: { name: 'process', uid: 'own' }, handler: 'process-of-mine' };
     void zone.peers[0]!.objects.write([{ type: 'create', kind: 'RuntimeClass', object }]);
     await zone.until('it is there', () => found() !== undefined);

@@ -54,7 +54,7 @@ function labelled(zone: Zone, name: string): boolean {
 }
 
 describe('duties/controller-actor', () => {
-  it('works on what is there and on what comes', async () => {
+  it('reconciles existing and new objects', async () => {
     const zone = createZone(1, ['one']);
     const { system, objects } = zone.peers[0]!;
     await createNamespace(zone, 'before');
@@ -69,7 +69,7 @@ describe('duties/controller-actor', () => {
     assert.deepEqual(looked, ['before', 'before', 'after', 'after']);
   });
 
-  it('goes on with other objects when it throws on one, and says so in an Event', async () => {
+  it('continues with other objects when it throws on one, and records an Event', async () => {
     const zone = createZone(1, ['one']);
     const { system, objects } = zone.peers[0]!;
     const working = labeller([]);
@@ -92,7 +92,7 @@ describe('duties/controller-actor', () => {
     assert.ok(labelled(zone, 'bad'));
   });
 
-  it('is run by nobody before there is something of what it awaits', async () => {
+  it('is not started until an object of an awaited kind exists', async () => {
     const zone = createZone(1, ['one', 'two']);
     const controller: Controller = { ...labeller([]), awaits: ['Namespace'] };
     for (const peer of zone.peers) peer.sit([controllerDuty(controller, peer.objects)]);
@@ -135,7 +135,7 @@ describe('duties/controller-actor', () => {
     await zone.until('it is bound', () => bound() === 'one');
   });
 
-  it('tries again after the store was out of reach, and after a lost race', async () => {
+  it('retries after the store was unreachable, and after a conflict', async () => {
     const zone = createZone(4, ['one']);
     const { system, objects } = zone.peers[0]!;
     await createNamespace(zone, 'target');

@@ -95,7 +95,7 @@ describe('duties/duty-actor', () => {
     assert.equal(holder(), ORDER[1]);
   });
 
-  it('goes to another peer when the lease of a silent holder ends', async () => {
+  it('moves to another peer when the lease of an unreachable holder expires', async () => {
     const { zone, peer, workers } = createScene();
     await zone.run(500);
     peer(ORDER[0]!).simulated.crash();
@@ -103,7 +103,7 @@ describe('duties/duty-actor', () => {
     await zone.until('taken over', () => workers().includes(ORDER[1]!), DUTY_LEASE_MS + 1_000);
   });
 
-  it('does not go back to a better placed peer that appears', async () => {
+  it('does not move to a better ranked peer that appears', async () => {
     const { zone, workers } = createScene();
     zone.setMember(ORDER[0]!, 'suspect');
     zone.setMember(ORDER[1]!, 'suspect');

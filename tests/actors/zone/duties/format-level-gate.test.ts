@@ -14,7 +14,7 @@ const duty = (name: string, need?: DutyDefinition['need']): DutyDefinition => ({
 });
 
 describe('a duty that the first release does not know', () => {
-  it('is needed from the level on that brings it, and whoever waits is told', () => {
+  it('is needed from its format level on, and notifies waiters', () => {
     const store = createMemoryStore();
     const { need } = gatedByFormatLevel(duty('job'), store);
     assert.equal(need?.exists(), false);

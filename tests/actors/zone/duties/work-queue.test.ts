@@ -5,13 +5,13 @@ import { createWorkQueue } from '../../../../actors/zone/duties/work-queue.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 
 describe('duties/work-queue', () => {
-  it('holds a key once however often it is added', () => {
+  it('holds a key once, however often it is added', () => {
     const queue = createWorkQueue();
     for (const key of ['a', 'b', 'a', 'a']) queue.add(key);
     assert.deepEqual([queue.take(), queue.take(), queue.take()], ['a', 'b', undefined]);
   });
 
-  it('brings a key again when it was added while it was worked on', () => {
+  it('requeues a key that was added while it was being processed', () => {
     const queue = createWorkQueue();
     queue.add('a');
     assert.equal(queue.take(), 'a');
@@ -23,7 +23,7 @@ describe('duties/work-queue', () => {
     assert.equal(queue.take(), undefined);
   });
 
-  it('backs off exponentially per key, up to half a minute, and starts anew after a success', () => {
+  it('backs off exponentially per key, up to half a minute, and resets after a success', () => {
     const queue = createWorkQueue();
     const random = createSeededRandom(1);
     const waits = Array.from({ length: 20 }, () => queue.backoffMs('a', random));

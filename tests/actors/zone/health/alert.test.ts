@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { alertOf, firingKey, hasAlertCapacity } from '../../../../actors/zone/health/alert.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
-describe('the room for alerts', () => {
+describe('the capacity for alerts', () => {
   it('is reserved for other namespaces when one has filled it', () => {
     const store = createMemoryStore();
     const fire = (namespace: string, count: number): void => {

@@ -67,7 +67,7 @@ const holderOf = ({ memory }: Cluster): string =>
   parseHolder(memory.view.get(dutyKey(NOTIFIER_DUTY))?.value ?? '')?.peer ?? '';
 
 describe('alerts', () => {
-  it('tell of a lost machine once, also when whoever tells it is lost, and that it is back', async () => {
+  it('report a lost machine once, even when the notifying peer is lost, and report its return', async () => {
     const { cluster, heard, timesTold } = await watched(1, ['one', 'two', 'three', 'four', 'five']);
     await cluster.create('Deployment', testDeployment('web', 6));
     await cluster.create('Service', testService('web'));
@@ -80,7 +80,7 @@ describe('alerts', () => {
     if (teller !== 'one') cluster.kill(teller);
     await cluster.until('it is told', () => timesTold(`Machine ${lost} is lost`) > 0, 3 * MINUTE);
     assert.match(heard[0]!.title, /^\[office\] Machine \w+ is lost/);
-    assert.match(heard[0]!.text, /To do: Start it, or its peer/);
+    assert.match(heard[0]!.text, /To do: Start the machine or its peer/);
     await cluster.run(5 * MINUTE);
     cluster.setMember(lost, 'alive');
     await cluster.until('its return is told', () => timesTold('Over: Machine') > 0, 10 * MINUTE);
@@ -88,7 +88,7 @@ describe('alerts', () => {
     assert.equal(timesTold('web'), 0, 'its pods run elsewhere');
   });
 
-  it('tell of a workload that does not get its pods, once for all of them', async () => {
+  it('report a workload that lacks pods, once for all of its pods', async () => {
     const { cluster, heard } = await watched(2, ['one', 'two'], (pod) =>
       pod.metadata!.name!.startsWith('broken'),
     );
@@ -99,7 +99,7 @@ describe('alerts', () => {
     await cluster.run(5 * MINUTE);
     const titles = heard.map(({ title }) => title);
     assert.deepEqual(titles, ['[office] Deployment default/broken has 0 of 3 pods ready']);
-    assert.match(heard[0]!.text, /Service default\/broken has nobody to answer/);
+    assert.match(heard[0]!.text, /Service default\/broken has no ready endpoints/);
     await cluster.change('Deployment', 'broken', (old) => ({
       ...old,
       spec: { ...old.spec!, replicas: 0 },
@@ -111,7 +111,7 @@ describe('alerts', () => {
     );
   });
 
-  it('are none while versions change, machines are drained, and peers start again', async () => {
+  it('do not fire during rollouts, drains and peer restarts', async () => {
     const { cluster, heard } = await watched(3, ['one', 'two', 'three']);
     await cluster.create('Deployment', testDeployment('web', 4));
     await cluster.create(
@@ -150,7 +150,7 @@ describe('alerts', () => {
     );
   });
 
-  it('quote the last lines of what crashes, without what would move a terminal', async () => {
+  it('quote the last log lines of a crashing container, without terminal control characters', async () => {
     const { cluster, heard } = await watched(5, ['one', 'two']);
     const nowMs = cluster.eye().simulated.clock.wallMs();
     const [startedAt, finishedAt] = [timestamp(nowMs - 5 * SECOND), timestamp(nowMs)];
@@ -165,14 +165,14 @@ describe('alerts', () => {
       },
     });
     await cluster.until('it is told', () => heard.length > 0, 2 * MINUTE);
-    assert.equal(heard[0]!.title, '[office] Pod default/shop crashes again and again on one');
+    assert.equal(heard[0]!.title, '[office] Pod default/shop keeps crashing on one');
     assert.match(
       heard[0]!.text,
-      /ended with code 3.*\nIts last lines:\n> first\n> no {2}database\n/,
+      /exited with code 3.*\nLast log lines:\n> first\n> no {2}database\n/,
     );
   });
 
-  it('tell of a lost machine however many pods are broken', async () => {
+  it('report a lost machine however many pods are broken', async () => {
     const { cluster, timesTold } = await watched(7, ['one', 'two', 'three']);
     await cluster.run(MINUTE);
     const broken = { rule: 'crashing', severity: 'warning', kind: 'Pod', namespace: 'test' };
@@ -188,7 +188,7 @@ describe('alerts', () => {
     await cluster.until('it is told', () => timesTold('Machine three is lost') > 0, 5 * MINUTE);
   });
 
-  it('are told although the receiver refuses another one', async () => {
+  it('are delivered although the receiver refuses another alert', async () => {
     const { cluster, world, timesTold } = await watched(8, ['one', 'two']);
     const finding = { severity: 'fault', peers: ['one'] } as const;
     world.found = {
@@ -201,7 +201,7 @@ describe('alerts', () => {
     await cluster.until('the other is told', () => timesTold('Webhook a') > 0, 15 * MINUTE);
   });
 
-  it('do not ask again and again for what the log refuses', async () => {
+  it('do not keep retrying a write that the store refuses', async () => {
     const isTidying = ({ success }: Transaction): boolean =>
       success.some((one) => one.type === 'delete' && one.key.startsWith(silencesPrefix));
     let refusals = 0;
@@ -221,7 +221,7 @@ describe('alerts', () => {
     assert.ok(refusals > 0 && refusals < 20, `asked ${refusals} times`);
   });
 
-  it('wait for a receiver that is away, which its status says, and tell it only what still holds', async () => {
+  it('wait for an unreachable receiver, report that in its status, and then send only what still fires', async () => {
     const { cluster, heard, world } = await watched(4, ['one', 'two']);
     const reached = () =>
       cluster.eye().objects.view.get('AlertReceiver', '', 'phone')?.status?.conditions?.[0];

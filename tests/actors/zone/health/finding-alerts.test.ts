@@ -40,7 +40,7 @@ function log() {
 }
 
 describe('findings of the doctor', () => {
-  it('become alerts once they have lasted, whoever looks', () => {
+  it('become alerts once they have lasted, whichever peer checks', () => {
     const { look, nextMs, newHolder } = log();
     const told = 'warning: The container engine of a does not answer';
     assert.deepEqual(look(0, [engine('a')]), []);
@@ -51,14 +51,14 @@ describe('findings of the doctor', () => {
     assert.deepEqual(look(11 * MINUTE, []), []);
   });
 
-  it('go on while their machine does not answer', () => {
+  it('persist while their machine does not respond', () => {
     const { look } = log();
     look(0, [engine('a')]);
     look(5 * MINUTE, [engine('a')]);
     for (let at = 10; at < 60; at += 5) assert.equal(look(at * MINUTE, [], ['a']).length, 1);
   });
 
-  it('are none where they are only notes, and one for a check of the same machine', () => {
+  it('raise no alert for mere notes, and one alert per check and machine', () => {
     const { look } = log();
     const both = [engine('a'), { ...engine('a'), sentence: 'its socket is gone' }];
     const all = [...both, { ...engine('b'), severity: 'note' } as const];

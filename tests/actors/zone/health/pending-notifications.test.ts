@@ -63,8 +63,8 @@ function ear(severity: Alert['severity'] = 'warning') {
   };
 }
 
-describe('the news for a receiver', () => {
-  it('are told together with others of their kind, once, and again after four hours', () => {
+describe('the notifications for a receiver', () => {
+  it('are grouped by kind, sent once, and repeated after four hours', () => {
     const { fires, ends, at } = ear();
     fires(alert('web'));
     fires(alert('api', { firedAtMs: 20 * SECOND }));
@@ -81,7 +81,7 @@ describe('the news for a receiver', () => {
     assert.deepEqual(at(9 * HOUR), []);
   });
 
-  it('leave out what is silent, too mild, or over before it was told', () => {
+  it('omit alerts that are silenced, below the severity, or resolved before they were sent', () => {
     const { fires, ends, at } = ear('critical');
     fires(alert('web'));
     assert.deepEqual(at(HOUR), []);
@@ -96,7 +96,7 @@ describe('the news for a receiver', () => {
     assert.deepEqual(at(2 * HOUR), []);
   });
 
-  it('are told at once when something gets worse', () => {
+  it('are sent at once when an alert gets worse', () => {
     const { fires, at } = ear();
     fires(alert('web'));
     assert.deepEqual(at(HOUR), ['web']);
@@ -105,7 +105,7 @@ describe('the news for a receiver', () => {
     assert.deepEqual(at(HOUR + 2 * SECOND), []);
   });
 
-  it('are told when something else is wrong with the same thing', () => {
+  it('are sent when the same subject has another problem', () => {
     const { fires, ends, at } = ear();
     fires({ ...lost, rule: 'machine-short' });
     assert.deepEqual(at(HOUR), ['p3']);
@@ -116,7 +116,7 @@ describe('the news for a receiver', () => {
     assert.deepEqual(at(2 * HOUR), ['-p3']);
   });
 
-  it('of a lost machine have what follows from it, and nothing else', () => {
+  it('of a lost machine include its consequences, and nothing else', () => {
     const { fires, ends, at } = ear();
     fires(lost);
     fires(alert('db', { rule: 'no-room', sinceMs: 110 * SECOND }));
@@ -127,7 +127,7 @@ describe('the news for a receiver', () => {
     assert.deepEqual(at(HOUR + SECOND), ['db', '-p3']);
   });
 
-  it('follow a chain of reasons to its end, and break a circle', () => {
+  it('follow a chain of causes to its root, and break cycles', () => {
     const chain = [
       alert('a', { because: ['deployment.shop.b'] }),
       alert('b', { because: ['deployment.shop.c'] }),

@@ -97,11 +97,11 @@ describe('the rule', () => {
     assert.deepEqual(told(0), [
       'warning out-of-memory: StatefulSet shop/db ran out of memory on one',
     ]);
-    assert.match(at(HOUR)[0]!.why!, /^container main of pod db-0 used more than it may/);
+    assert.match(at(HOUR)[0]!.why!, /^container main of pod db-0 used too much memory/);
     assert.deepEqual(told(HOUR + WELL), []);
   });
 
-  it('cannot-start waits five minutes, quotes the reason, and lets a slow start be', async () => {
+  it('cannot-start waits five minutes, quotes the reason, and ignores a slow start', async () => {
     const { put, at, told } = await watched();
     const waiting = { reason: 'ImagePullBackOff', message: 'there is no image web:2' };
     await put('Pod', 'web', pod({ state: { waiting } }));
@@ -113,7 +113,7 @@ describe('the rule', () => {
     assert.deepEqual(told(HOUR + WELL), []);
   });
 
-  it('no-room waits ten minutes, quotes the scheduler, and lets a pod be that somebody holds back', async () => {
+  it('no-room waits ten minutes, quotes the scheduler, and ignores a pod that is held back on purpose', async () => {
     const { put, at, told } = await watched();
     const refused = condition('PodScheduled', 'False', '0/3 nodes have the memory');
     const gated = { ...condition('PodScheduled', 'False'), reason: 'SchedulingGated' };
@@ -123,9 +123,7 @@ describe('the rule', () => {
       status: { phase: 'Pending', conditions: [gated] },
     });
     assert.deepEqual(told(10 * MINUTE - 1), []);
-    assert.deepEqual(told(10 * MINUTE), [
-      'warning no-room: Pod shop/big finds no machine for a pod',
-    ]);
+    assert.deepEqual(told(10 * MINUTE), ['warning no-room: Pod shop/big has an unschedulable pod']);
     assert.equal(at(HOUR)[0]!.why, '0/3 nodes have the memory');
     await put('Pod', 'big', pod({ ready: true }));
     assert.deepEqual(told(HOUR + WELL), []);
@@ -136,22 +134,20 @@ describe('the rule', () => {
     ['MemoryPressure', 'memory'],
     ['PIDPressure', 'processes'],
   ] as const) {
-    it(`machine-short tells after five minutes that ${what} is short, and gives way to the machine's loss`, async () => {
+    it(`machine-short fires after five minutes of low ${what}, and is replaced by the machine's loss`, async () => {
       const { put, told } = await watched();
       const node = (ready: object) => ({
         status: { conditions: [ready, condition(type, 'True')] },
       });
       await put('Node', 'one', node(condition('Ready', 'True')));
       assert.deepEqual(told(5 * MINUTE - 1), []);
-      assert.deepEqual(told(5 * MINUTE), [
-        `warning machine-short: Machine one runs short of ${what}`,
-      ]);
+      assert.deepEqual(told(5 * MINUTE), [`warning machine-short: Machine one is low on ${what}`]);
       await put('Node', 'one', node(condition('Ready', 'Unknown', '', 5 * MINUTE)));
       assert.deepEqual(told(7 * MINUTE), ['warning machine-lost: Machine one is lost']);
     });
   }
 
-  it('job-failed tells of a Job at once, and for a day', async () => {
+  it('job-failed fires for a Job at once, and for a day', async () => {
     const { put, at, told } = await watched();
     await put('Job', 'move', {
       status: { conditions: [condition('Failed', 'True', 'too often')] },
@@ -161,7 +157,7 @@ describe('the rule', () => {
     assert.deepEqual(told(DAY + WELL), []);
   });
 
-  it('job-failed tells of a CronJob until a later Job of it succeeds', async () => {
+  it('job-failed fires for a CronJob until one of its later Jobs succeeds', async () => {
     const { put, at, told } = await watched();
     const run = (name: string, end: string, afterMs: number) => {
       const status = { conditions: [condition(end, 'True', '', afterMs)] };
@@ -198,7 +194,7 @@ describe('the rule', () => {
 });
 
 describe('an alert of a namespace that is gone', () => {
-  it('does not go on for the same fault in a new one of that name', async () => {
+  it('does not continue for the same fault in a new namespace of that name', async () => {
     const { put, remove, at } = await watched();
     const failed = (why: string) => ({
       status: { conditions: [condition('Failed', 'True', why)] },

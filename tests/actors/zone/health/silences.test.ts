@@ -28,7 +28,7 @@ describe('a silence', () => {
   const isSilent = (given: Partial<Silence>, of: typeof lost | typeof crash, nowMs = 0): boolean =>
     silencedBy(of, [silence(given)], none, nowMs) !== undefined;
 
-  it('means a rule, a thing or machine, or what has certain labels, until its end', () => {
+  it('matches a rule, an object, a machine or labels, until it expires', () => {
     assert.equal(isSilent({ rule: 'machine-lost' }, lost), true);
     assert.equal(isSilent({ rule: 'machine-lost' }, crash), false);
     assert.equal(isSilent({ name: 'p3' }, crash), true);
@@ -39,9 +39,9 @@ describe('a silence', () => {
     assert.equal(isSilent({}, lost, 1_000), false);
   });
 
-  it('is not needed for a machine that takes no pods, and does not reach its workloads', () => {
+  it('is implied for a cordoned machine, but not for its workloads', () => {
     const withdrawn = new Set(['p3']);
-    assert.match(silencedBy(lost, [], withdrawn, 0) ?? '', /^p3 takes no pods/);
+    assert.match(silencedBy(lost, [], withdrawn, 0) ?? '', /^p3 is cordoned/);
     assert.equal(silencedBy(crash, [], withdrawn, 0), undefined);
     assert.equal(silencedBy({ ...lost, machines: ['p3', 'p4'] }, [], withdrawn, 0), undefined);
   });

@@ -107,7 +107,7 @@ const nodeWith = (name: string, message: string): KindAndObject => ({
 describe('the claims of a zone', () => {
   const [shop, old] = [ingressOf('a/shop@9', ['x.org/']), ingressOf('b/old@1', ['own.org/'])];
 
-  it('are recorded from level 3 on, and hold when the duty moves', () => {
+  it('are recorded from format level 3 on, and survive a move of the duty', () => {
     const zone = startZone(2);
     // More namespaces than one transaction has room for.
     zone.apply(shop, old, ...times(150, (i) => ingressOf(`n${i}/one`, [`${i}.org/`])));
@@ -143,7 +143,7 @@ describe('the claims of a zone', () => {
 });
 
 describe('an object that is not served', () => {
-  it('is told so when the cause is another object', () => {
+  it('reports it when the cause is another object', () => {
     const zone = startZone(3);
     const route = httpRouteOf('a/route', 'a/front', ['y.org']);
     zone.apply(ingressOf('a/shop', ['x.org/']), gatewayOf('a/front'), route);
@@ -153,7 +153,7 @@ describe('an object that is not served', () => {
     assert.ok(['shop', 'route'].every((name) => zone.reasonsOf(name).has('HostReserved')));
   });
 
-  it('is told what HAProxy rejects, until that ends', () => {
+  it('reports what HAProxy rejects, until that ends', () => {
     const zone = startZone(3);
     const route = httpRouteOf('a/route', 'a/front', ['y.org']);
     const owner = { kind: 'HTTPRoute', namespace: 'a', name: 'route' } as const;

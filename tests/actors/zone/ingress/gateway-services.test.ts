@@ -88,7 +88,7 @@ describe('the Service of a Gateway', () => {
     assert.deepEqual(services(decide())[0]?.metadata?.annotations, {});
   });
 
-  it('leads to machines where their proxies listen, and not to what a cloud translates', () => {
+  it("routes to the addresses on which the machines' proxies listen, and not to a cloud's NAT addresses", () => {
     const { add, decide, services } = scene();
     const conditions = ['Ready', 'IngressReady'].map((type) => ({ type, status: 'True' }));
     const addresses = [
@@ -114,7 +114,7 @@ describe('the Service of a Gateway', () => {
     assert.deepEqual(services(decide())[0]?.spec?.clusterIPs, clusterIPs);
   });
 
-  it('is asked for again where no port is free, and its owner is told', () => {
+  it('is retried when no port is free, and its owner is notified', () => {
     const { put, add, decide } = scene();
     const greedy = { metadata: { name: 'greedy', namespace: 'default', uid: 'greedy' }, spec: {} };
     add({ kind: 'Service', object: greedy });

@@ -76,8 +76,8 @@ const node = (name: string, address: string, reason: string, message = ''): Kind
   },
 });
 
-describe('an Ingress is told', () => {
-  it('the addresses of the machines that answer', () => {
+describe('an Ingress reports', () => {
+  it('the addresses of the machines that serve it', () => {
     const view = viewOf([
       classOf(),
       shop,
@@ -93,7 +93,7 @@ describe('an Ingress is told', () => {
     assert.deepEqual(status?.loadBalancer?.ingress, [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }]);
   });
 
-  it('what is missing, and why no machine answers', () => {
+  it('what is missing, and why no machine serves it', () => {
     const view = viewOf([classOf(), shop, node('a', '192.0.2.1', 'ProxyMissing', 'no haproxy')]);
     const notes = notesIn(view);
     assert.deepEqual(
@@ -101,12 +101,12 @@ describe('an Ingress is told', () => {
       [
         ['CertificateMissing', 'Secret shop does not exist'],
         ['BackendMissing', 'there is no Service shop'],
-        ['NotAnswered', 'no machine answers for it: a: no haproxy'],
+        ['NotAnswered', 'no machine serves it: a: no haproxy'],
       ],
     );
   });
 
-  it('why no authority is asked for its certificate', () => {
+  it('why its certificate is not requested', () => {
     const notesWith = (annotations: Readonly<Record<string, string>>): readonly string[] =>
       notesIn(viewOf([classOf(annotations), shop]))
         .filter(({ reason }) => reason === 'CertificateNotAsked')
@@ -120,7 +120,7 @@ describe('an Ingress is told', () => {
   });
 });
 
-describe('the owner of a Gateway is told', () => {
+describe('a Gateway reports', () => {
   const gatewayWith = (...nodes: readonly KindAndObject[]): readonly string[] => {
     const gateway = {
       metadata: { name: 'front', namespace: 'default' },
@@ -198,7 +198,7 @@ describe('the status of a route', () => {
     assert.equal(accepted(['shop.org', 'free.org'], secret), 'True HostnameTaken');
   });
 
-  it('is not written again because another controller has the first place', () => {
+  it("is not rewritten because another controller's entry comes first", () => {
     const listeners = [{ name: 'web', port: 80, protocol: 'HTTP' }];
     const view = viewOf([
       named('GatewayClass', 'skein', { controllerName: 'skein.dev/gateway' }),

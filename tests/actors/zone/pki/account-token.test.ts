@@ -49,7 +49,7 @@ describe('a token of an account', () => {
       NOW_MS,
     );
 
-  it('is good by either key, and by no other', () => {
+  it('is valid with either key, and with no other', () => {
     for (const token of [issue(), issue('ES256')]) {
       assert.deepEqual(read(token), claims);
       const [header, body, signature] = token.split('.');
@@ -66,7 +66,7 @@ describe('a token of an account', () => {
     assert.deepEqual(header(issue('ES256')), { alg: 'ES256', kid: 'skein-2', typ: 'JWT' });
   });
 
-  it('is checked by others with the point that the set of keys has', async () => {
+  it('can be verified by other programs with the published public key', async () => {
     const [header, body, signature] = issue('ES256').split('.');
     const jwk = { kty: 'EC', crv: 'P-256', ...pointOf(api.certificate) };
     const curve = { name: 'ECDSA', namedCurve: 'P-256' };

@@ -68,8 +68,8 @@ function world(refusals: number) {
   return { simulation, identity, values, watchers, status, base };
 }
 
-describe('the authority', () => {
-  it('is sealed to a new voter in the end, whatever happens to the first tries', async () => {
+describe('the certificate authority', () => {
+  it('is eventually encrypted for a new voter, even if the first attempts fail', async () => {
     const { simulation, identity, values, base } = world(3);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
@@ -79,7 +79,7 @@ describe('the authority', () => {
     keeping.stop();
   });
 
-  it('is kept from a voter whose key is none, without harm to the log', () => {
+  it('is withheld from a voter with an invalid key, without harm to the Raft log', () => {
     const { values, base } = world(0);
     for (const sealingKey of ['', Buffer.alloc(32).toString('base64')]) {
       values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey }));
@@ -88,7 +88,7 @@ describe('the authority', () => {
     }
   });
 
-  it('is found by a voter that was fed by a snapshot', () => {
+  it('is found by a voter that caught up from a snapshot', () => {
     const { identity, values, watchers, base } = world(0);
     const keeping = holdAuthority(base);
     assert.equal(keeping.current(), undefined);
@@ -104,7 +104,7 @@ describe('the authority', () => {
     assert.equal(watchers.size, 0);
   });
 
-  it('is taken from those who should not have it any more, once all who should have it do', async () => {
+  it('is removed from former holders once all intended holders have it', async () => {
     const { simulation, identity, values, status, base } = world(0);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     for (const peer of ['a', 'b', 'c', 'd']) {
@@ -119,7 +119,7 @@ describe('the authority', () => {
     keeping.stop();
   });
 
-  it('is forgotten by a peer whose box was taken away', async () => {
+  it('is discarded by a peer whose encrypted copy was removed', async () => {
     const { identity, values, watchers, base } = world(0);
     const box = seal(identity.sealing.publicKey, authorityPurpose, encodeAuthority(authority));
     values.set(sealedAuthorityKey('a'), Buffer.from(box).toString('base64'));
@@ -137,7 +137,7 @@ describe('the authority', () => {
     assert.deepEqual(holdersOf({ voters: ['a', 'b', 'c'], learners: ['d'] }), ['a', 'b', 'c']);
   });
 
-  it('is not sealed to a peer whose membership was ended', () => {
+  it('is not encrypted for a peer whose membership was ended', () => {
     const { identity, values, base } = world(0);
     const sealingKey = Buffer.from(identity.sealing.publicKey).toString('base64');
     values.set(peerKey('b'), JSON.stringify({ peer: 'b', sealingKey, endedAtMs: 5 }));
@@ -145,7 +145,7 @@ describe('the authority', () => {
     assert.equal(values.has(sealedAuthorityKey('b')), false);
   });
 
-  it('is not asked by a message that cannot be answered', () => {
+  it('ignores a request that cannot be answered', () => {
     assert.equal(joiningActor.schema?.({ type: 'renew', peer: 'b' }), 'nobody to answer');
     assert.equal(joiningActor.schema?.({ type: 'renew', replyTo: {} }), 'nobody to answer');
   });

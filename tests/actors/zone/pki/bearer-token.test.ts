@@ -9,7 +9,7 @@ const read = (text: string, nowMs = 500, publicKey = key.publicKey) =>
   readBearerToken(text, (bytes, signature) => verifyEd25519(publicKey, bytes, signature), nowMs);
 
 describe('a bearer token', () => {
-  it('says who shows it, to whoever knows the authority’s public key', () => {
+  it('identifies its user to anyone who has the authority’s public key', () => {
     const result = read(token);
     assert.deepEqual(result.ok && result.value, claims);
   });

@@ -46,7 +46,7 @@ describe('a certificate', () => {
     return { simulation, askedAtDays, renewing };
   };
 
-  it('is renewed after two thirds of its life, a little spread, again and again', async () => {
+  it('is renewed after two thirds of its lifetime, with jitter, repeatedly', async () => {
     const { simulation, askedAtDays } = world(0);
     await simulation.run({ untilMs: 500 * dayMs });
     const [first, second] = askedAtDays as [number, number];
@@ -55,7 +55,7 @@ describe('a certificate', () => {
     assert.ok(second - first > 194 && second - first < 206, `day ${second}`);
   });
 
-  it('is asked for again, with growing pauses, until somebody signs', async () => {
+  it('is requested again, with backoff, until a peer signs it', async () => {
     const { simulation, askedAtDays } = world(12);
     await simulation.run({ untilMs: 210 * dayMs });
     assert.equal(askedAtDays.length, 13);
@@ -64,7 +64,7 @@ describe('a certificate', () => {
     assert.ok(pausesMs.at(-1)! > 100_000);
   });
 
-  it('is renewed when it does not hold yet, since a clock was set right, and not without a pause', async () => {
+  it('is renewed, after a pause, when a clock correction makes it not yet valid', async () => {
     const simulation = createSimulation(1);
     const { clock, random } = simulation.peer('a');
     const notBeforeMs = clock.wallMs() + dayMs;
@@ -86,7 +86,7 @@ describe('a certificate', () => {
     renewing.stop();
   });
 
-  it('is not asked for any more by a peer that ends', async () => {
+  it('is no longer requested by a peer that is stopping', async () => {
     const { simulation, askedAtDays, renewing } = world(0);
     await simulation.run({ untilMs: dayMs });
     renewing.stop();
@@ -118,7 +118,7 @@ describe('join tokens in the log', () => {
     return { simulation, clock, store, make };
   };
 
-  it('let nobody in who reads the log: their secret is not there', async () => {
+  it('do not admit a reader of the Raft log: their secret is not stored', async () => {
     const { store, make } = world();
     const token = parseToken(await make(dayMs));
     assert.ok(token.ok);
@@ -129,7 +129,7 @@ describe('join tokens in the log', () => {
     }
   });
 
-  it('are taken back once and for all, and listed as what they are', async () => {
+  it('are revoked permanently, and listed with their state', async () => {
     const { clock, store, make } = world();
     const id = (await make(dayMs)).split('.')[0]!;
     assert.ok((await revokeJoinToken(store, clock, id, byAda('delete', id))).ok);

@@ -23,7 +23,7 @@ const refused = (...given: Parameters<typeof decide>): string => {
 };
 
 describe('a token for a new zone', () => {
-  it('takes one in, with what it says of itself and nothing of its part among the others', () => {
+  it('admits a zone with its own description, but not with the role that it claims in the federation', () => {
     const decided = decide({ newZone: { tied: [] } });
     deepEqual(decided.ok && decided.value.zone, { name: 'office', entry });
     const [put] = (decided.ok && decided.value.transaction?.success) || [];
@@ -37,17 +37,20 @@ describe('a token for a new zone', () => {
     equal(decided.ok && decided.value.zone.entry.isWitness, true);
   });
 
-  it('takes the same zone in again when the first answer was lost, and no other', () => {
+  it('admits the same zone again when the first response was lost, and no other', () => {
     const again = decide({ usesLeft: 0, newZone: { tied: ['office-1'] } });
     equal(again.ok && again.value.transaction, undefined);
     equal(again.ok, true);
     match(refused({ usesLeft: 0, newZone: { tied: ['other'] } }), /unauthorized: .* used up/);
   });
 
-  it('is not one for machines, and needs its secret', () => {
+  it('is distinct from a token for machines, and needs its secret', () => {
     match(refused({}), /forbidden: .*skein token create --new-zone office/);
-    match(refused({ newZone: { tied: [] } }, false), /unauthorized: .* was not proven/);
+    match(refused({ newZone: { tied: [] } }, false), /unauthorized: .* failed verification/);
     const unsaid = { ...request, entry: '{}' };
-    match(refused({ newZone: { tied: [] } }, true, unsaid), /invalid: zone office does not say/);
+    match(
+      refused({ newZone: { tied: [] } }, true, unsaid),
+      /invalid: zone office did not send a valid identity/,
+    );
   });
 });

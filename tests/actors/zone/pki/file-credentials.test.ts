@@ -12,7 +12,7 @@ describe('the credentials of a member', () => {
   const root = mkdtempSync(join(tmpdir(), 'skein-credentials-'));
   after(() => rmSync(root, { recursive: true }));
 
-  it('are none in a new directory, and never again none in that of a peer that left', async () => {
+  it('are absent in a new directory, and an error in the directory of a peer that left', async () => {
     const path = join(root, 'membership.json');
     assert.equal(await readCredentials(path), undefined);
     const text = 'x';

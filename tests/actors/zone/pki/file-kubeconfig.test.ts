@@ -31,7 +31,7 @@ describe('the kubeconfig of an administrator', () => {
   });
   afterEach(() => rm(directory, { recursive: true }));
 
-  it('is left alone when it is there as it should be: a start needs no room then', async () => {
+  it('is not rewritten when it is correct, so that a start needs no disk space', async () => {
     assert.ok((await ensureAdminKubeconfig(place(), admission)).ok);
     const before = await inodes();
     assert.ok((await ensureAdminKubeconfig(place(), admission)).ok);
@@ -39,7 +39,7 @@ describe('the kubeconfig of an administrator', () => {
     assert.equal(signed, 1);
   });
 
-  it('is written anew when the peer has another address, with the certificate it had', async () => {
+  it('is rewritten when the peer has another address, with the same certificate', async () => {
     await ensureAdminKubeconfig(place(), admission);
     await ensureAdminKubeconfig({ ...place(), server: 'https://127.0.0.1:7443' }, admission);
     assert.match(await readFile(place().path, 'utf8'), /https:\/\/127\.0\.0\.1:7443/);

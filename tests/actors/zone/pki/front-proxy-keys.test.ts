@@ -11,7 +11,7 @@ describe('the keys of the front proxy', () => {
   const plain = (data: Record<string, string>, field: string): string =>
     Buffer.from(data[field]!, 'base64').toString();
 
-  it('hold for a year, and those of the authority stay', async () => {
+  it('are valid for a year, and those of their CA are retained', async () => {
     const first = (await frontProxyKeys(undefined, nowMs))!;
     const authority = plain(first, 'ca.crt');
     assert.ok(isSignedBy(plain(first, 'tls.crt'), authority));

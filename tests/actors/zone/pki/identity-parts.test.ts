@@ -18,7 +18,7 @@ import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
-describe('who shows a certificate', () => {
+describe('a peer that presents a certificate', () => {
   const authority = generateSigningKey();
   const certificate = issueCertificate(
     { v: 1, cluster: 'c', peer: 'p', zone: 'z', notBefore: 1_000, notAfter: 2_000, serial: 's' },
@@ -34,22 +34,22 @@ describe('who shows a certificate', () => {
     return result.ok ? 'in' : result.error.code;
   };
 
-  it('is let in when the list says so, whatever the dates', () => {
+  it('is admitted when it is on the member list, whatever the dates', () => {
     assert.equal(judged('member'), 'in');
     assert.equal(judged('member', 9_000_000), 'in');
   });
 
-  it('and is on no list that is up to date is not, though the authority’s key signed it', () => {
+  it('is refused when a current member list lacks it, although the authority signed it', () => {
     assert.equal(judged('stranger'), 'unavailable');
     assert.equal(judged('ended'), 'forbidden');
   });
 
-  it('to one without a list is let in while the certificate holds', () => {
+  it('is admitted by a peer without a member list while the certificate is valid', () => {
     assert.equal(judged('unknown'), 'in');
     assert.equal(judged('unknown', 9_000_000), 'unauthorized');
   });
 
-  it('is let in by the list also if another authority of the cluster has signed it', () => {
+  it('is admitted by the list even if another authority of the cluster signed it', () => {
     const other = { authorityKey: generateSigningKey().publicKey };
     assert.equal(judged('member', 1_500, other), 'in');
     for (const standing of ['unknown', 'stranger', 'ended'] as const) {
@@ -57,7 +57,7 @@ describe('who shows a certificate', () => {
     }
   });
 
-  it('of another peer or cluster is not, even a member', () => {
+  it('of another peer or cluster is refused, even if it is a member', () => {
     assert.equal(judged('member', 1_500, { peer: 'q' }), 'unauthorized');
     assert.equal(judged('member', 1_500, { cluster: 'd' }), 'unauthorized');
   });
@@ -73,20 +73,20 @@ describe('the list of members', () => {
     return { view: memory.view, status: () => ({ ...memory.status(), leader }) as never };
   };
 
-  it('calls a peer that it lacks a stranger only while it keeps up with a leader', () => {
+  it('treats an unlisted peer as a stranger only while it is in contact with a leader', () => {
     assert.equal(lookUpMembership(store('a', []), 'p', 0), 'stranger');
     assert.equal(lookUpMembership(store(undefined, []), 'p', 0), 'unknown');
     assert.equal(lookUpMembership(store(undefined, [{ peer: 'p' }]), 'p', 0), 'member');
   });
 
-  it('that may be old believes a certificate from after the end; one that keeps up believes none', () => {
+  it('accepts a certificate issued after a membership ended only while the list may be stale', () => {
     const ended = [{ peer: 'p', endedAtMs: 500 }];
     assert.equal(lookUpMembership(store(undefined, ended), 'p', 501), 'unknown');
     assert.equal(lookUpMembership(store(undefined, ended), 'p', 500), 'ended');
     assert.equal(lookUpMembership(store('a', ended), 'p', 501), 'ended');
   });
 
-  it('shows members that were never met, and of a name the one who has it now', () => {
+  it('shows members that were never contacted, and the current owner of each name', () => {
     const member = { peer: 'old', status: 'left', addresses: [], facts: { name: 'ada' } };
     const record = { zone: 'z', addresses: [], sealingKey: '', admittedAtMs: 1, name: 'ada' };
     const listed = listPeers(
@@ -123,15 +123,15 @@ describe('removing a peer', () => {
     assert.equal(refusal('d', { voters: ['a', 'b', 'c'], learners: ['d'], dead: ['a'] }), 'may go');
   });
 
-  it('is refused, in words, where the quorum would be lost', () => {
+  it('is refused, with an explanation, if the quorum would be lost', () => {
     assert.match(
       refusal('a', { voters: ['a', 'b', 'c'], dead: ['b'] }),
-      /cost the zone its quorum: .* 2 must stay alive and 1 would; bring back b first/,
+      /cost the zone its quorum: .* 2 must stay alive, but only 1 would; bring back b first/,
     );
-    assert.match(refusal('a', { voters: ['a'], learners: ['b'] }), /the only vote .* skein leave/);
+    assert.match(refusal('a', { voters: ['a'], learners: ['b'] }), /the only voter .* skein leave/);
   });
 
-  it('is refused for the last peer, the last full one and the one that is asked', () => {
+  it('is refused for the last peer, the last full peer and the peer that serves the request', () => {
     assert.match(refusal('a', { voters: ['a'] }), /only peer of its zone: stop it/);
     assert.match(refusal('a', { voters: ['a', 'w'], witnesses: ['w'] }), /only witnesses/);
     assert.match(refusal('self', { voters: ['self', 'b', 'c'] }), /skein leave --peer self/);
@@ -141,7 +141,7 @@ describe('removing a peer', () => {
 describe('a refused link', () => {
   const ended = new SkeinError('forbidden', 'ended');
 
-  it('ends nobody at once, nor while any other link is there', () => {
+  it('does not stop a peer at once, nor while any other link exists', () => {
     const watch = createRefusalWatch();
     assert.equal(watch.heard(ended, false, 0), undefined);
     assert.equal(watch.heard(ended, true, 5_000), undefined);
@@ -150,7 +150,7 @@ describe('a refused link', () => {
     assert.equal(watch.heard(ended, false, 9_500), undefined);
   });
 
-  it('that lasts, with nobody else there, is believed', () => {
+  it('is believed if it lasts and no other link exists', () => {
     const watch = createRefusalWatch();
     watch.heard(ended, false, 0);
     assert.equal(watch.heard(ended, false, 3_000), 'ended');

@@ -37,8 +37,8 @@ const good = [
   { type: 'sign-client', request: '-----BEGIN', subject: { user: 'ada', groups: [] } },
 ];
 
-describe('a question to the admission of another peer', () => {
-  it('is let in when it is whole', () => {
+describe('a join protocol request from another peer', () => {
+  it('is accepted when it is complete', () => {
     for (const message of good) {
       assert.equal(schema({ ...message, replyTo }), undefined, message.type);
     }

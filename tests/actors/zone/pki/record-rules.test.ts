@@ -28,7 +28,7 @@ const refusalOf = (behalf: Behalf, ...records: ProposedRecord[]): string | undef
 };
 
 describe('the leader', () => {
-  it('lets only those who may do everything make tokens that let administrators in', () => {
+  it('lets only users with full rights create tokens for administrators', () => {
     const by = (name: string): Behalf => ({
       type: 'user',
       user: { name, groups: [] },
@@ -43,12 +43,16 @@ describe('the leader', () => {
     });
     const token = (rights?: string) => created(tokenKey('t'), { rights });
     assert.equal(refusalOf(by('ada'), token('node')), undefined);
-    assert.match(refusalOf(by('ada'), token('administrator'))!, /may do everything/);
-    assert.match(refusalOf(by('ada'), token())!, /may do everything/, 'as the first release made');
+    assert.match(refusalOf(by('ada'), token('administrator'))!, /full cluster rights/);
+    assert.match(
+      refusalOf(by('ada'), token())!,
+      /full cluster rights/,
+      'as the first release made',
+    );
     assert.equal(refusalOf(by('root'), token('administrator')), undefined);
   });
 
-  it('lets nobody in with more rights than the token says', () => {
+  it('admits no member with more rights than its token grants', () => {
     const admitted = (rights: string, promised: string) =>
       refusalOf(
         { type: 'authority' },
@@ -57,6 +61,6 @@ describe('the leader', () => {
       );
     assert.equal(admitted('node', 'node'), undefined);
     assert.equal(admitted('administrator', 'administrator'), undefined);
-    assert.match(admitted('administrator', 'node')!, /not for administrators/);
+    assert.match(admitted('administrator', 'node')!, /does not grant administrator rights/);
   });
 });

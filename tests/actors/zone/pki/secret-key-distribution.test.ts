@@ -73,8 +73,8 @@ function world() {
   return { memory, put, record, start, until, write, nowMs: simulation.nowMs };
 }
 
-describe('the keys of Secrets', () => {
-  it('are made once the zone may seal, and what was there before is sealed with them', async () => {
+describe('the encryption keys for Secrets', () => {
+  it('are created once the zone supports encryption, and existing Secrets are encrypted with them', async () => {
     const { memory, put, start, until, write, nowMs } = world();
     const { objects, read } = start('a');
     await write(objects);
@@ -101,7 +101,7 @@ describe('the keys of Secrets', () => {
     assert.deepEqual(node.read(), data);
   });
 
-  it('are made anew where a zone goes on without them, and the old ones are taken up when they return', async () => {
+  it('are created again when a zone continues without them, and the old ones are adopted when they return', async () => {
     const { memory, put, start, until, write } = world();
     put(levelKey, '2');
     await write(start('a').objects);
@@ -117,7 +117,7 @@ describe('the keys of Secrets', () => {
     await until(() => node.read() !== undefined);
   });
 
-  it('are replaced when a member is gone, and everybody goes on reading', async () => {
+  it('are rotated when a member is gone, and all peers can still read Secrets', async () => {
     const { memory, put, record, start, until, write } = world();
     put(levelKey, '2');
     const { objects } = start('a');

@@ -77,14 +77,14 @@ describe('a peer with the authority', () => {
     }
   });
 
-  it('makes a node that asks to be an administrator the node that it is', async () => {
+  it('gives a node that requests administrator rights only its node identity', async () => {
     const asked = { user: 'admin:n-node', groups: ['system:masters'] };
     const signed = await world().client('node', 'request', asked, undefined);
     const groups = 'system:nodes skein:peers skein:peer:node';
     assert.deepEqual(signed, ok(`system:node:n-node of ${groups}`));
   });
 
-  it('signs for a node what somebody has approved, for whom the request itself names', async () => {
+  it('signs an approved request for a node, for the subject that the request names', async () => {
     const { request } = await createRequest('grace');
     const csr = (type: string): CertificateSigningRequest => ({
       spec: {
@@ -100,7 +100,7 @@ describe('a peer with the authority', () => {
     assert.equal(denied.ok, false);
   });
 
-  it('signs tokens for the accounts of a node’s own pods, and for who proves that he may have them', async () => {
+  it('signs tokens for the accounts of a node’s own pods, and for users who prove their right to them', async () => {
     const desk = world();
     const isSigned = async (...[claims, proof]: [ReturnType<typeof claimsFor>, string?]) =>
       (await desk.account('node', claims, proof)).ok;

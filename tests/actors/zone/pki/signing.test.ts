@@ -27,7 +27,7 @@ const csr = (
 });
 
 describe('a request for a certificate', () => {
-  it('is signed once it is approved, for whom it names and as long as it asks; others are told why not', async () => {
+  it('is signed once it is approved, for its subject and duration; other requests get the reason', async () => {
     const zone = createZone(1, ['a', 'b']);
     const { request } = await createRequest('ada');
     let isThere = false;
@@ -61,7 +61,7 @@ describe('a request for a certificate', () => {
     await zone.run(2_000);
     assert.equal(statusOf('ada')?.certificate, undefined);
     const [event] = objects.view.list('Event');
-    assert.match(event?.message ?? '', /as soon as it can be: no peer that holds the authority/);
+    assert.match(event?.message ?? '', /yet; retrying: no peer that holds the authority/);
 
     isThere = true;
     await zone.until('it is signed', () => statusOf('ada')?.certificate !== undefined, 20_000);
@@ -74,7 +74,7 @@ describe('a request for a certificate', () => {
     create(csr('root', 'root'));
     create(csr('others', request, { signerName: 'example.com/signer' }));
     await zone.until('the last is refused', () => failureOf('root') !== '');
-    assert.match(failureOf('kubelet'), /there are no kubelets here/);
+    assert.match(failureOf('kubelet'), /this cluster has no kubelets/);
     assert.match(failureOf('server'), /invalid usage for client certificate/);
     assert.match(failureOf('root'), /system:masters group is not allowed/);
     await zone.run(1_000);
@@ -82,7 +82,7 @@ describe('a request for a certificate', () => {
     assert.equal(failureOf('others'), '');
   });
 
-  it('names whom its subject names', async () => {
+  it('takes the user from its subject', async () => {
     const { request } = await createRequest('ada, of "x"');
     assert.deepEqual(await subjectOf(request), ok({ user: 'ada, of "x"', groups: [] }));
     const broken = await subjectOf('nothing');

@@ -43,7 +43,7 @@ describe('thirteen months', () => {
     assert.equal(await weeksPass(zone, 21 * DAY_MS), 1, 'the first handshakes after day 400 fail');
   });
 
-  it('of a whole zone switched off end in a reunion by itself, and in new certificates', async () => {
+  it('with the whole zone switched off end with the peers reconnecting and getting new certificates', async () => {
     const offForMs = thirteenMonthsMs + 10 * DAY_MS;
     const zone = await createLongLivedZone({ ...usual, offForMs, standing: lookUpMembership });
     const stops = zone.peers.map((peer) => peer.renew());
@@ -66,7 +66,7 @@ describe('thirteen months', () => {
     stops.forEach((stop) => stop());
   });
 
-  it('do not bring back one that the zone forgot: it waits for a new token', async () => {
+  it('do not readmit a peer that the zone has forgotten: it waits for a new token', async () => {
     const zone = await createLongLivedZone({ ...usual, standing: lookUpMembership });
     zone.memory.apply({ compare: [], success: [{ type: 'delete', key: '/skein/peers/d' }] });
     await zone.simulation.run({ untilMs: HOUR_MS });

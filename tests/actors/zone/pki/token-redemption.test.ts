@@ -66,7 +66,7 @@ describe('redeeming a join token', () => {
     assert.equal((JSON.parse(put.value) as TokenRecord).usesLeft, 1);
   });
 
-  it('refuses names and keys that no program of ours would send', () => {
+  it('refuses names and keys that Skein would never send', () => {
     const asked = (over: Partial<JoinRequest>) =>
       code(
         decideRedemption({ ...request, ...over }, { ...nothing, token: token() }, () => true, 500),
@@ -78,7 +78,7 @@ describe('redeeming a join token', () => {
     assert.equal(asked({ name: 'peer-1' }), 'admitted');
   });
 
-  it('says of an unknown, unproven, used-up, expired and revoked token what it is', () => {
+  it('distinguishes unknown, unverified, used-up, expired and revoked tokens', () => {
     const sentenceOf = (found: Partial<RedemptionRecords>, proof = true): string => {
       const decided = decide(found, proof);
       assert.ok(!decided.ok);
@@ -86,10 +86,10 @@ describe('redeeming a join token', () => {
       assert.match(decided.error.message, /skein token create/);
       return decided.error.message;
     };
-    assert.match(sentenceOf({ token: undefined }), /abc is not known here/);
+    assert.match(sentenceOf({ token: undefined }), /abc is unknown/);
     assert.match(
       sentenceOf({}, false),
-      /not proven: its secret is wrong, or .* another conversation/,
+      /failed verification: its secret is wrong, or .* another handshake/,
     );
     assert.match(
       sentenceOf({ token: token({ usesLeft: 0, uses: 1 }) }),
@@ -105,9 +105,9 @@ describe('redeeming a join token', () => {
     );
   });
 
-  it('tells nothing of what is left of a token to one that cannot prove it', () => {
+  it("reveals nothing of a token's state to a peer that cannot prove its secret", () => {
     const decided = decide({ token: token({ revokedAtMs: 400 }) }, false);
-    assert.ok(!decided.ok && /was not proven/.test(decided.error.message));
+    assert.ok(!decided.ok && /failed verification/.test(decided.error.message));
   });
 
   it('counts no second use when a peer asks again, because its answer was lost', () => {
@@ -148,7 +148,7 @@ describe('redeeming a join token', () => {
     );
   });
 
-  it('refuses a program that does not speak the level of the zone, and the token stays whole', () => {
+  it("refuses a release that does not support the zone's format level, without using up the token", () => {
     assert.equal(code(decide({ level: 2 })), 'forbidden', 'the first release says no level');
     const spoken = decideRedemption(
       { ...request, level: 2 },

@@ -28,7 +28,7 @@ describe('the API authority', () => {
     assert.ok(certificate.verify(new X509Certificate(authority.certificate).publicKey));
   });
 
-  it('signs what holds by the right clock too, if its own is ahead or begins in 1973', () => {
+  it('signs certificates that are valid by the correct time, even if its own clock is ahead or in 1973', () => {
     const [dayMs, nowMs] = [86_400_000, Date.UTC(2026, 11, 20)];
     for (const wrongMs of [nowMs + 2 * dayMs, Date.UTC(1973, 7, 1), 0]) {
       const { notBeforeMs, notAfterMs } = validity(wrongMs, 365 * dayMs);
@@ -47,7 +47,7 @@ describe('the API authority', () => {
     await assert.rejects(signServing(authority, altered, 'ada', [], period));
   });
 
-  it('lets a client and a server of one cluster know each other over TLS', async () => {
+  it('lets a client and a server of one cluster authenticate each other over TLS', async () => {
     const authority = await createApiAuthority('demo', period);
     const { request, key } = await createRequest('ada');
     const cert = await signServing(authority, request, 'ada', [], period);

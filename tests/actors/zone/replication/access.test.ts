@@ -7,7 +7,7 @@ import { AUTHORITY, createCluster } from './cluster.ts';
 const VIEW = 'view';
 
 describe('replication/access', () => {
-  it('gives each namespace its account and the certificate of the API, and gives them back', async () => {
+  it("gives each namespace its ServiceAccount and the API's CA certificate, and restores them", async () => {
     const cluster = await createCluster(1, ['one', 'two']);
     await cluster.create('Namespace', { metadata: { name: 'default', uid: 'n' } });
     const { view, write } = cluster.eye().objects;
@@ -49,7 +49,7 @@ describe('replication/access', () => {
     await cluster.until('view has lost it', () => !hasGeese());
   });
 
-  it('heals default roles and bindings, but for those that say no', async () => {
+  it('restores default roles and bindings, except those that opt out', async () => {
     const cluster = await createCluster(3, ['one', 'two']);
     const { view, write } = cluster.eye().objects;
     const discovery = () => view.get('ClusterRole', '', 'system:discovery');

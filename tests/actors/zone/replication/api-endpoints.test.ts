@@ -17,7 +17,7 @@ const nodeWith = (drivers: string) => (name: string) =>
   });
 
 describe('the Service of the API', () => {
-  it('leads to every peer, without one that died, and comes back when somebody deletes it', async () => {
+  it('routes to every live peer, and is recreated when it is deleted', async () => {
     const cluster = await createCluster(1, NAMES, { node: nodeWith('cri') });
     await cluster.create('Namespace', { metadata: { name: 'default', uid: 'n' } });
     const { view, write } = cluster.eye().objects;

@@ -379,7 +379,7 @@ describe('replication/autoscaling', () => {
       assert.equal(sizeOf(cluster), 2);
     });
 
-    it('follows what its pods export: by their average, or by what all say together', async () => {
+    it('follows the metrics that its pods export: by their average, or by their sum', async () => {
       const metric = {
         name: 'sent_total',
         selector: {
@@ -430,7 +430,7 @@ describe('replication/autoscaling', () => {
       assert.equal(sizeOf(cluster), 2);
     });
 
-    it('asks the server that has taken the API of a metric, before what pods export', async () => {
+    it('prefers a registered metrics API server to the metrics that pods export', async () => {
       const metric = { name: 'sent|a', selector: { matchLabels: { to: 'b' } } };
       const source = { metric, target: { type: 'AverageValue', averageValue: '2500m' } };
       const about = (apiVersion: string, kind: string) => ({
@@ -466,7 +466,7 @@ describe('replication/autoscaling', () => {
       }
     });
 
-    it('says why such a server gave no value, and goes by what pods export if they do', async () => {
+    it('says why such a server gave no value, and falls back to the metrics that pods export', async () => {
       let answer: ReturnType<Server['answer']> = [503, ''];
       let exported: readonly LeafSeries[] = [];
       const { cluster } = await busyZone(
@@ -476,9 +476,9 @@ describe('replication/autoscaling', () => {
       );
       for (const [told, why] of [
         [[500, { message: 'the queue is away' }], 'the queue is away'],
-        [[404, null], 'it answers 404'],
+        [[404, null], 'the server responded with 404'],
         [[200, { items: [] }], 'no metrics returned'],
-        [[200, { items: [{ value: '9' }, { value: 'many' }, null] }], 'a value is no quantity'],
+        [[200, { items: [{ value: '9' }, { value: 'many' }, null] }], 'a value is not a quantity'],
       ] as const) {
         answer = told;
         await cluster.run(MINUTE_MS);
@@ -515,7 +515,7 @@ describe('replication/autoscaling', () => {
       }
     });
 
-    it('keeps to its bounds, rests when its target is at zero, and misses a target that is not there', async () => {
+    it('keeps to its bounds, is disabled when its target is at zero, and reports a missing target', async () => {
       const { cluster } = await busyZone({ minReplicas: 3 });
       await cluster.until('three pods', () => sizeOf(cluster) === 3, MINUTE_MS);
       await cluster.change('Deployment', 'web', (object) => ({

@@ -38,7 +38,7 @@ describe('core Endpoints', () => {
     assert.deepEqual(endpointsOf(slices.toReversed()), expected);
   });
 
-  it('leave out who ends, and are nothing where nobody is', () => {
+  it('omit terminating pods, and are empty without pods', () => {
     const ending = slice(80, [], ['10.0.0.1']);
     const endpoints = ending.endpoints.map((one) => ({
       ...one,
@@ -48,7 +48,7 @@ describe('core Endpoints', () => {
     assert.deepEqual(endpointsOf([]).subsets, []);
   });
 
-  it('say so when there are more than fit, and prefer the ready', () => {
+  it('report truncation, and prefer ready addresses', () => {
     const ips = Array.from({ length: ADDRESS_LIMIT }, (_, i) => `10.1.${i >> 8}.${i & 255}`);
     const { subsets, isTruncated } = endpointsOf([slice(80, [], ['10.0.0.1']), slice(81, ips)]);
     assert.equal(isTruncated, true);

@@ -43,7 +43,7 @@ const bird: Pod = {
   },
 };
 
-describe('a workload of a user s kind', () => {
+describe('a workload of a custom kind', () => {
   const { view, write } = createObjects(createMemoryStore());
   before(async () => {
     const all: [KindId, KubernetesObject][] = [
@@ -67,7 +67,7 @@ describe('a workload of a user s kind', () => {
     assert.deepEqual((object as typeof flock).spec, { birds: 7, route: 'Gibraltar' });
   });
 
-  it('counts in disruption budgets with what it wants', () => {
+  it('counts in disruption budgets with its desired replicas', () => {
     assert.equal(expectedScale(view, [bird]), 5);
   });
 });

@@ -119,7 +119,7 @@ async function stageWith(set: DaemonSet, ...nodes: readonly string[]): Promise<S
 const taint = (key: string, effect: string): Taint => ({ key, effect });
 
 describe('replication/daemon-set', () => {
-  it('is for the nodes that its template fits, and lets pods stay that only new ones may not join', () => {
+  it('targets the nodes that its template fits, and keeps pods on nodes that only refuse new pods', () => {
     const labels = { disk: 'ssd' };
     const required = (nodeSelectorTerms: object[]) => ({
       affinity: {
@@ -383,7 +383,7 @@ describe('replication/daemon-set', () => {
     assert.equal(JSON.stringify(data), canonicalJson({ spec: { template } }));
   });
 
-  it('brings its pod to a new machine within a second, to a cordoned one too, and leaves it on a lost one', async () => {
+  it('creates its pod on a new machine within a second, on a cordoned one too, and leaves it on a lost one', async () => {
     const cluster = await createCluster(1, ['one', 'two', 'three'], {
       node: (name) => testNode(name, name === 'three' ? { spec: { unschedulable: true } } : {}),
     });

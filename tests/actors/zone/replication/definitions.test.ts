@@ -40,7 +40,7 @@ const goose = (name: string, finalizers: string[] = []): KubernetesObject => ({
 });
 
 describe('a definition that is deleted', () => {
-  it('goes after its objects, and says which of them wait for what', async () => {
+  it('is removed after its objects, and reports which of them wait for which finalizers', async () => {
     const cluster = await createCluster(1, ['one']);
     const { view } = cluster.eye().objects;
     await cluster.create(KIND, named(GEESE));
@@ -82,8 +82,8 @@ describe('a definition that is deleted', () => {
   });
 });
 
-describe('an object of a user s kind', () => {
-  it('takes along what it owns, and goes with its namespace', async () => {
+describe('an object of a custom kind', () => {
+  it('is deleted with its namespace, and its dependents with it', async () => {
     const cluster = await createCluster(3, ['one']);
     const { view } = cluster.eye().objects;
     await cluster.create(KIND, named(GEESE));

@@ -54,7 +54,7 @@ const finish = (cluster: Cluster, name: string): Promise<void> =>
   cluster.change('Pod', name, (one) => ({ ...one, status: { ...one.status, phase: 'Succeeded' } }));
 
 describe('claims on devices', () => {
-  it('are made from the template of each pod, and give every device once', async () => {
+  it('are created from the template of each pod, and allocate every device once', async () => {
     const cluster = await createDevices(1);
     const names = ['p0', 'p1', 'p2', 'p3', 'p4', 'p5', 'p6', 'p7'];
     for (const name of names) await cluster.create('Pod', user(name, fromTemplate));
@@ -79,7 +79,7 @@ describe('claims on devices', () => {
     assert.equal(new Set(given(cluster)).size, 6);
   });
 
-  it('are given once though the scheduler dies between decisions', async () => {
+  it('are allocated once although the scheduler dies between decisions', async () => {
     const cluster = await createDevices(2);
     const names = Array.from({ length: 12 }, (_, i) => `p${i}`);
     for (const [i, name] of names.entries()) {
@@ -112,7 +112,7 @@ describe('claims on devices', () => {
     assert.deepEqual(claims(cluster)[0]?.metadata?.finalizers ?? [], []);
   });
 
-  it('say when their template is missing, and go on once it is there', async () => {
+  it('report a missing template, and continue once it exists', async () => {
     const cluster = await createDevices(4);
     await cluster.create('ResourceClaim', claim('other'));
     await cluster.create('Pod', user('late', { resourceClaimTemplateName: 'later' }));

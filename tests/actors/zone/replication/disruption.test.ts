@@ -20,7 +20,7 @@ const readyPod = (name: string): Pod => ({
 });
 
 describe('the status of a disruption budget', () => {
-  it('keeps for two minutes which pods somebody is about to take away, and counts them as gone', async () => {
+  it('records pods that are being evicted for two minutes, and counts them as gone', async () => {
     const store = createMemoryStore();
     const { view, write } = createObjects(store);
     const time = new Date(NOW_MS).toISOString();
@@ -53,8 +53,8 @@ describe('the status of a disruption budget', () => {
   });
 });
 
-describe('the work about disruption budgets', () => {
-  it('is about those that select a pod of a workload that changed its size, and no others', async () => {
+describe('the work queue of disruption budgets', () => {
+  it('gets the budgets that select a pod of a resized workload, and no others', async () => {
     const store = createMemoryStore();
     const { view, write } = createObjects(store);
     const owned = (uid: string, kind: string) => ({

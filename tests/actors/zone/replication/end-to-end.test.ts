@@ -107,7 +107,7 @@ describe('replication, end to end', () => {
     await cluster.until('six ready elsewhere', () => alive() === 6, 1_000);
   });
 
-  it('takes a Node without a peer for lost, unless it is to spare those that no peer registered', async () => {
+  it('treats a Node without a peer as lost, unless it is set to spare Nodes that no peer registered', async () => {
     for (const sparesForeignNodes of [false, true]) {
       const cluster = await createCluster(6, NAMES, { sparesForeignNodes });
       const annotations = { 'skein.dev/peer-id': 'gone' };
@@ -294,7 +294,7 @@ describe('replication, end to end', () => {
       return { cluster, node, uid: pod!.metadata!.uid, found, why };
     };
 
-    it('keeps its name and its room until the lease of that node has ended', async () => {
+    it('keeps its name and its resources until the lease of that node has expired', async () => {
       const { cluster, node, uid, found, why } = await stage();
       cluster.memory.apply({
         compare: [],
@@ -313,7 +313,7 @@ describe('replication, end to end', () => {
       assertRecords(cluster, NAMES);
     });
 
-    it('waits for a person where nothing shows that it ended, and no longer once the node is back', async () => {
+    it('waits for an operator if nothing proves that it ended, until the node is back', async () => {
       const { cluster, node, uid, found, why } = await stage((pod) => {
         const unfenced = { type: FENCED, status: 'False', reason: 'EngineHasNoFence' };
         const conditions = [...(pod.status?.conditions ?? []), unfenced];

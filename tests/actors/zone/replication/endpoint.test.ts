@@ -11,7 +11,7 @@ const named = (name: string, containerPort: number, more: Partial<Container> = {
 });
 
 describe('the named port of a Service', () => {
-  it('is found in sidecars too, after the main containers, and not in what ends before them', () => {
+  it('is found in sidecars too, after the main containers, and not in other init containers', () => {
     const pod: Pod = {
       spec: {
         initContainers: [

@@ -22,14 +22,14 @@ function domainOf(size: number, silent: number, domain = '', evictedMs?: number)
 
 const evicted = (nodes: readonly NodeHealth[]): number => takeTurn(nodes, NOW_MS).evict.size;
 
-describe('the brake on evictions', () => {
-  it('lets go at once while few are lost', () => {
+describe('the eviction rate limit', () => {
+  it('evicts at once while few nodes are lost', () => {
     assert.equal(evicted(domainOf(3, 2)), 2);
     assert.equal(evicted(domainOf(10, 3)), 3);
     assert.deepEqual(takeTurn(domainOf(3, 1), NOW_MS).held, []);
   });
 
-  it('lets one node go every ten seconds when a third is lost, the longest lost first', () => {
+  it('evicts from one node every ten seconds when a third is lost, the longest lost first', () => {
     const first = takeTurn(domainOf(9, 3), NOW_MS);
     assert.deepEqual([...first.evict], ['n2']);
     assert.deepEqual(first.held, ['n1', 'n0']);
@@ -40,12 +40,12 @@ describe('the brake on evictions', () => {
     assert.equal(evicted(domainOf(9, 3, '', NOW_MS - 10_000)), 1);
   });
 
-  it('lets one node go every hundred seconds when most are lost', () => {
+  it('evicts from one node every hundred seconds when most are lost', () => {
     assert.equal(evicted(domainOf(9, 5, '', NOW_MS - 99_000)), 0);
     assert.equal(evicted(domainOf(9, 5, '', NOW_MS - 100_000)), 1);
   });
 
-  it('takes a whole domain that is lost beside a living one for lost, and a whole zone for cut off', () => {
+  it('treats a wholly unreachable domain as lost if another is alive, and a wholly unreachable zone as partitioned', () => {
     const lost = domainOf(4, 4, 'a');
     assert.equal(evicted([...lost, ...domainOf(4, 0, 'b')]), 1);
     const all = takeTurn([...lost, ...domainOf(4, 4, 'b')], NOW_MS);
@@ -54,12 +54,12 @@ describe('the brake on evictions', () => {
     assert.equal(all.retryAfterMs, undefined);
   });
 
-  it('judges each domain by itself', () => {
+  it('evaluates each domain separately', () => {
     const turn = takeTurn([...domainOf(6, 4, 'a'), ...domainOf(6, 1, 'b')], NOW_MS);
     assert.deepEqual([...turn.evict].toSorted(), ['an3', 'bn0']);
   });
 
-  it('makes nobody wait longer for a clock that was set back', () => {
+  it('does not wait longer when the clock is set back', () => {
     const turn = takeTurn(domainOf(9, 3, '', NOW_MS + 3_600_000), NOW_MS);
     assert.equal(turn.retryAfterMs, 10_000);
   });

@@ -42,7 +42,7 @@ describe('built-in FlowSchemas and levels', () => {
     assert.match(dangling('probes')!.message!, /object named "exempt" and it exists$/);
   });
 
-  it('come back when they are deleted or changed, but for those that say no', async () => {
+  it('are restored when they are deleted or changed, except those that opt out', async () => {
     await write({ type: 'delete', kind: 'FlowSchema', object: schema('probes') });
     const spec = (name: string) => ({ ...schema(name).spec!, matchingPrecedence: 7 });
     const change = (name: string, metadata = schema(name).metadata!) =>
@@ -60,7 +60,7 @@ describe('built-in FlowSchemas and levels', () => {
     assert.equal(schema('global-default').spec?.matchingPrecedence, 7);
   });
 
-  it('tell a schema of a user whether its level exists', async () => {
+  it("report on a user's schema whether its priority level exists", async () => {
     const object = {
       metadata: { name: 'ci', uid: 'ci' },
       spec: { priorityLevelConfiguration: { name: 'ci' }, matchingPrecedence: 500 },

@@ -44,7 +44,7 @@ describe('a request for a certificate', () => {
   const planFor = (object: object) =>
     reconcileSigningRequest({ get: () => object } as unknown as ObjectView, 'x', moment);
 
-  it('goes an hour after it was answered, and a day after nobody did', () => {
+  it('is deleted an hour after it was answered, or after a day without an answer', () => {
     const asked = { metadata: { name: 'x', creationTimestamp: made(23) } };
     const approved = { type: 'Approved', lastUpdateTime: made(0.5) };
     const answered = { ...asked, status: { certificate: 'x', conditions: [approved] } };
@@ -170,7 +170,7 @@ describe('replication/garbage-collection', () => {
     assert.equal(view.list('Event').filter(({ type }) => type === 'Warning').length, 0);
   });
 
-  it('ends the pods of such a namespace first, waits for whoever keeps something, and says so', async () => {
+  it('terminates the pods of such a namespace first, waits for finalizers, and reports that', async () => {
     const cluster = await createCluster(8, NAMES);
     const { view } = cluster.eye().objects;
     const metadata = { name: 'default', uid: 'namespace-default' };
@@ -234,7 +234,7 @@ describe('replication/garbage-collection', () => {
     await cluster.until('it is gone', () => view.get('Namespace', '', 'default') === undefined);
   });
 
-  it('leaves a pod that somebody keeps when its node is lost, without the room that it had', async () => {
+  it('keeps a pod with a finalizer when its node is lost, but releases its resources', async () => {
     const cluster = await createCluster(9, NAMES);
     const { view } = cluster.eye().objects;
     const finalizers = ['example.com/backup'];
@@ -319,7 +319,7 @@ describe('replication/node-lifecycle', () => {
   const due = (...tolerations: Toleration[]): number =>
     evictionDueMs({ spec: { containers: [], tolerations } }, [taint], nowMs);
 
-  it('bears a taint as long as the least patient toleration says, and not at all without one', () => {
+  it('tolerates a taint for the shortest tolerationSeconds, and not at all without a toleration', () => {
     const addedMs = Date.parse(taint.timeAdded);
     assert.equal(due(), addedMs);
     assert.equal(due({ operator: 'Exists' }), Infinity);
@@ -334,7 +334,7 @@ describe('replication/node-lifecycle', () => {
     assert.equal(due({ operator: 'Exists', effect: 'NoSchedule' }), addedMs);
   });
 
-  it('judges by verdicts, never by suspicion', () => {
+  it('acts on confirmed failures, never on suspicion', () => {
     const ready = testNode('n');
     const lost = lostNode(ready, nowMs, true);
     assert.equal(evaluateNode(ready, 'dead'), 'lose');

@@ -5,7 +5,7 @@ import { serviceAddressController } from '../../../../actors/zone/routing/addres
 import { controllerDuty } from '../../../../actors/zone/duties/controller-actor.ts';
 import { createCluster, testService } from './cluster.ts';
 
-describe('notes on fields without effect', () => {
+describe('Events about fields without effect', () => {
   it('are made when such a field is set, and not repeated by later changes', async () => {
     const cluster = await createCluster(1, ['one', 'two', 'three']);
     const notes = () =>
@@ -24,7 +24,7 @@ describe('notes on fields without effect', () => {
     await cluster.create('Ingress', ingress('stored', { resource }));
     await cluster.until('it is noted', () => notes().length > 0);
     const expected =
-      'spec.defaultBackend.resource has no effect in this cluster: requests are answered with 503: name a Service';
+      'spec.defaultBackend.resource has no effect in this cluster: requests are answered with 503: specify a Service';
     assert.deepEqual(notes(), [['stored', expected, 1]]);
     await cluster.change('Ingress', 'stored', ({ metadata, ...others }) => ({
       ...others,

@@ -10,7 +10,7 @@ const probe = (addresses: readonly string[]): Promise<boolean> =>
   probeKernelByTcp({ peer: 'other', status: 'dead', incarnation: 1, addresses, facts: {} });
 
 describe('the kernel probe', () => {
-  it("takes no answer from this machine's own kernel as one of another peer", async () => {
+  it("does not mistake a response from this machine's own kernel for another peer's", async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
@@ -22,7 +22,7 @@ describe('the kernel probe', () => {
     }
   });
 
-  it('finds a peer silent that has no usable address', async () => {
+  it('treats a peer without a usable address as unreachable', async () => {
     assert.equal(await probe([]), false);
     assert.equal(await probe(['/no/address']), false);
   });

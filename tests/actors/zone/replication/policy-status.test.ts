@@ -8,7 +8,7 @@ import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 
 describe('the status of a policy', () => {
-  it('tells of mistakes that only the types of objects show, once for each change', async () => {
+  it('reports type-checking warnings, once for each change', async () => {
     const objects = createObjects(createMemoryStore());
     const rule = (resource: string) => ({
       operations: ['CREATE'],

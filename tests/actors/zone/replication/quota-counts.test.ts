@@ -46,7 +46,7 @@ const quota = fc
 const map = fc.boolean().map((isGone) => write('ConfigMap', 'a', isGone ? undefined : {}));
 
 describe('what a quota counts', () => {
-  it('is what a look at every object finds, after any changes', () => {
+  it('equals a full recount after any changes', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(pod, quota, map), { maxLength: 40 }), (operations) => {
         const store = createMemoryStore();

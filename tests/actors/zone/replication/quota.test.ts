@@ -10,7 +10,7 @@ const quota = (pods: string): ResourceQuota => ({
 });
 
 describe('a deployment under a quota', () => {
-  it('has the pods that fit, says why there are not more, and gets them once there is room', async () => {
+  it('has the pods that fit, reports why there are not more, and creates them once the quota allows', async () => {
     const cluster = await createCluster(1, ['one', 'two']);
     const statusOf = () => cluster.eye().objects.view.get('ResourceQuota', 'default', 'q')?.status;
     await cluster.create('ResourceQuota', quota('3'));

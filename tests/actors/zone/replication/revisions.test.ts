@@ -26,7 +26,7 @@ describe('the revision of a ReplicaSet', () => {
     assert.equal(next(['x', '']), '1');
   });
 
-  it('stays once it is', () => {
+  it('does not change once it is the highest', () => {
     assert.equal(next(['3546343826724305832'], '3546343826724305833'), '3546343826724305833');
   });
 });

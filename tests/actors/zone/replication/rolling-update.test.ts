@@ -92,7 +92,7 @@ describe('replication/rolling-update', () => {
     assert.deepEqual(of(2, 1, 5), [1, 2]);
   });
 
-  it('takes the steps of a plain rollout of three with one more and none less', () => {
+  it('takes the steps of a rollout of three with maxSurge 1 and maxUnavailable 0', () => {
     const budget = { desired: 3, maxSurge: 1, maxUnavailable: 0 };
     const old = newSet('old', 3, 3);
     const fresh = newSet('new', 0, 0);

@@ -74,7 +74,7 @@ const reasonOf = (cluster: Cluster) =>
   statusOf(cluster)?.conditions?.find(({ type }) => type === 'Progressing')?.reason;
 
 describe('a Deployment that zones share', () => {
-  it('runs nothing before the home has decided, then its part, and is done when all are', async () => {
+  it('runs nothing before the home zone has distributed the replicas, then its share, and completes with all zones', async () => {
     const cluster = await openOffice(1);
     await cluster.run(5_000);
     equal(cluster.pods().length, 0);
@@ -97,7 +97,7 @@ describe('a Deployment that zones share', () => {
     equal(cluster.memory.view.revision(), revision);
   });
 
-  it('runs the copies of a silent zone, and gives them up when that has them again', async () => {
+  it('runs the replicas of an unreachable zone, and removes them when that zone runs them again', async () => {
     const cluster = await openOffice(2);
     await note(cluster, distributionKey(web), shares);
     await note(cluster, countsKey('paris', web), told(2));
@@ -159,7 +159,7 @@ describe('a Deployment that zones share', () => {
     await cluster.until('new ones start', () => cluster.readyPods().length === 4);
   });
 
-  it('takes turns where no pod may be added, so that not all zones miss one', async () => {
+  it('lets zones take turns when no surge is allowed, so that not all of them lack a pod', async () => {
     const strategy = { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } };
     const cluster = await openOffice(5, { strategy });
     const own: ReplicaDistribution = { ...shares, copies: { aws: 2, office: 4 }, standIns: {} };

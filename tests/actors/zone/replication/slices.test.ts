@@ -40,7 +40,7 @@ describe('slices', () => {
   const slices = () => objects.view.list('EndpointSlice');
   const managers = () => slices().map(({ metadata }) => metadata?.labels?.[MANAGED_BY]);
 
-  it('say who keeps them as in every cluster, once all peers know them by that', async () => {
+  it("have Kubernetes' managed-by label, once all peers recognise it", async () => {
     await write({ type: 'create', kind: 'Service', object: testService('web') });
     let isKnown = false;
     const controller = endpointsController(() => isKnown);
@@ -126,7 +126,7 @@ describe('slices', () => {
     assert.deepEqual(told(), ['IPv4 10.244.1.2 10.244.2.2']);
   });
 
-  it('are not made of Endpoints that a controller keeps, nor where somebody says so', async () => {
+  it('do not mirror Endpoints that a controller manages, or that opt out', async () => {
     await write({ type: 'create', kind: 'Service', object: testService('web') });
     await run(endpointsController(() => true));
     await run(coreEndpointsController);

@@ -319,7 +319,7 @@ describe('replication/stateful-set', () => {
     );
   });
 
-  it('numbers its revisions, takes an old one up again, and keeps as many as it is told', async () => {
+  it('numbers its revisions, reuses an old one, and retains as many as configured', async () => {
     const stage = await stageWith({ replicas: 1, revisionHistoryLimit: 1 });
     const revisions = (): readonly number[] =>
       stage.objects.view
@@ -392,7 +392,7 @@ describe('replication/stateful-set', () => {
     assert.deepEqual(kept.metadata?.ownerReferences, [other]);
   });
 
-  it('does not scale down while its pods are unwell, but for the last that is', async () => {
+  it('does not scale down while its pods are unhealthy, unless only the last one is', async () => {
     const stage = await stageWith();
     await stage.live();
     stage.nowMs += 5_000;
@@ -411,7 +411,7 @@ describe('replication/stateful-set', () => {
     assert.equal((await parallel.live()).length, 3);
   });
 
-  it('never takes more away at once than it may, from any state, and always gets on', () => {
+  it('never removes more pods at once than it may, from any state, and always makes progress', () => {
     const member = fc.record({
       isTerminating: fc.boolean(),
       hasEnded: fc.boolean(),

@@ -11,7 +11,7 @@ const wishFor = (count: number, cpu: string) => ({
 });
 
 describe('an offer to another zone', () => {
-  it('says how many copies fit, at the price of their part of each machine', () => {
+  it('says how many replicas fit, priced by their fraction of each machine', () => {
     const view = clusterView([
       nodeView('cheap', { ...priced('0.4'), cpu: '4' }),
       nodeView('dear', { ...priced('2'), cpu: '4' }),
@@ -27,7 +27,7 @@ describe('an offer to another zone', () => {
     deepEqual(offerFor(small, wishFor(1, '100m')).fits, [{ price: 0.05, count: 1 }]);
   });
 
-  it('takes the price in the middle for a machine without one, and nothing where nobody set any', () => {
+  it('uses the median price for a machine without one, and no price if none is set', () => {
     const nodes = [nodeView('a', priced('1')), nodeView('b', priced('3')), nodeView('c')];
     const { runs } = offerFor(clusterView(nodes), {
       ...wishFor(1, '4'),

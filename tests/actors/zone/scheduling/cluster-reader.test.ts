@@ -42,7 +42,7 @@ async function zone() {
 }
 
 describe('the view of the scheduler', () => {
-  it('has what a node has promised, has promised more, and has given back', async () => {
+  it("follows a node's allocations as they are added and released", async () => {
     const { used, record } = await zone();
     deepEqual(used(), { a: 0, b: 0 });
     await record('a', 100);
@@ -72,7 +72,7 @@ describe('the view of the scheduler', () => {
     deepEqual(used(), { b: 0, c: 70 });
   });
 
-  it('is the same while nothing changes, but for the load that gossip tells', async () => {
+  it('is the same while nothing changes, except for the load from gossip', async () => {
     const { nodes } = await zone();
     equal(nodes(), nodes());
     deepEqual(nodes()[0]!.load(), load);

@@ -32,7 +32,7 @@ const pods = (count: number, spec: Partial<PodSpec>, requests = {}, owner = 'web
   );
 
 describe('a zone with many nodes', () => {
-  it('keeps pods apart that want no other of their kind on their node', () => {
+  it('keeps pods with anti-affinity on separate nodes', () => {
     const spec = { affinity: { podAntiAffinity: only('web', HOST) } };
     const taken = Array.from({ length: 30 }, (_, at) =>
       runningPod(`r${at}`, `n${at}`, { app: 'web' }),

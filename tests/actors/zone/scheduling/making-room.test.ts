@@ -44,7 +44,7 @@ const preempted = (cluster: Cluster): readonly string[] =>
     .map(({ message = '' }) => message);
 
 describe('important pods in a full cluster', () => {
-  it('end as many others as they need, once', async () => {
+  it('preempt as many pods as they need, once', async () => {
     const cluster = await fullCluster(1, ['one', 'two']);
     await deploy(cluster, 'low', 8, 'p0', '1');
     await cluster.until('it is full', () => ready(cluster, 'low') === 8);
@@ -56,7 +56,7 @@ describe('important pods in a full cluster', () => {
     assert.ok(cluster.pods().every(({ status }) => status?.nominatedNodeName === undefined));
   });
 
-  it('end nobody in a zone that has peers of the first release', async () => {
+  it('preempt no pod in a zone that has peers of the first release', async () => {
     const cluster = await fullCluster(2, ['one']);
     const put = { type: 'put' as const, key: levelKey, value: '1' };
     cluster.memory.apply({ compare: [], success: [put] });
@@ -68,7 +68,7 @@ describe('important pods in a full cluster', () => {
   });
 
   for (const seed of [1, 2, 3, 4]) {
-    it(`end only whose place they then take, and it comes to rest (seed ${seed})`, async () => {
+    it(`preempt only pods whose capacity they then use, and converge (seed ${seed})`, async () => {
       const random = createSeededRandom(seed);
       const cluster = await fullCluster(seed, ['one', 'two', 'three']);
       const below = (limit: number): number => Math.floor(random.float() * limit);

@@ -25,7 +25,7 @@ describe('scheduling/pod-queue', () => {
     assert.deepEqual(queue.take(9), []);
   });
 
-  it('lets a pod that found no node rest longer each time, until something changes', () => {
+  it('backs off longer each time a pod finds no node, until something changes', () => {
     const queue = createPodQueue();
     queue.add('a', pod(0, 0));
     queue.take(1);
@@ -40,7 +40,7 @@ describe('scheduling/pod-queue', () => {
     assert.equal(queue.wake(2_000), 2_100);
   });
 
-  it('tries a resting pod at once when the pod itself changes', () => {
+  it('retries a waiting pod at once when the pod itself changes', () => {
     const queue = createPodQueue();
     queue.add('a', pod(0, 0));
     queue.take(1);
@@ -50,7 +50,7 @@ describe('scheduling/pod-queue', () => {
     assert.equal(queue.resting(), 0);
   });
 
-  it('tries a resting pod again in the end though nothing changed', () => {
+  it('eventually retries a waiting pod although nothing changed', () => {
     const queue = createPodQueue();
     queue.add('a', pod(0, 0));
     queue.take(1);
@@ -71,7 +71,7 @@ describe('scheduling/pod-queue', () => {
     assert.deepEqual([queue.eager(), queue.resting()], [0, 0]);
   });
 
-  it('wakes and takes the pods that a look at each of them would, in that order', () => {
+  it('requeues and returns the same pods, in the same order, as a full scan', () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd', 'e');
     const step = fc.oneof(
       fc.record({ type: fc.constant('add' as const), key, priority: fc.nat(2) }),

@@ -178,7 +178,7 @@ describe('scheduling/preemption', () => {
     ],
   ];
   for (const [says, running, expected] of KEPT) {
-    it(`decides that a pod that others end for ${says}`, () => {
+    it(`decides that a pod for which others are preempted ${says}`, () => {
       const chosen = nominated(waiting('p', 5, 4), 'a');
       const [decision] = decide(running, [chosen], { nominated: [chosen] });
       assert.equal(outcomeOf(decision!), expected);
@@ -208,7 +208,7 @@ describe('scheduling/preemption', () => {
     assert.equal(outcomeOf(both[1]!), 'd: z');
   });
 
-  it('ends a pod that the new one must be apart from, and no other', () => {
+  it("preempts a pod that violates the new pod's anti-affinity, and no other", () => {
     const requiredDuringSchedulingIgnoredDuringExecution = [
       { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: web } },
     ];
@@ -217,7 +217,7 @@ describe('scheduling/preemption', () => {
     assert.equal(outcomeOf(decide(running, [waiting('p', 1, 1, { affinity })])[0]!), 'a: y');
   });
 
-  it('does not end a second pod for what the first one leaves', () => {
+  it('does not preempt a second pod when the first frees enough', () => {
     const running = [pod('x', 'a', 0, 4), pod('y', 'b', 0, 4)];
     const pods = ['p', 'q', 'r'].map((name) => waiting(name, 1, 1));
     const outcomes = decide(running, pods).map(outcomeOf);
@@ -226,7 +226,7 @@ describe('scheduling/preemption', () => {
     assert.deepEqual(outcomes.slice(1), [`${node}: `, `${node}: `]);
   });
 
-  it('keeps the room for whom it was made, but not from more important ones', () => {
+  it('reserves freed capacity for the preemptor, except against pods of higher priority', () => {
     const running = [pod('x', 'a', 0, 2)];
     const chosen = nominated(waiting('chosen', 5, 2), 'a');
     const lesser = decide(running, [waiting('lesser', 1, 1)], { nominated: [chosen] });

@@ -128,11 +128,14 @@ describe('scheduling/rebalance', () => {
       plan(running, { a, b }).moves[0]?.why;
     assert.equal(whyOf(many(4, 'a')), 'a runs more pods of the same owner than b');
     const full = ['u', 'v', 'w', 'x'].map((owner) => pod(owner, 'a', owner, '900m'));
-    assert.match(whyOf(full) ?? '', /^a is much fuller than b: .*68 % of its CPU.* 0 % there$/);
+    assert.match(
+      whyOf(full) ?? '',
+      /^a is much fuller than b: .*68 % of its CPU.* 0 % on the other node$/,
+    );
   });
 
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    it(`comes to rest, with every pod where the scheduler would put it (${seed})`, () => {
+    it(`converges, with every pod where the scheduler would put it (${seed})`, () => {
       const random = createSeededRandom(seed);
       const names = Array.from({ length: 3 + random.integer(5) }, (_, at) => `node-${at}`);
       const shapes = Object.fromEntries(

@@ -27,7 +27,7 @@ const scheduled = (cluster: Cluster) =>
   cluster.pods()[0]?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
 
 describe('scheduling/scheduler-actor', () => {
-  it('says in a condition and an event why a pod waits, and binds it once there is room', async () => {
+  it('says in a condition and an Event why a pod is pending, and binds it once there is capacity', async () => {
     const cluster = await createCluster(1, ['one', 'two', 'three']);
     await cluster.change('Node', 'two', (node) => ({ ...node, spec: { unschedulable: true } }));
     await cluster.create('Deployment', testDeployment('big', 1, big('6')));
@@ -119,7 +119,7 @@ describe('scheduling/scheduler-actor', () => {
     assert.equal(new Set(cluster.pods().map(({ spec }) => spec?.nodeName)).size, 1);
   });
 
-  it('places hundreds of pods over many nodes without ever promising too much', async () => {
+  it('schedules hundreds of pods over many nodes without ever overcommitting', async () => {
     const names = ['one', 'two', 'three'];
     const cluster = await createCluster(3, names);
     for (let at = 0; at < 17; at++) await cluster.create('Node', testNode(`extra-${at}`));
@@ -166,7 +166,7 @@ describe('scheduling/scheduler-actor', () => {
     }
   });
 
-  it('decides again when somebody else took the room meanwhile', async () => {
+  it('schedules again when another writer took the capacity meanwhile', async () => {
     const cluster = await createCluster(4, ['one', 'two']);
     const taken = JSON.stringify({ rival: { cpuMillis: 4_000, memoryBytes: 0, hostPorts: [] } });
     const write = {
@@ -190,7 +190,7 @@ describe('scheduling/scheduler-actor', () => {
     );
   });
 
-  it('looks at waiting pods again when a pod goes that held room, and at no other one', async () => {
+  it('retries pending pods when a pod that held resources goes, and for no other pod', async () => {
     const simulation = createSimulation(1);
     const { clock, random, dispatcher } = simulation.peer('a');
     const log = createRingLogger(clock, 10);

@@ -83,7 +83,7 @@ const copyOf = (storage: string) =>
 const recordOf = ({ eye }: StorageCluster, name: string) =>
   readVolumeReplicas(eye().store.view, name)?.copies;
 
-describe('copies of replicated volumes', () => {
+describe('clones of replicated volumes', () => {
   it('begin at a machine that has the data, and may be larger', async () => {
     const cluster = await createCopied(1);
     await cluster.create('PersistentVolumeClaim', copyOf('2Gi'));
@@ -97,7 +97,7 @@ describe('copies of replicated volumes', () => {
     );
   });
 
-  it('keep the volume that they begin with until they have its data', async () => {
+  it('retain their source volume until they have its data', async () => {
     const cluster = await createCopied(4);
     await cluster.create('PersistentVolumeClaim', copyOf('1Gi'));
     await cluster.create('Pod', claimingPod('user', 'copy'));
@@ -118,7 +118,7 @@ describe('copies of replicated volumes', () => {
     await cluster.until('it goes', () => recordOf(cluster, 'pv') === undefined);
   });
 
-  it('count as taken room, although no object says so', async () => {
+  it('count as allocated storage, although no object says so', async () => {
     const cluster = await createCopied(5);
     const view = () => cluster.eye().objects.view;
     await cluster.until('the kinds are there', () => view().kinds().stored(SNAPSHOT) !== undefined);
@@ -138,7 +138,7 @@ describe('copies of replicated volumes', () => {
     } as object);
     const said = () => getSnapshot(view(), 'default', 'monday')?.status?.error?.message;
     await cluster.until('it is refused', () => said() !== undefined);
-    assert.match(said()!, /needs two machines.* not enough free storage/);
+    assert.match(said()!, /needs two machines.* not have enough free storage/);
   });
 
   it('say which file system they need', async () => {

@@ -129,7 +129,7 @@ describe('volumes of storage drivers in a zone', () => {
     await cluster.until('it moves', () => attachments(cluster)[0] === `pvc-claim-data ${other}`);
   });
 
-  it('stay with a lost machine until a person says that it is off, however long that takes', async () => {
+  it('stay attached to a lost machine until an operator declares it off, however long that takes', async () => {
     const cluster = await createDisks(3);
     await cluster.create('PersistentVolumeClaim', claimOf('data'));
     await cluster.create('PersistentVolume', volumeFor('data'));
@@ -184,7 +184,7 @@ describe('volumes of storage drivers in a zone', () => {
     assert.deepEqual(attachments(cluster), ['none one']);
   });
 
-  it('go only where their driver is, and are no more than it can have there', async () => {
+  it('go only to nodes with their driver, and within its volume limit', async () => {
     const cluster = await createDisks(4);
     await cluster.change('CSINode', 'two', (node) => ({ ...node, spec: { drivers: [] } }));
     await cluster.change('CSINode', 'three', (node) => ({ ...node, spec: { drivers: [] } }));
@@ -200,7 +200,7 @@ describe('volumes of storage drivers in a zone', () => {
     assert.match(words(), /2 node\(s\) did not have the storage driver disks/);
   });
 
-  it('are made where their driver says that it has room', async () => {
+  it('are provisioned where their driver reports capacity', async () => {
     const cluster = await createDisks(5, { storageCapacity: true });
     for (const [name, capacity] of Object.entries({ one: '500Mi', two: '5Gi' })) {
       await cluster.create('CSIStorageCapacity', {

@@ -127,7 +127,7 @@ async function createReplicatedCluster(
 const replicated = testClaim('data', '1Gi', { storageClassName: 'replicated' });
 
 describe('a replicated volume', () => {
-  it('goes on at its second machine without loss, and gets a third one after ten minutes', async () => {
+  it('fails over to its second machine without data loss, and gets a third one after ten minutes', async () => {
     const cluster = await createReplicatedCluster(1, ['one', 'two', 'three', 'four']);
     const { copies } = cluster;
     await cluster.create('PersistentVolumeClaim', replicated);
@@ -158,7 +158,7 @@ describe('a replicated volume', () => {
     await cluster.wish(second, 'here');
     assert.equal(copies.lostAt(copies.machine(second)), 0);
     write(second);
-    const alone = `all data is on ${second} alone: ${first} is lost`;
+    const alone = `the only current replica is on ${second}: ${first} is lost`;
     await cluster.until('the claim says so', () => cluster.condition() === alone);
     assert.deepEqual(currentNodes(cluster.volumeOf('data')!), [second]);
 
@@ -174,7 +174,7 @@ describe('a replicated volume', () => {
     assert.equal(copies.lostAt(copies.machine(third()!)), 0);
   });
 
-  it('takes its copies away with the claim', async () => {
+  it('has its replicas deleted with the claim', async () => {
     const cluster = await createReplicatedCluster(2, ['one', 'two', 'three']);
     await cluster.create('PersistentVolumeClaim', replicated);
     await cluster.create('Pod', claimingPod('user', 'data'));
@@ -214,12 +214,14 @@ describe('a replicated volume', () => {
     assert.equal(findCondition(cluster.claim('data')?.status?.conditions, 'Resizing'), undefined);
     await ask('20Gi');
     await cluster.until('it says what is missing', () =>
-      cluster.events().some((event) => /VolumeResizeFailed: node \w+ has not enough/.test(event)),
+      cluster
+        .events()
+        .some((event) => /VolumeResizeFailed: node \w+ does not have enough/.test(event)),
     );
     assert.equal(size(), '2Gi');
   });
 
-  it('says which disk is too full for it to grow, and grows once there is room', async () => {
+  it('reports which disk is too full for an expansion, and expands once there is space', async () => {
     const cluster = await createReplicatedCluster(6, ['one', 'two', 'three']);
     await cluster.create('PersistentVolumeClaim', replicated);
     await cluster.create('Pod', claimingPod('user', 'data'));
@@ -232,7 +234,7 @@ describe('a replicated volume', () => {
       ...claim,
       spec: { ...claim.spec, resources: { requests: { storage: '2Gi' } } },
     }));
-    const why = `the disk of ${other} has no room for the larger volume: free some there, and it goes on`;
+    const why = `the disk of ${other} has no space for the larger volume: free some there, and the expansion continues`;
     await cluster.until('it says so', () =>
       cluster.events().includes(`VolumeResizeFailed: ${why}`),
     );
@@ -264,11 +266,11 @@ describe('a replicated volume', () => {
     assert.deepEqual(read!.copies.current, [node]);
   });
 
-  it('says which machines lack what for its second copy', async () => {
+  it('reports what each machine lacks for a second replica', async () => {
     const cluster = await createReplicatedCluster(3, ['one', 'two', 'three'], ['two', 'three']);
     await cluster.create('PersistentVolumeClaim', replicated);
     await cluster.create('Pod', claimingPod('user', 'data'));
-    const missing = `its data needs two machines, and only one can have a copy. three: ${MACHINE_LACKS}; two: ${MACHINE_LACKS}`;
+    const missing = `the volume needs two machines, and only one can hold a replica. three: ${MACHINE_LACKS}; two: ${MACHINE_LACKS}`;
     await cluster.until('the claim says so', () =>
       cluster.events().includes(`ProvisioningFailed: ${missing}`),
     );

@@ -109,7 +109,7 @@ describe('storage under races', () => {
   });
 
   for (const step of ['makeClaim', 'removeClaim'] as const) {
-    it(`goes on where its peer died right after ${step}`, async () => {
+    it(`resumes when its peer died right after ${step}`, async () => {
       const dead: string[] = [];
       const cluster = await createStorageCluster(20, NODES, {
         disk: (node, disk, peer) => ({

@@ -165,7 +165,7 @@ describe('storage', () => {
     assert.equal(cluster.pod('user')?.spec?.nodeName, 'two');
   });
 
-  it('promises no node more storage than it has, and says so', async () => {
+  it('allocates no more storage than a node has, and says so', async () => {
     const cluster = await createStorageCluster(5, NODES, { storage: '3Gi' });
     for (const name of ['a', 'b', 'c', 'd']) {
       await cluster.create('PersistentVolumeClaim', testClaim(name, '2Gi'));
@@ -185,7 +185,7 @@ describe('storage', () => {
     await cluster.until('the last one fits', () => unplaced().length === 0, 30_000);
   });
 
-  it('grows a volume where its class lets it and its node has room, and else says why not', async () => {
+  it('expands a volume if its class allows it and its node has space, and otherwise says why not', async () => {
     const cluster = await createStorageCluster(6, NODES);
     await cluster.create('PersistentVolumeClaim', testClaim('data'));
     await cluster.create('Pod', claimingPod('user', 'data'));
@@ -201,7 +201,9 @@ describe('storage', () => {
     assert.equal(cluster.volumeOf('data')?.spec?.capacity?.['storage'], '4Gi');
     await ask('40Gi');
     await cluster.until('it says why', () =>
-      cluster.events().some((event) => /^VolumeResizeFailed: node \w+ has not enough/.test(event)),
+      cluster
+        .events()
+        .some((event) => /^VolumeResizeFailed: node \w+ does not have enough/.test(event)),
     );
     assert.equal(capacity(), '4Gi');
   });
@@ -242,7 +244,7 @@ describe('storage', () => {
     await cluster.until('and its data', () => left().length === 0);
   });
 
-  it('gives a claim for one pod to one pod, until that has ended', async () => {
+  it('gives a ReadWriteOncePod claim to one pod, until that pod has ended', async () => {
     const cluster = await createStorageCluster(10, NODES);
     const own = testClaim('own', '1Gi', { accessModes: ['ReadWriteOncePod'] });
     const pods = ['a', 'b'].map((name) => claimingPod(name, 'own'));
@@ -263,7 +265,7 @@ describe('storage', () => {
     await cluster.until('the other has it', isNext, 15_000);
   });
 
-  it('founds its class once: whoever deletes it means it', async () => {
+  it('creates its class once, and leaves it deleted if a user deletes it', async () => {
     const cluster = await createStorageCluster(9, NODES);
     const { view } = cluster.eye().objects;
     const object = view.get('StorageClass', '', 'skein-local')!;

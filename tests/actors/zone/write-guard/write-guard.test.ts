@@ -292,7 +292,7 @@ async function lawful({ transactionOf, found, fence, create, memory, objects }: 
   return proposals;
 }
 
-describe('the judge at the leader', () => {
+describe('the write guard on the leader', () => {
   it('lets through what each peer may write', async () => {
     const world = await createWorld();
     for (const [what, proposal] of Object.entries(await lawful(world))) {
@@ -300,7 +300,7 @@ describe('the judge at the leader', () => {
     }
   });
 
-  it('lets none of it through from another peer but what a user asked for', async () => {
+  it('refuses the same writes from another peer, except those that a user requested', async () => {
     const world = await createWorld();
     for (const [what, proposal] of Object.entries(await lawful(world))) {
       const isOfUser = proposal.behalf?.type === 'user';
@@ -309,7 +309,7 @@ describe('the judge at the leader', () => {
     }
   });
 
-  it('lets none of it through with anything beside it, without its comparisons, or if it writes when these fail', async () => {
+  it('refuses the same writes with extra operations, without their comparisons, or with writes on failure', async () => {
     const world = await createWorld();
     const { transactionOf, found, refusal } = world;
     const secret = await transactionOf([
@@ -342,7 +342,7 @@ describe('the judge at the leader', () => {
         type === 'put' && key.startsWith('/registry/');
       if (transaction.success.some(isObject)) {
         const ending = { ...proposal, transaction: { ...transaction, success: leased } };
-        assert.match(refusal(ending)!, /would end with a lease/, what);
+        assert.match(refusal(ending)!, /would be attached to a lease/, what);
       }
       const isOfObjects = transaction.success.some(({ key }) => key.startsWith('/registry/'));
       if (!isOfObjects) continue;
@@ -351,7 +351,7 @@ describe('the judge at the leader', () => {
     }
   });
 
-  it('leaves to the log what was decided from a state that is over', async () => {
+  it('leaves a write that was based on an outdated state to fail its comparisons', async () => {
     const { transactionOf, found, objects, refusal } = await createWorld();
     const secret = found('Secret', 's');
     const transaction = await transactionOf([{ type: 'update', kind: 'Secret', object: secret }]);
@@ -364,7 +364,7 @@ describe('the judge at the leader', () => {
     assert.notEqual(refusal({ peer: 'n1', transaction: guess as Transaction }), undefined);
   });
 
-  it('knows at once when a right was taken away', async () => {
+  it('applies a revoked right at once', async () => {
     const world = await createWorld();
     const proposal = (await lawful(world))['a pod of a user']!;
     assert.equal(world.refusal(proposal), undefined);
@@ -376,24 +376,28 @@ describe('the judge at the leader', () => {
     );
   });
 
-  it('holds a user to what he was let do', async () => {
+  it("limits a user's write to the authorized request", async () => {
     const { transactionOf, found, refusal, create } = await createWorld();
     const a = found('Pod', 'a');
     const update = (object: Pod) => transactionOf([{ type: 'update', kind: 'Pod', object }]);
     const refused = async (behalf: Behalf, transaction: Promise<Transaction>, why: RegExp) =>
       assert.match(refusal({ peer: 'n1', behalf, transaction: await transaction }) ?? '', why);
     const changed = update({ ...a, status: { phase: 'Failed' } });
-    await refused(bob('update', 'pods', { name: 'a' }), changed, /is not to update Pod/);
+    await refused(
+      bob('update', 'pods', { name: 'a' }),
+      changed,
+      /does not permit this write: update Pod/,
+    );
     await refused(
       bob('update', 'pods', { name: 'b' }),
       update(a),
-      /is not to update Pod default\/a/,
+      /does not permit this write: update Pod default\/a/,
     );
     await refused(bob('update', 'pods', { namespace: 'other' }), update(a), /cannot update/);
     await refused(
       bob('delete', 'pods', { name: 'a' }),
       update({ ...a, spec: { containers: [] } }),
-      /not so/,
+      /does not permit this write/,
     );
     const reader = create('Role', role('all', ['*'], ['secrets']));
     const group = 'rbac.authorization.k8s.io';
@@ -404,7 +408,7 @@ describe('the judge at the leader', () => {
     );
   });
 
-  it('lets a holder write only what its duty is there for, and nobody without the duty', async () => {
+  it("lets a duty's holder write only what the duty declares, and no other peer", async () => {
     const { transactionOf, found, refusal, fence } = await createWorld();
     const compare = [fence('scheduler')];
     const behalf = { type: 'duty', duty: 'scheduler' } as const;
@@ -418,8 +422,11 @@ describe('the judge at the leader', () => {
     assert.equal(refused({ peer: 'n2' }), 'this peer does not hold the duty scheduler');
     const other = { type: 'duty', duty: 'replica-set' } as const;
     assert.match(refused({ peer: 'n2', behalf: other })!, /does not compare the lock/);
-    assert.match(refused({ behalf: { type: 'duty', duty: 'x' } })!, /knows no duty x/);
-    assert.match(refused({ behalf: { type: 'leader' } })!, /does not lead/);
-    assert.match(refused({ behalf: { type: 'authority' } })!, /does not hold the authority/);
+    assert.match(refused({ behalf: { type: 'duty', duty: 'x' } })!, /does not know the duty x/);
+    assert.match(refused({ behalf: { type: 'leader' } })!, /no longer the leader/);
+    assert.match(
+      refused({ behalf: { type: 'authority' } })!,
+      /does not hold the certificate authority/,
+    );
   });
 });

@@ -50,7 +50,7 @@ const model = {
 };
 
 describe('a set of fields', () => {
-  it('is joined, met and subtracted as sets of paths are', () => {
+  it('has the union, intersection and difference of sets of paths', () => {
     fc.assert(
       fc.property(set, set, (a, b) => {
         assert.deepEqual(texts(union(a, b)), new Set(model.union(texts(a), texts(b))));
@@ -114,7 +114,7 @@ describe('a set of fields', () => {
     assert.equal(fromFieldsV1(fields), undefined);
   });
 
-  it('tells paths as people write them', () => {
+  it('formats paths as users write them', () => {
     const told = (...of: string[]): string => pathText(of);
     assert.equal(
       told('f:spec', 'f:containers', 'k:{"name":"web"}', 'f:image'),

@@ -69,7 +69,7 @@ const containersOf = ({ object }: Story): unknown =>
   (object['spec'] as JsonObject | undefined)?.['containers'];
 
 describe('an apply', () => {
-  it('owns what it wants, and takes out what it wants no more', () => {
+  it('owns the applied fields, and removes those that are no longer applied', () => {
     const story = tell([
       { apply: 'a', want: labels({ x: '1', y: '1' }) },
       { apply: 'a', want: labels({ y: '2' }) },
@@ -135,7 +135,7 @@ describe('an apply', () => {
     assert.deepEqual(owned(agreed, 'a'), owned(agreed, 'u'));
   });
 
-  it('leaves alone what nobody owns, unless it stands in what goes', () => {
+  it('leaves unowned fields alone, unless they are inside a removed field', () => {
     const probe = { httpGet: { port: 80 } };
     const withDefault = (object: JsonObject): JsonObject => object;
     const story = tell([
@@ -213,7 +213,7 @@ describe('an apply', () => {
     assert.equal(timeOf(tell([first, other])), '2026-01-01T00:00:01Z');
   });
 
-  it('of nothing from who owned something ends its entry', () => {
+  it("without fields removes the manager's entry", () => {
     const { managers } = tell([
       { apply: 'a', want: labels({ x: '1' }) },
       { apply: 'a', want: {} },
@@ -313,7 +313,7 @@ describe('a pod with a hundred containers', () => {
     })),
   );
 
-  it('is compared with its fields owned by one, and every path is told once', () => {
+  it('is compared with its fields owned by one manager, and every path is reported once', () => {
     const paths = pathsOf(fieldsOf(big, POD)).map(pathText);
     assert.equal(new Set(paths).size, paths.length);
     assert.equal(paths.length, 100 * (3 + 10 * 3 + 3));

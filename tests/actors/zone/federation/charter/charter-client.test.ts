@@ -34,7 +34,7 @@ describe('the charter', () => {
     valueOf(await desk('office').adopt(charter, 'office'));
   });
 
-  it('is founded by the first change, and taken over by a zone that joins', () => {
+  it('is created by the first change, and adopted by a zone that joins', () => {
     assert.deepEqual(known('paris')?.voters, ['paris']);
     assert.deepEqual(Object.keys(known('paris')!.zones), ['paris', 'office']);
     assert.deepEqual(known('office'), known('paris'));
@@ -57,7 +57,7 @@ describe('the charter', () => {
     assert.ok(versions.includes(a!.term), 'the term of a home is the version that named it');
   });
 
-  it('is not changed while who decides is silent, and says so', async () => {
+  it('is not changed while the voting zones are unreachable, and says so', async () => {
     zones.ties.cut('paris', 'office');
     const refused = await desk('office').change(shared('shop', 'office'));
     assert.ok(!refused.ok);
@@ -66,26 +66,26 @@ describe('the charter', () => {
     assert.equal(valueOf(await desk('paris').change(shared('shop', 'paris'))).version, 3);
   });
 
-  it('is kept by a zone that is tied to others', async () => {
+  it('is not replaced in a zone that is federated with others', async () => {
     const { paris } = known('paris')!.zones;
     const strangers = { paris: paris!, rome: entryOf('rome') };
     const charter = { ...known('paris')!, version: 9, zones: strangers, voters: ['rome'] };
     const refused = await desk('paris').adopt({ ...charter, namespaces: {} }, 'paris');
     assert.ok(!refused.ok);
-    assert.match(refused.error.message, /tied to office/);
+    assert.match(refused.error.message, /federated with office/);
   });
 
-  it('refuses what is over its limits or makes no sense, by name', async () => {
+  it('refuses a change that exceeds its limits or is invalid, and names the cause', async () => {
     const many = (charter: Charter) =>
       ok({
         ...charter,
         zones: Object.fromEntries([...Array(17).keys()].map((n) => [`z${n}`, entryOf('z')])),
       });
     const wrong: readonly (readonly [(charter: Charter) => Result<Charter>, RegExp])[] = [
-      [many, /17 zones .* 16/],
-      [shared('kube-system', 'paris'), /kube-system is each zone's own/],
-      [shared('shop', 'rome'), /rome, which is no zone/],
-      [(charter) => ok({ ...charter, voters: ['paris', 'office'] }), /1, 3 or 5 zones vote/],
+      [many, /zones: 17; .* 16/],
+      [shared('kube-system', 'paris'), /kube-system is local to each zone/],
+      [shared('shop', 'rome'), /rome, which would not be in the federation/],
+      [(charter) => ok({ ...charter, voters: ['paris', 'office'] }), /1, 3 or 5 voting zones/],
     ];
     for (const [change, why] of wrong) {
       const refused = await desk('office').change(change);

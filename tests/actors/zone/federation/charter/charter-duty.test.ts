@@ -11,7 +11,7 @@ import type { ZonesInTime } from './zones-in-time.ts';
 
 const NAMES = ['paris', 'office', 'rome'];
 
-describe('the duty of the charter', () => {
+describe('the charter duty', () => {
   let zones: ZonesInTime;
   const change = async (at: string, next: (charter: Charter) => Charter) => {
     const changed = await zones.settled(zones.of(at).desk.change((charter) => ok(next(charter))));
@@ -24,7 +24,7 @@ describe('the duty of the charter', () => {
     await change('paris', (now) => ({ ...now, namespaces: { shop: { home: 'paris', term: 0 } } }));
   });
 
-  it('moves a home whose zone is lost to who has followed it furthest', async () => {
+  it('moves the namespaces of a lost home zone to the zone that has mirrored them furthest', async () => {
     zones.follow('office', 'paris', 'shop', 7);
     zones.follow('rome', 'paris', 'shop', 9);
     await zones.until('paris is confirmed', () => right('paris') === 'surely');
@@ -38,7 +38,7 @@ describe('the duty of the charter', () => {
     await zones.until('paris has heard of it', () => right('paris') === 'no', 20_000);
   });
 
-  it('gives the homes of a zone away that is emptied', async () => {
+  it('moves the namespaces of an evacuated home zone to other zones', async () => {
     zones.follow('office', 'paris', 'shop', 7);
     await change('rome', ({ zones: all, ...now }) => ({
       ...now,
@@ -48,7 +48,7 @@ describe('the duty of the charter', () => {
     assert.equal(right('paris'), 'no');
   });
 
-  it('gives a vote back that may be forgotten, and gets a new one', async () => {
+  it('gives up a vote that may have been lost, and gets a new one', async () => {
     const { memory } = zones.of('rome').zone;
     const logOf = () => voteOf(memory.view)?.log;
     const before = logOf();

@@ -14,7 +14,7 @@ const shared =
   (charter: Charter): Result<Charter> =>
     ok({ ...charter, namespaces: { ...charter.namespaces, [namespace]: { home, term: 1 } } });
 
-describe('a zone that is lost for good', () => {
+describe('a permanently lost zone', () => {
   let zones: ZonesInTime;
   const desk = (zone: string) => zones.of(zone).desk;
   const right = (zone: string, namespace: string) =>
@@ -40,8 +40,11 @@ describe('a zone that is lost for good', () => {
     zones.follow('office', 'rome', 'blog', 5);
   });
 
-  it('is removed by the others, who take its homes over', async () => {
-    assert.match(await refusal(desk('paris').remove('rome')), /rome keeps these namespaces/);
+  it('is removed by the other zones, which take over its namespaces', async () => {
+    assert.match(
+      await refusal(desk('paris').remove('rome')),
+      /rome is the home zone of these namespaces/,
+    );
     isolate('rome', 'cut');
     await zones.until('office is the home', () => right('office', 'blog') === 'surely', 120_000);
     const charter = await done(desk('paris').remove('rome'));
@@ -50,8 +53,11 @@ describe('a zone that is lost for good', () => {
     assert.match(await refusal(desk('paris').remove('rome')), /no zone is named "rome"/);
   });
 
-  it('is given up by a survivor, and takes over what that one decided when it returns', async () => {
-    assert.match(await refusal(desk('office').recover()), /most voting zones answer/);
+  it("is declared lost by a survivor, and adopts the survivor's charter when it returns", async () => {
+    assert.match(
+      await refusal(desk('office').recover()),
+      /a majority of voting zones is reachable/,
+    );
     isolate('office', 'cut');
     zones.ties.cut('paris', 'rome');
     assert.match(await refusal(desk('office').change(shared('shop', 'office'))), /zones recover/);
@@ -68,7 +74,7 @@ describe('a zone that is lost for good', () => {
     );
   });
 
-  it('may turn out to live: then both sides refuse each other until a person joins them', async () => {
+  it('may turn out to be alive: then both sides refuse each other until an operator joins them', async () => {
     isolate('office', 'cut');
     await done(desk('office').recover());
     await done(desk('paris').change(shared('shop', 'paris')));
@@ -89,7 +95,7 @@ describe('a zone that is lost for good', () => {
     assert.deepEqual(zones.of('office').charter()?.recoveries, undefined);
   });
 
-  it('comes back though it never heard that it was removed', async () => {
+  it('can rejoin although it never learned that it was removed', async () => {
     isolate('office', 'cut');
     await zones.until('office is silent', () => right('paris', 'shop') !== undefined, 120_000);
     await done(desk('paris').remove('office'));

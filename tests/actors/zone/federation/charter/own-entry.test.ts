@@ -9,7 +9,7 @@ const keys = { membershipKey: 'old', apiAuthority: 'old PEM' };
 const written: ZoneEntry = { cluster: 'c', ...keys, addresses: ['a:1', 'b:1'], isDrained: true };
 const present: ZoneEntry = { cluster: 'c', ...keys, addresses: ['b:1'] };
 
-describe('what a charter says of this zone', () => {
+describe("this zone's entry in the charter", () => {
   it('stays while its keys are the same and it has all current addresses', () => {
     equal(correctedEntry(written, present), undefined);
     equal(correctedEntry(written, { ...present, addresses: [] }), undefined);
@@ -27,7 +27,7 @@ describe('what a charter says of this zone', () => {
     deepEqual(correctedEntry(written, moved)?.addresses, ['d:1', 'a:1', 'b:1']);
   });
 
-  it('comes to rest when there are more addresses than fit', () => {
+  it('converges when there are more addresses than fit', () => {
     const many = { ...present, addresses: Array.from({ length: 30 }, (_, i) => `h${i}:1`) };
     const corrected = correctedEntry(written, many)!;
     equal(corrected.addresses.length, 12);

@@ -63,8 +63,8 @@ async function openParis(seed: number) {
   return { ...cluster, hear, tie, view, copies: () => distributionOf(view, web)?.copies };
 }
 
-describe('duties of a zone that shares its work', () => {
-  it('leave what runs where it is when a namespace is shared, and share what is added', async () => {
+describe('the duties of a zone that distributes replicas', () => {
+  it('leave running replicas in place when a namespace is spread, and distribute new ones', async () => {
     const paris = await openParis(1);
     await paris.create('Deployment', testDeployment('web', 3));
     await paris.until('all run here', () => paris.readyPods().length === 3);
@@ -80,7 +80,7 @@ describe('duties of a zone that shares its work', () => {
     equal(paris.readyPods().length, 3);
   });
 
-  it('run the copies of a zone 30 s after it fell silent, and write nothing after that', async () => {
+  it('fail over the replicas of a zone 30 s after it became unreachable, and write nothing after that', async () => {
     const paris = await openParis(2);
     await paris.tie();
     await paris.create('Deployment', testDeployment('web', 4));
@@ -97,7 +97,7 @@ describe('duties of a zone that shares its work', () => {
     equal(paris.view.revision(), revision);
   });
 
-  it('start the copies of a lost zone by priority, in waves', async () => {
+  it('start the replicas of a lost zone in stages, by priority', async () => {
     const paris = await openParis(4);
     await paris.tie();
     const priority = { metadata: { name: 'high' }, value: 1_000 };

@@ -40,15 +40,15 @@ const office = offer([[13, 0]]);
 const paris = offer([[24, 0.009]]);
 const aws = offer([[24, 0.031]]);
 
-describe('the market of zones', () => {
-  it('fills the cheapest first, but for a tenth of its room, and has stand-ins in the same order', () => {
+describe('the selection of capacity offers', () => {
+  it('fills the cheapest zone first, except for a tenth of its capacity, and orders failover targets the same way', () => {
     const { copies, standIns, prices } = decideDistribution({}, wish(20, { office, paris, aws }));
     deepEqual(copies, { aws: 0, office: 11, paris: 9 });
     deepEqual(standIns, { office: { paris: 11 }, paris: { office: 9 } });
     deepEqual(prices, { aws: 0.031, office: 0, paris: 0.009 });
   });
 
-  it('takes copies away where they cost most, and keeps a second zone', () => {
+  it('removes replicas where they cost most, and keeps a second zone', () => {
     const before = { copies: { aws: 2, office: 11, paris: 7 } };
     const offers = {
       office: offer([], [[11, 0]]),
@@ -63,7 +63,7 @@ describe('the market of zones', () => {
     deepEqual(decideDistribution(before, wish(3, offers)).copies, { aws: 0, office: 2, paris: 1 });
   });
 
-  it('follows an order that somebody has given', () => {
+  it('follows an order that the user has given', () => {
     const zones = ['office', 'aws', 'paris'];
     const given = wish(20, { office, paris, aws }, { prefer: 'order', zones });
     const { copies } = decideDistribution({}, { ...given, market: { ...given.market, zones } });
@@ -75,7 +75,7 @@ describe('the market of zones', () => {
     deepEqual(copies, { aws: 2, office: 0, paris: 2 });
   });
 
-  it('leads copies elsewhere that have no room where they should run', () => {
+  it('moves replicas that do not fit in their zone to another', () => {
     const before = decideDistribution({}, wish(20, { office, paris, aws }));
     const offers = { office: offer([], [[6, 0]]), paris, aws };
     const next = decideDistribution(before, wish(20, offers));
@@ -84,7 +84,7 @@ describe('the market of zones', () => {
     deepEqual(decideDistribution(before, wish(20, full)).copies, before.copies);
   });
 
-  it('stops where the money ends', () => {
+  it('stops at the budget', () => {
     const { copies, unpaid } = decideDistribution(
       {},
       wish(20, { office, paris, aws }, { money: 0.05 }),
@@ -96,7 +96,7 @@ describe('the market of zones', () => {
     deepEqual(decideDistribution(kept, poor).copies, kept.copies);
   });
 
-  it('gives each copy one place, and never more than there is room for while others have some', () => {
+  it('assigns each replica to one zone, and overfills no zone while others have capacity', () => {
     const offers = fc.record({
       office: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
       paris: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),

@@ -20,8 +20,8 @@ const wish = (
 const sum = (copies: Readonly<Record<string, number>>): number =>
   Object.values(copies).reduce((a, b) => a + b, 0);
 
-describe('shares of a workload', () => {
-  it('are even, and each zone has stand-ins for all of its copies', () => {
+describe('the replica counts of zones', () => {
+  it('are even, and each zone has failover targets for all of its replicas', () => {
     const { copies, standIns } = decideDistribution({}, wish(7));
     deepEqual(copies, { aws: 2, office: 2, paris: 3 });
     deepEqual(standIns['paris'], { aws: 2, office: 1 });
@@ -32,13 +32,13 @@ describe('shares of a workload', () => {
     });
   });
 
-  it('leave what runs where it is, but for a copy in a second zone', () => {
+  it('leave running replicas in place, except for one replica in a second zone', () => {
     const before = { copies: { paris: 6 } };
     deepEqual(decideDistribution(before, wish(6)).copies, { aws: 1, office: 0, paris: 5 });
     deepEqual(decideDistribution(before, wish(9)).copies, { aws: 2, office: 1, paris: 6 });
   });
 
-  it('give nothing new to silent zones, and take nothing from them for being silent', () => {
+  it('give unreachable zones no new replicas, and take none from them', () => {
     const open = ['paris', 'aws'];
     const before = { copies: { aws: 2, office: 2, paris: 2 } };
     deepEqual(decideDistribution(before, wish(6, { open })).copies, before.copies);

@@ -5,8 +5,8 @@ import { nextStage } from '../../../../../actors/zone/federation/distribution/st
 const workloads = (...copies: readonly number[]) =>
   copies.map((count, at) => ({ order: `${at}`, copies: count, ready: 0 }));
 
-describe('waves of copies for a lost zone', () => {
-  it('take twenty pods or a tenth of the room, whatever one workload needs', () => {
+describe('the failover stages for a lost zone', () => {
+  it('have twenty pods or a tenth of the free capacity, regardless of the size of one workload', () => {
     equal(nextStage(workloads(8, 12), undefined, 0, 5).wave, undefined);
     deepEqual(nextStage(workloads(8, 8, 8), undefined, 0, 5).wave, { upTo: '1', sinceMs: 5 });
     deepEqual(nextStage(workloads(50, 8), undefined, 0, 5).wave, { upTo: '0', sinceMs: 5 });

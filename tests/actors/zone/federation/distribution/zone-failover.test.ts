@@ -42,8 +42,8 @@ function createWatch() {
   };
 }
 
-describe('the standing of another zone', () => {
-  it('changes after 30 silent seconds, and in quarters after five steady minutes', () => {
+describe('the failover state of another zone', () => {
+  it('changes after 30 s of unreachability, and fails back in quarters after five stable minutes', () => {
     const zone = createWatch();
     zone.hear(false);
     zone.pass(29_999);
@@ -62,7 +62,7 @@ describe('the standing of another zone', () => {
     equal(zone.standing(), undefined);
   });
 
-  it('takes longer to be whole again after each fall of a day', () => {
+  it('takes longer to fail back after each further outage in a day', () => {
     const zone = createWatch();
     const minutes = [1, 2, 3, 4, 5, 6].map(() => {
       zone.hear(false);
@@ -96,7 +96,7 @@ describe('the standing of another zone', () => {
     equal(zone.covered(), 0);
   });
 
-  it('does not count a silence that moves nothing', () => {
+  it('does not count an outage that caused no failover', () => {
     const zone = createWatch();
     for (let times = 0; times < 40; times++) {
       zone.hear(false);

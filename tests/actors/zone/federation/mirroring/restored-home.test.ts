@@ -93,7 +93,7 @@ describe('a restored home zone', () => {
     await zones.until('the newer state wins', () => stateOf(paris) === `${NEW},later=1`);
   });
 
-  it('is followed without a question when it has lost nothing', async () => {
+  it('is mirrored without confirmation when it has lost nothing', async () => {
     await restore(() => Promise.resolve());
     await zones.run(5_000);
     await paris.change('ConfigMap', 'changed', { data: { version: '3' } });

@@ -67,16 +67,19 @@ async function openOffice() {
   return { memory, objects, put, write };
 }
 
-describe('in a zone that follows another', () => {
-  it('users write what is its own, and are told who writes the rest', async () => {
+describe('in a zone that mirrors another', () => {
+  it('users may write local objects, and are referred to the home zone for the rest', async () => {
     const { write } = await openOffice();
     const create = (resource: string, kind: KindName) =>
       write(admin('create', resource), kind, 'shop', { metadata: { name: 'b', uid: kind } });
-    assert.match((await create('configmaps', 'ConfigMap')) ?? '', /shop is written in zone paris/);
+    assert.match(
+      (await create('configmaps', 'ConfigMap')) ?? '',
+      /home zone of namespace shop is paris/,
+    );
     assert.equal(await create('pods', 'Pod'), undefined);
   });
 
-  it('users may say how a copy does here, and nothing else of it', async () => {
+  it('users may write the local status of a mirrored object, and nothing else of it', async () => {
     const { memory, objects, put, write } = await openOffice();
     assert.equal(await write(FOLLOWING, 'Service', 'shop', { spec: {} } as object), undefined);
     memory.apply({
@@ -88,7 +91,7 @@ describe('in a zone that follows another', () => {
     const spec = { ...copy, spec: { type: 'NodePort' } } as KubernetesObject;
     assert.match(
       (await write(update, 'Service', 'shop', spec, 'update')) ?? '',
-      /written in zone paris/,
+      /home zone of namespace \w+ is paris/,
     );
     const status = { ...copy, status: { loadBalancer: {} } } as KubernetesObject;
     const deed = {
@@ -102,7 +105,7 @@ describe('in a zone that follows another', () => {
     const { write } = await openOffice();
     assert.match(
       (await write(FOLLOWING, 'ConfigMap', 'default')) ?? '',
-      /no other zone writes .* default/,
+      /does not mirror the namespace default/,
     );
     assert.match((await write(FOLLOWING, 'Pod', 'shop')) ?? '', /each zone has its own Pod/);
     assert.equal(await write(FOLLOWING, 'ConfigMap', 'shop'), undefined);

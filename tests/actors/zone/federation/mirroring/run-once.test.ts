@@ -36,7 +36,7 @@ describe('a StatefulSet of a shared namespace', () => {
     await zones.until('it is seen', () => status('office')?.replicas === 1);
   });
 
-  it('runs at the home, and others see it with its status', async () => {
+  it('runs in the home zone, and other zones mirror it with its status', async () => {
     await zones.run(5_000);
     assert.deepEqual([pods('paris'), pods('office')], [1, 0]);
     assert.deepEqual(status('office'), status('paris'));
@@ -55,7 +55,7 @@ describe('a StatefulSet of a shared namespace', () => {
   });
 });
 
-describe('the table of what zones share', () => {
-  it('has decided on every kind', () =>
+describe('the table of mirrored kinds', () => {
+  it('covers every kind', () =>
     assert.deepEqual(Object.keys(MIRROR_MODES).toSorted(), kindNames.toSorted()));
 });

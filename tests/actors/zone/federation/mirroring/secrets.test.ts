@@ -41,7 +41,7 @@ function openZone(name: string) {
 }
 
 describe('a Secret of a shared namespace', () => {
-  it('is sealed anew by each zone', async () => {
+  it('is encrypted again by each zone', async () => {
     const [paris, office] = [openZone('paris'), openZone('office')];
     const ties = createTiedZones(['paris', 'office']);
     const metadata = { name: 'password', namespace: 'shop', uid: 'u' };

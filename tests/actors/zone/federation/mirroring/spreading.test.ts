@@ -31,7 +31,7 @@ describe('a Placement', () => {
     await zones.until('it is followed', isThere);
   });
 
-  it('says in every zone who writes the namespace and who follows', async () => {
+  it('reports the home zone and the mirroring zones in every zone', async () => {
     assert.equal(shared()?.home, 'paris');
     const message = 'written in paris, followed by office';
     await zones.until('both say so', () =>
@@ -43,20 +43,20 @@ describe('a Placement', () => {
     assert.match(ready()?.message ?? '', /rome/);
   });
 
-  it('says what a zone lacks that copies need, until it is there', async () => {
+  it('reports the dependencies of mirrored objects that a zone lacks, until they exist', async () => {
     const metadata = { labels: { app: 'web' } };
     const containers = [{ name: 'main', image: 'web:1' }];
     const template = { metadata, spec: { priorityClassName: 'gold', containers } };
     const spec = { selector: { matchLabels: metadata.labels }, template };
     await paris().create('Deployment', 'web', { spec });
-    const message = 'office has no PriorityClass gold: make it there';
+    const message = 'office has no PriorityClass gold: create it there';
     await zones.until('it is missing', () => ready()?.message === message);
     const gold = { metadata: { name: 'gold', uid: 'gold' }, value: 1 };
     void office().objects.write([{ type: 'create', kind: 'PriorityClass', object: gold }]);
     await zones.until('it is there', () => ready()?.status === 'True');
   });
 
-  it('that is deleted brings the namespace home, once nothing runs elsewhere', async () => {
+  it('that is deleted returns the namespace to its home zone, once nothing runs elsewhere', async () => {
     const web = { resource: 'deployments', namespace: SHOP, name: 'web' } as const;
     const key = countsKey('office', web);
     const running = { generation: 1, replicas: 2, updated: 2, ready: 2, available: 2 };
@@ -74,7 +74,7 @@ describe('a Placement', () => {
     assert.ok(paris().get('ConfigMap', 'settings') !== undefined);
   });
 
-  it('goes with its namespace, in every zone', async () => {
+  it('is deleted with its namespace, in every zone', async () => {
     const { objects } = paris();
     const namespace = paris().get('Namespace', SHOP)!;
     const metadata = { ...namespace.metadata, deletionTimestamp: '2026-12-21T00:00:00Z' };

@@ -27,7 +27,7 @@ describe('a shared namespace', () => {
     await zones.at('paris').create('ConfigMap', 'settings', { data: { a: '1' } });
   });
 
-  it('is copied, and what its home changes and deletes follows', async () => {
+  it('is mirrored, including updates and deletions in its home zone', async () => {
     const [paris, office] = [zones.at('paris'), zones.at('office')];
     await paris.create('Deployment', 'web', web);
     await paris.create('Service', 'web', service);
@@ -64,7 +64,7 @@ describe('a shared namespace', () => {
   const revision = (zone: string): number => zones.at(zone).zone.memory.view.revision();
   const finding = (zone: string) => conflictOf(zones.at('paris').zone.memory.view, zone, SHOP);
 
-  it('is followed by a zone that was away, though the log has forgotten what happened', async () => {
+  it('is mirrored again by a zone that was unreachable, although the changes were compacted', async () => {
     const paris = zones.at('paris');
     await paris.create('ConfigMap', 'old', {});
     zones.share();
@@ -89,7 +89,7 @@ describe('a shared namespace', () => {
     await zones.until('old is gone', () => names().join() === 'new,settings');
   });
 
-  it('keeps the copies when its home has lost most of it, until somebody accepts that', async () => {
+  it('keeps its mirrored objects when its home zone has lost most of them, until a user accepts that', async () => {
     const paris = zones.at('paris');
     const office = zones.at('office');
     const many = Array.from({ length: 15 }, (_, index) => `map-${index}`);
@@ -112,7 +112,7 @@ describe('a shared namespace', () => {
     assert.equal(office.zone.memory.view.get(acceptedKey(SHOP)), undefined);
   });
 
-  it('is left alone where other objects have its names, until they may be taken over', async () => {
+  it('does not replace local objects of the same names until they may be adopted', async () => {
     const [paris, office] = [zones.at('paris'), zones.at('office')];
     await office.create('Namespace', SHOP);
     await office.create('ConfigMap', 'settings', { data: { mine: 'yes' } });
@@ -130,7 +130,7 @@ describe('a shared namespace', () => {
     await zones.until('the home is told', () => finding('office') === undefined);
   });
 
-  it('ends where it is shared no more, and data stays', async () => {
+  it('is removed from zones that no longer share it, but their data stays', async () => {
     const [paris, office] = [zones.at('paris'), zones.at('office')];
     zones.share();
     await zones.until('all is there', () => data('office') !== undefined);

@@ -14,8 +14,8 @@ const valueOf = (object: unknown): string | undefined =>
   (object as ConfigMap | undefined)?.data?.['value'];
 const DAY_MS = 86_400_000;
 
-describe('edits that only the lost home had', () => {
-  it('are kept for a week, and the new home decides', async () => {
+describe('unreplicated writes of a lost home zone', () => {
+  it("are retained for a week, and the new home zone's state wins", async () => {
     const zones = await createTiedClusters(3, ['paris', 'office']);
     const [paris, office] = [zones.at('paris'), zones.at('office')];
     await paris.create('Namespace', 'shop');

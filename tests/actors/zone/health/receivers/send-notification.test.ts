@@ -77,7 +77,7 @@ describe('a receiver', () => {
       path,
       body: JSON.parse(body) as Record<string, unknown> & readonly Record<string, unknown>[],
     }));
-    const title = '[office] This is a test: alerts arrive here';
+    const title = '[office] Test notification: this receiver gets alerts';
     assert.deepEqual(
       [ntfy!.path, ntfy!.body['topic'], ntfy!.body['title']],
       ['/at/', 'topic', title],
@@ -87,7 +87,7 @@ describe('a receiver', () => {
     assert.equal(alertmanager!.body[0]!['endsAt'], '2026-01-01T05:00:00.000Z');
   });
 
-  it('gets its token by https only, from whom its authority vouches for', async () => {
+  it('gets its token only over https, with a certificate that its CA has signed', async () => {
     const identity = await authority.issue('CN=ear', 'server', ['127.0.0.1']);
     const { address, heard } = await open(webEar([{ status: 200 }], identity));
     const url = `https://${address}/`;
@@ -98,33 +98,33 @@ describe('a receiver', () => {
     );
     assert.match(
       whyNot(await tellAs({ type: 'webhook', url: `http://${address}/` }, known)),
-      /by https only/,
+      /only sent over https/,
     );
     assert.equal(heard.length, 0);
     assert.ok((await tellAs({ type: 'webhook', url }, known)).ok);
     assert.equal(heard[0]!.headers.authorization, 'Bearer secret');
   });
 
-  it('that leads elsewhere is not followed, and one that refuses is quoted', async () => {
+  it('that redirects is not followed, and its refusal is quoted', async () => {
     const other = await open(webEar([{ status: 200 }]));
     const location = `http://${other.address}/`;
     const { address } = await open(
       webEar([{ status: 307, headers: { location } }, { status: 403 }]),
     );
     const url = `http://${address}/`;
-    assert.match(whyNot(await tellAs({ type: 'webhook', url })), /answers 307.*final address/);
-    assert.match(whyNot(await tellAs({ type: 'webhook', url })), /answers 403: a reason/);
+    assert.match(whyNot(await tellAs({ type: 'webhook', url })), /redirect 307.*final URL/);
+    assert.match(whyNot(await tellAs({ type: 'webhook', url })), /responded with 403: a reason/);
     assert.equal(other.heard.length, 0);
   });
 
-  it('of heartbeats is only asked for', async () => {
+  it('of heartbeats gets a plain request', async () => {
     const { address, heard } = await open(webEar([{ status: 200 }]));
     const told = await tellAs({ type: 'heartbeat' }, { url: `http://${address}/ping/1` }, true);
     assert.ok(told.ok, whyNot(told));
     assert.deepEqual([heard[0]!.method, heard[0]!.path, heard[0]!.body], ['GET', '/ping/1', '']);
   });
 
-  it('of e-mail gets a letter, and a password only over TLS', async () => {
+  it('of e-mail gets a message, and a password only over TLS', async () => {
     const identity = await authority.issue('CN=mail', 'server', ['127.0.0.1']);
     const [plain, secure] = [await open(mailEar()), await open(mailEar(identity))];
     const spec: AlertReceiverSpec = {
@@ -142,6 +142,8 @@ describe('a receiver', () => {
     const login = Buffer.from('\0robot\0secret').toString('base64');
     assert.ok(secure.heard.includes(`AUTH PLAIN ${login}`), secure.heard.join('\n'));
     assert.ok(secure.heard.some((line) => line.startsWith('RCPT TO:<anna@example.org>')));
-    assert.ok(secure.heard.includes('Subject: [office] This is a test: alerts arrive here'));
+    assert.ok(
+      secure.heard.includes('Subject: [office] Test notification: this receiver gets alerts'),
+    );
   });
 });

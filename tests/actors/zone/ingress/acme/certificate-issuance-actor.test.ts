@@ -28,7 +28,7 @@ const shop: Ingress = {
 };
 
 describe('the duty for certificates', () => {
-  it('answers the authority at each peer, tries again after a failure, and keeps one account', async () => {
+  it('serves the ACME challenge at each peer, retries after a failure, and keeps one account', async () => {
     const zone = createZone(1, ['a', 'b']);
     const [first, other] = zone.peers;
     const accounts: string[] = [];

@@ -26,8 +26,8 @@ const ingress = (name: string): KindAndObject => ({
   },
 });
 
-describe('the certificates that an authority is asked for', () => {
-  it('have the hosts of all Ingresses that share a Secret, and are not asked for again', async () => {
+describe('the certificates that are requested from an ACME server', () => {
+  it('have the hosts of all Ingresses that share a Secret, and are requested only once', async () => {
     const wished = (...more: readonly KindAndObject[]) => {
       const view = viewOf([ours, ingress('a'), ingress('b'), ...more]);
       return acmeRequests(view, Date.now(), httpRoutes(view));

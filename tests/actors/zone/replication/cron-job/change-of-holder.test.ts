@@ -26,7 +26,7 @@ const cronJob: CronJob = {
   },
 };
 
-describe('CronJobs whose duty changes hands', () => {
+describe('CronJobs whose duty moves between peers', () => {
   for (const seed of [1, 2]) {
     it(`make one Job for each minute (${seed})`, async () => {
       const cluster = await createCluster(seed, ['one', 'two', 'three']);

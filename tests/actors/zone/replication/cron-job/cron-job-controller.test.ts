@@ -103,7 +103,7 @@ const namesOf = (jobs: readonly Job[]): readonly string[] =>
   jobs.map(({ metadata }) => metadata?.name ?? '').sort();
 
 describe('replication/cron-job/cron-job-controller', () => {
-  it('creates a Job when it is due, named after the moment', async () => {
+  it('creates a Job when it is due, named after the scheduled time', async () => {
     const world = await createWorld({ timeZone: 'Asia/Kolkata' });
     assert.deepEqual(world.jobs(), []);
     assert.equal(world.lookInMs(), 570_100);
@@ -120,7 +120,7 @@ describe('replication/cron-job/cron-job-controller', () => {
     assert.equal(world.lookInMs(), 600_100);
   });
 
-  it('makes up for the last of several missed moments', async () => {
+  it('runs only the last of several missed scheduled times', async () => {
     const world = await createWorld();
     await world.at(47);
     assert.deepEqual(namesOf(world.jobs()), [run(40)]);
@@ -165,7 +165,7 @@ describe('replication/cron-job/cron-job-controller', () => {
     assert.deepEqual(namesOf(world.jobs()), [40, 60, 70, 80].map(run));
   });
 
-  it('rests while it is suspended, and makes up for the last moment afterwards', async () => {
+  it('creates no Jobs while it is suspended, and runs the last missed time afterwards', async () => {
     const world = await createWorld({ suspend: true });
     await world.at(25);
     assert.deepEqual([world.jobs().length, world.lookInMs()], [0, undefined]);
@@ -218,7 +218,7 @@ describe('replication/cron-job/cron-job-controller', () => {
     assert.deepEqual(namesOf(world.jobs()), [run(20)]);
   });
 
-  it('leaves a moment alone whose name somebody else took', async () => {
+  it('skips a scheduled time whose Job name is already taken', async () => {
     const world = await createWorld();
     const object: Job = { metadata: { name: run(10), namespace: 'default', uid: 'other' } };
     await world.objects.write([{ type: 'create', kind: 'Job', object }]);

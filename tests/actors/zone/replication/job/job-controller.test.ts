@@ -113,7 +113,7 @@ describe('replication/job/job-controller', () => {
     assert.equal(world.looksAgainIn(), 10);
   });
 
-  it('counts no failure for a pod that made room as its Job had offered', async () => {
+  it('counts no failure for a pod of a preemptible Job that was preempted', async () => {
     const world = await createJobWorld({ backoffLimit: 0 });
     const [pod] = world.active();
     await world.changePod(pod!, (one) => ({
@@ -125,7 +125,7 @@ describe('replication/job/job-controller', () => {
     assert.notEqual(world.active()[0]?.metadata?.uid, pod?.metadata?.uid);
   });
 
-  it('hands on to its pods what it asks of the queue', async () => {
+  it('passes its queue options on to its pods', async () => {
     const world = await createJobWorld({ parallelism: 1, completions: 2 });
     const annotations = { 'skein.dev/gang': 'true', note: 'mine' };
     await world.change((job) => ({ ...job, metadata: { ...job.metadata, annotations } }));
@@ -166,7 +166,7 @@ describe('replication/job/job-controller', () => {
     ]);
   });
 
-  it('ends its pods while it is suspended, and begins anew when it is resumed', async () => {
+  it('terminates its pods while it is suspended, and starts again when it is resumed', async () => {
     const world = await createJobWorld({ parallelism: 2, activeDeadlineSeconds: 60 });
     const suspend = (isSuspended: boolean) =>
       world.change((job) => ({ ...job, spec: { ...job.spec!, suspend: isSuspended } }));
@@ -214,7 +214,7 @@ describe('replication/job/job-controller', () => {
     assert.deepEqual(world.status(), { active: 1, failed: 1, ...AT_REST });
   });
 
-  it('replaces a pod of a lost node, though nobody tells how it ended', async () => {
+  it('replaces a pod of a lost node, although its final status is unknown', async () => {
     const spec = indexed(1, { backoffLimitPerIndex: 3, podReplacementPolicy: 'Failed' });
     const world = await createJobWorld(spec);
     await world.changePod(world.active()[0]!, (pod) => {
@@ -257,14 +257,14 @@ describe('replication/job/job-controller', () => {
     assert.deepEqual(world.status(), { active: 1, succeeded: 3, failed: 1, ...AT_REST });
   });
 
-  it('lets go of pods whose Job is gone', async () => {
+  it('releases pods whose Job is gone', async () => {
     const world = await createJobWorld();
     await world.objects.write([{ type: 'delete', kind: 'Job', object: world.job() }]);
     await world.settle();
     assert.deepEqual(world.pods()[0]!.metadata?.finalizers, []);
   });
 
-  it('lets go of pods that another workload has adopted, but for kinds that it does not know', async () => {
+  it('releases pods that another workload has adopted, except for unknown kinds', async () => {
     for (const [apiVersion, kind, isLetGo] of [
       ['apps/v1', 'DaemonSet', true],
       ['batch.volcano.sh/v1alpha1', 'Job', false],
@@ -283,7 +283,7 @@ describe('replication/job/job-controller', () => {
     }
   });
 
-  it('creates nothing in a namespace that ends, and still lets its pods go', async () => {
+  it('creates nothing in a terminating namespace, and still releases its pods', async () => {
     const world = await createJobWorld({ parallelism: 2 });
     const metadata = { name: 'default', deletionTimestamp: '2026-01-01T00:00:00Z' };
     await world.objects.write([{ type: 'create', kind: 'Namespace', object: { metadata } }]);

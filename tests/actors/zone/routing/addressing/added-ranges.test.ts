@@ -95,7 +95,7 @@ describe('a range of Services that is added', () => {
     assert.deepEqual(addedRanges(store.view), {});
   });
 
-  it('may hold the first one, which then keeps nobody in it', async () => {
+  it('may contain the first range, whose addresses then do not block its deletion', async () => {
     const { add, end, give, view } = scene();
     await add('wide', '10.96.0.0/24');
     give('a', '10.96.0.4');

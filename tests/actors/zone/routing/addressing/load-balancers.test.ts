@@ -64,18 +64,18 @@ describe('a Service of type LoadBalancer', () => {
     await until('web', '');
   });
 
-  it('is told that it cannot have the port for SSH of all machines', async () => {
+  it("gets a warning that it cannot have the machines' SSH port", async () => {
     const ssh = balanced('git', { ports: [{ port: 22 }] });
     await cluster.create('Service', ssh);
     const said = (): boolean =>
       cluster
         .eye()
         .objects.view.list('Event')
-        .some(({ message = '' }) => /port 22 .* stays with their SSH.*--pool/.test(message));
+        .some(({ message = '' }) => /port 22 .* is reserved for SSH.*--pool/.test(message));
     await cluster.until('an Event says so', said);
   });
 
-  it('has those with its pods, if connections must stay there', async () => {
+  it('has the addresses of the machines with its pods, if its traffic policy is Local', async () => {
     await cluster.create('Service', balanced('web', { externalTrafficPolicy: 'Local' }));
     await cluster.create('EndpointSlice', {
       metadata: {
@@ -98,7 +98,7 @@ describe('a Service of type LoadBalancer', () => {
     await cluster.create('Service', balanced('c'));
     const events = () => cluster.eye().objects.view.list('Event');
     await cluster.until('the third is told why not', () =>
-      events().some(({ message }) => message?.includes('no address of the pool is free') === true),
+      events().some(({ message }) => message?.includes('the pool has no free address') === true),
     );
     const { view, write } = cluster.eye().objects;
     const freed = addressesOf('a');
@@ -126,7 +126,7 @@ describe('a Service of type LoadBalancer', () => {
     assert.deepEqual(given, ['192.0.2.9', '198.51.100.3']);
   });
 
-  it('may ask for an address, as other programs have it', async () => {
+  it('may request an address, in the forms that other load balancers accept', async () => {
     pool('198.51.100.0/24');
     const wish = { 'metallb.io/loadBalancerIPs': '198.51.100.40' };
     await cluster.create('Service', balanced('a', {}, wish));

@@ -77,7 +77,7 @@ describe('the ranges of nodes for their pods', () => {
     await cluster.until('it is free', () => heldRanges(cluster.memory.view).size === 3);
   });
 
-  it('are never given twice by two who think that it is their duty', async () => {
+  it('are never allocated twice, even if two peers believe that they hold the duty', async () => {
     for (let seed = 2; seed < 5; seed++) {
       const cluster = await clusterOf(seed);
       const holder = () => {
@@ -109,7 +109,7 @@ describe('the ranges of nodes for their pods', () => {
     }
   });
 
-  it('are missing with a sentence where none is left, and there once somebody adds some', async () => {
+  it('are missing, with a message, when none is left, and allocated once a range is added', async () => {
     const cluster = await clusterOf(9);
     await cluster.until('all have one', () => haveAll(cluster, 3));
     const network = (pods: readonly string[]) => JSON.stringify({ pods });
@@ -127,7 +127,7 @@ describe('the ranges of nodes for their pods', () => {
     );
   });
 
-  it('go to a node that waits for one when another is gone for good', async () => {
+  it('go to a waiting node when another node is permanently gone', async () => {
     const cluster = await clusterOf(11);
     await cluster.until('all have one', () => haveAll(cluster, 3));
     set(cluster, networkKey, JSON.stringify({ pods: ['10.244.0.0/23', '10.244.2.0/24'] }));

@@ -45,12 +45,12 @@ describe('a machine that cannot take an address', () => {
 
   it('gives it up at once', async () => assert.equal(await attemptsAfter(0), 1));
 
-  it('gives up one that it had before the kernel does', async () =>
+  it('gives up an address that it held before the kernel expires it', async () =>
     assert.equal(await attemptsAfter(2), 5));
 });
 
-describe('a machine that stood still', () => {
-  it('takes its address back from nobody', async () => {
+describe('a machine that was paused', () => {
+  it('does not take its address back from another machine', async () => {
     const simulation = createSimulation('address');
     const peer = simulation.peer('a');
     const { clock, random, dispatcher } = peer;

@@ -5,7 +5,7 @@ import { addressingDuties } from '../../../../../actors/zone/routing/addressing/
 import { createCluster, testService } from '../../replication/cluster.ts';
 
 describe('the cluster address of a Service', () => {
-  it('is an IPAddress that names it, and goes on to the next who has it', async () => {
+  it('is an IPAddress that names the Service, and passes to the next Service with that address', async () => {
     const cluster = await createCluster(1, ['one'], {
       duties: ({ store, objects }) =>
         addressingDuties(store, objects, { isMember: () => true, prefix: '/members/' }),

@@ -36,7 +36,7 @@ const bad: readonly (readonly [string, object, RegExp])[] = [
   ['tier', { tier: 'Mine' }, /spec\.tier: Unsupported value: "Mine"/],
   ['priority', { priority: 1_001 }, /spec\.priority/],
   ['two', { subject: { namespaces: {}, pods: { podSelector: {} } } }, /spec\.subject/],
-  ['network', egress({ networks: ['10.0.0.1'] }), /must be a range/],
+  ['network', egress({ networks: ['10.0.0.1'] }), /must be a CIDR range/],
   ['range', egress({ namespaces: {} }, range(90, 80)), /start must be less than end/],
   [
     'operator',
@@ -46,14 +46,14 @@ const bad: readonly (readonly [string, object, RegExp])[] = [
   [
     'names',
     egress({ nodes: {} }, { protocols: [{ destinationNamedPort: 'web' }] }),
-    /only pods have ports with names/,
+    /only pods have named ports/,
   ],
-  ['domains', egress({ domainNames: ['kubernetes.io'] }), /not supported: write their networks/],
+  ['domains', egress({ domainNames: ['kubernetes.io'] }), /not supported: use networks instead/],
   ['nobody', { egress: [{ action: 'Deny', to: [] }] }, /spec\.egress\[0\]\.to/],
 ];
 
 describe('the definition of ClusterNetworkPolicy', () => {
-  it('takes policies that mean something, and says what is wrong with others', async () => {
+  it('accepts valid policies, and says what is wrong with others', async () => {
     const fixture = await createDefiningFixture(clusterPolicyDefinition as unknown as JsonObject);
     for (const [name, spec] of good) {
       const made = await fixture.json('POST', POLICIES, policy(name, spec));

@@ -391,7 +391,7 @@ function outcomes({ nodes: names, shapes, running = [], namespaces, spec, labels
   return [...chosen].sort();
 }
 
-describe('scheduling/company/rules', () => {
+describe('scheduling/affinity/affinity-and-topology-spread', () => {
   for (const one of CASES) {
     it(`decides that ${one.says}`, () => assert.deepEqual(outcomes(one), one.expected));
   }
@@ -424,7 +424,7 @@ describe('scheduling/company/rules', () => {
     assert.equal(late, there);
   });
 
-  it('fills places in turns, and opens them again as the others catch up', () => {
+  it('fills topology domains in turn, and reopens them as the others catch up', () => {
     const pods = Array.from({ length: 9 }, (_, at) =>
       waitingPod(`p${at}`, spread({}), {}, 'set', { app: 'web' }),
     );
@@ -440,7 +440,7 @@ describe('scheduling/company/rules', () => {
     }
   });
 
-  it('lets a preference win over the spreading that nobody asked for', () => {
+  it('lets a preference win over default spreading', () => {
     const pods = Array.from({ length: 20 }, (_, at) =>
       waitingPod(`p${at}`, rather('podAffinity', term('cache')), {}, 'set'),
     );

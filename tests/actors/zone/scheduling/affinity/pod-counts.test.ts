@@ -46,7 +46,7 @@ const anti = (app: string): NonNullable<Pod['spec']> => ({
   },
 });
 
-describe('scheduling/company/census', () => {
+describe('scheduling/affinity/pod-counts', () => {
   const changes = fc.array(
     fc.oneof(
       fc.record({
@@ -119,7 +119,7 @@ describe('scheduling/company/census', () => {
     );
   });
 
-  it('tells whether a change matters to what was asked', () => {
+  it('reports whether a change affects a query', () => {
     const store = createMemoryStore();
     const { view } = createObjects(store);
     const census = createPodCounts(view);

@@ -121,7 +121,7 @@ describe('the queue for batch work', () => {
     await cluster.run(10_000);
     const [pod] = podsOf(cluster, 'gang');
     const said = pod?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
-    assert.match(said?.message ?? '', /^All pods of its Job start together or none\. 0\/2 nodes/);
+    assert.match(said?.message ?? '', /^All pods of its Job must start together\. 0\/2 nodes/);
     assert.ok(seen.every((count) => count === 0));
     await cluster.until('it is done', () => isDone(cluster, 'gang'), 60_000);
     assert.equal(
@@ -148,7 +148,7 @@ describe('the queue for batch work', () => {
     assert.deepEqual([running(cluster, 'older'), running(cluster, 'younger')], [3, 0]);
   });
 
-  it('lets a Job that says so give way to a service and come back', async () => {
+  it('preempts a preemptible Job for a service, and runs it again later', async () => {
     const cluster = await batchCluster(5, ['one']);
     await submit(cluster, 'stays', { cpu: '1' });
     await submit(cluster, 'yields', {

@@ -56,25 +56,25 @@ describe('scheduling/batch/job-explanation', () => {
       'is run by somebody else',
       job('a', { managedBy: 'example.com/kueue' }),
       [],
-      /^It waits for the controller example.com\/kueue/,
+      /^It is waiting for the controller example.com\/kueue/,
     ],
     [
       'runs, but lacks a pod',
       job('a'),
       [podOf('a', 'a-1', '1', { nodeName: 'one' })],
-      /^Pods: 1 running, 1 not made yet, 0 of 2 succeeded\.$/,
+      /^Pods: 1 running, 1 not created yet, 0 of 2 succeeded\.$/,
     ],
     [
       'is a gang that is not whole',
       job('gang'),
       [podOf('gang', 'g-1', '1')],
-      /It is alone in the queue\. All start together, once 1 more is made\./,
+      /It is alone in the queue\. All pods start together, once 1 more is created\./,
     ],
     [
       'is a gang that fits in part',
       job('gang'),
       [podOf('gang', 'g-1', '3'), podOf('gang', 'g-2', '3')],
-      /All 2 start together or none, and there is room for 1\. Nodes with room .* 1 of 1\.$/,
+      /All 2 pods must start together, and there is capacity for 1\. Nodes with capacity .* 1 of 1\.$/,
     ],
   ];
   for (const [what, about, pods, expected] of CASES) {
@@ -88,10 +88,10 @@ describe('scheduling/batch/job-explanation', () => {
     assert.deepEqual(queue, { place: 2, length: 2, before: [] });
   });
 
-  it('says which room is kept, for the Job or from it', () => {
+  it('says which capacity is reserved, for the Job or for others', () => {
     const kept = { ...podOf('b', 'b-1', '4'), status: { nominatedNodeName: 'one' } };
     const pods = [podOf('a', 'a-1', '1'), kept];
-    assert.match(explain(job('a'), pods).summary, /Room on one is kept for others\.$/);
-    assert.match(explain(job('b'), pods).summary, /Room is kept for it on one\.$/);
+    assert.match(explain(job('a'), pods).summary, /Capacity on one is reserved for other pods\.$/);
+    assert.match(explain(job('b'), pods).summary, /Capacity is reserved for it on one\.$/);
   });
 });

@@ -24,7 +24,7 @@ const job = (
 ): WaitingJob => ({ uid: name, namespace: name.split('/')[0]!, priority, sinceMs, asked });
 const names = (jobs: readonly WaitingJob[]): string => jobs.map(({ uid }) => uid).join(' ');
 
-describe('scheduling/batch/turns', () => {
+describe('the turns of waiting Jobs', () => {
   it('go by priority before anything else, and by age within a namespace', () => {
     const jobs = [
       job('a/young', { sinceMs: 3 }),
@@ -35,7 +35,7 @@ describe('scheduling/batch/turns', () => {
     assert.equal(names(inTurn(jobs, NOBODY, ZONE)), 'b/urgent a/old a/young b/next');
   });
 
-  it('go to the namespace whose Jobs hold less of what they hold most of', () => {
+  it('go to the namespace whose Jobs have the smaller dominant resource share', () => {
     const jobs = [job('cpus/x', { sinceMs: 1 }), job('gpus/x', { sinceMs: 2 })];
     const held = new Map([
       ['cpus', amounts(4, 0, 0)],
@@ -106,7 +106,7 @@ describe('scheduling/batch/job-queue', () => {
     assert.deepEqual(queue.take(512).keys, ['g1', 'g2', 'g3']);
   });
 
-  it('rests longer each time that nothing fits, but never before a new Job', () => {
+  it('backs off longer each time that nothing fits, but never for a new Job', () => {
     const queue = createJobQueue();
     queue.add('x', about('x'), amounts(1));
     const rests: number[] = [];

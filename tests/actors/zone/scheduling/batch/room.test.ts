@@ -116,7 +116,7 @@ describe('scheduling/batch', () => {
     });
   }
 
-  it('ends a whole gang rather than a part of it, and a single pod rather than a gang', () => {
+  it('preempts a whole gang rather than a part of it, and a single pod rather than a gang', () => {
     const wishes = { ...GANG, ...GIVES_WAY };
     const gang = ['a', 'b'].map((node, at) => job(`g-${at}`, { cpu: 4, node, wishes }));
     assert.match(outcomes(viewOf(gang, [], 'ab'), [service('s')])[0]!, /^[ab]! g-0 g-1$/);
@@ -124,7 +124,7 @@ describe('scheduling/batch', () => {
     assert.deepEqual(outcomes(viewOf([...gang, single], [], 'abc'), [service('s')]), ['c! j-1']);
   });
 
-  it('ends nobody for a gang that would not be whole then', () => {
+  it('preempts no pod for a gang that still would not fit as a whole', () => {
     const running = [
       job('j-1', { cpu: 4, node: 'a' }),
       service('s', { cpu: 4, priority: 9, node: 'b' }),
@@ -145,7 +145,7 @@ describe('scheduling/batch', () => {
     assert.deepEqual(kept, ['a!', 'a!', 'a!', 'a!']);
   });
 
-  it('keeps room for a Job only after a while, and where nothing but Jobs is in its way', () => {
+  it('reserves capacity for a Job only after a while, and only where nothing but Jobs blocks it', () => {
     const running = [job('j-1', { cpu: 2, node: 'a' }), service('s', { node: 'b' })];
     const view = viewOf(running, [], 'ab');
     assert.deepEqual(outcomes(view, [job('k-1', { cpu: 4 })]), ['waits']);
@@ -155,7 +155,7 @@ describe('scheduling/batch', () => {
     assert.notEqual(outcomes(view, pods)[1], 'waits');
   });
 
-  it('gives room that is kept to a service, but to no Job of that priority', () => {
+  it('gives reserved capacity to a service, but not to a Job of that priority', () => {
     const running = [job('j-1', { cpu: 2, node: 'a' })];
     const kept = job('k-1', { cpu: 4, since: LONG_AGO, nominated: 'a' });
     assert.deepEqual(outcomes(viewOf(running, [kept]), [job('l-1')]), ['waits']);
@@ -163,7 +163,7 @@ describe('scheduling/batch', () => {
     assert.deepEqual(outcomes(viewOf([], [kept]), [kept, job('l-1')]), ['a', 'waits']);
   });
 
-  it('keeps room for one Job at a time at each priority', () => {
+  it('reserves capacity for one Job at a time at each priority', () => {
     const running = ['a', 'b'].map((node) => job(`j-${node}`, { cpu: 2, node }));
     const [first, second, urgent] = [0, 0, 7].map((priority, at) =>
       job(`${'xyz'[at]}-1`, { cpu: 4, since: LONG_AGO, priority }),

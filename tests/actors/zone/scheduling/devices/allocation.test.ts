@@ -57,7 +57,7 @@ const CASES: readonly Case[] = [
   {
     says: 'nothing is left',
     used: ['a', 'b'],
-    expected: 'resourceclaim "x": request gpu wants 1: 2 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs 1: 2 of class gpu match, 0 free',
   },
   {
     says: 'a claim gets as many as it asks for',
@@ -67,7 +67,7 @@ const CASES: readonly Case[] = [
   {
     says: 'all or none of the claims of a pod are fulfilled',
     claims: [claim('x'), claim('y', { requests: [request('gpu', { count: 2 })] })],
-    expected: 'resourceclaim "x": no free devices fit together',
+    expected: 'resourceclaim "x": no combination of free devices satisfies the claim',
   },
   {
     says: 'two claims get different devices',
@@ -77,7 +77,7 @@ const CASES: readonly Case[] = [
   {
     says: 'a class selects',
     classes: [deviceClass('gpu', 'device.driver == "other.example.com"')],
-    expected: 'resourceclaim "x": request gpu wants 1: 0 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs 1: 0 of class gpu match, 0 free',
   },
   {
     says: 'a class must exist',
@@ -146,7 +146,7 @@ const CASES: readonly Case[] = [
         constraints: [{ matchAttribute: ANY }],
       }),
     ],
-    expected: 'resourceclaim "x": no free devices fit together',
+    expected: 'resourceclaim "x": no combination of free devices satisfies the claim',
   },
   {
     says: 'devices with different values are found as well',
@@ -168,13 +168,13 @@ const CASES: readonly Case[] = [
     says: 'all are not given while one is in use',
     claims: [claim('x', { requests: [request('gpu', { allocationMode: 'All' })] })],
     used: ['b'],
-    expected: 'resourceclaim "x": request gpu wants all: 2 of class gpu would do, 1 free',
+    expected: 'resourceclaim "x": request gpu needs all: 2 of class gpu match, 1 free',
   },
   {
     says: 'none are not all',
     slices: [],
     claims: [claim('x', { requests: [request('gpu', { allocationMode: 'All' })] })],
-    expected: 'resourceclaim "x": request gpu wants all: 0 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs all: 0 of class gpu match, 0 free',
   },
   {
     says: 'the first alternative that works is taken',
@@ -233,18 +233,18 @@ const CASES: readonly Case[] = [
   {
     says: 'devices of another node are none',
     slices: [slice([gpu('a')], { nodeName: 'other' })],
-    expected: 'resourceclaim "x": request gpu wants 1: 0 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs 1: 0 of class gpu match, 0 free',
   },
   {
     says: 'a pool is not used before all of its slices are there',
     slices: [slice([gpu('a')], { pool: { name: 'n', generation: 2, resourceSliceCount: 2 } })],
-    expected: 'resourceclaim "x": request gpu wants 1: 0 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs 1: 0 of class gpu match, 0 free',
   },
   {
     says: 'all devices are not known before all slices are there',
     slices: [slice([gpu('a')], { pool: { name: 'n', generation: 2, resourceSliceCount: 2 } })],
     claims: [claim('x', { requests: [request('gpu', { allocationMode: 'All' })] })],
-    expected: `resourceclaim "x", request gpu asks for all devices, but pool ${DRIVER}/n is being updated: 1 of 2 slices are there`,
+    expected: `resourceclaim "x", request gpu asks for all devices, but pool ${DRIVER}/n is being updated: 1 of 2 slices exist`,
   },
   {
     says: 'only the newest generation of a pool counts',
@@ -261,7 +261,7 @@ const CASES: readonly Case[] = [
         gpu('a', { consumesCounters: [{ counterSet: 'a', counters: { m: { value: '1' } } }] }),
       ]),
     ],
-    expected: 'resourceclaim "x": request gpu wants 1: 0 of class gpu would do, 0 free',
+    expected: 'resourceclaim "x": request gpu needs 1: 0 of class gpu match, 0 free',
   },
 ];
 

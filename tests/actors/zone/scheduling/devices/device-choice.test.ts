@@ -98,12 +98,12 @@ describe('a scheduler that gives devices', () => {
     await begin(slice([gpu('a')]), [podWith('one'), podWith('two')]);
     await write(decide('one'));
     const { summary, nodes } = explainPod(view(), pending('two'));
-    assert.equal(summary, 'It waits. 0/2 nodes are available: 2 cannot allocate all claims.');
+    assert.equal(summary, 'It is pending. 0/2 nodes are available: 2 cannot allocate all claims.');
     assert.deepEqual(
       nodes.map(({ node, remedy }) => [node, remedy]),
       [
-        ['m', 'resourceclaim "two": request gpu wants 1: 0 of class gpu would do, 0 free'],
-        ['n', 'resourceclaim "two": request gpu wants 1: 1 of class gpu would do, 0 free'],
+        ['m', 'resourceclaim "two": request gpu needs 1: 0 of class gpu match, 0 free'],
+        ['n', 'resourceclaim "two": request gpu needs 1: 1 of class gpu match, 0 free'],
       ],
     );
   });
