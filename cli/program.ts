@@ -32,13 +32,13 @@ function findCommand(line: readonly string[], terminal: Terminal): Found {
   const [word = ''] = line;
   const other = kubectlLine(line, terminal);
   if (other !== undefined) {
-    const words = '`skein` leaves this to kubectl, which any peer answers:';
+    const words = '`skein` does not have this command. Use kubectl, which works with any peer:';
     throw new CommandFailure(EXIT.usage, `${words}\n\n  ${other}\n`);
   }
   const verbs = commands.filter(({ name }) => name.startsWith(`${word} `));
   if (verbs.length > 0) {
     const names = verbs.map(({ name }) => `\`skein ${name}\``).join(', ');
-    throw wrongUsage(`Say more: ${names}.`);
+    throw wrongUsage(`Specify a subcommand: ${names}.`);
   }
   throw wrongUsage(`There is no command ${JSON.stringify(word)}.`);
 }
@@ -62,7 +62,10 @@ const isHelp = (words: readonly string[]): boolean => {
 function askedBy(command: Command, args: Arguments): Pick<Arguments, 'text'> {
   const zone = command.flags['zone'] === undefined ? args.text('zone') : undefined;
   if (zone === ALL_ZONES && command.asksAllZones !== true) {
-    throw wrongUsage(`\`skein ${command.name}\` asks one zone: --zone NAME.`, command.name);
+    throw wrongUsage(
+      `\`skein ${command.name}\` supports only one zone: use --zone NAME.`,
+      command.name,
+    );
   }
   return { text: (name) => (name === 'zone' ? zone : args.text(name)) };
 }

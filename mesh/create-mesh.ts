@@ -71,12 +71,12 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
   if (system.peer !== transport.self) {
     throw new SkeinError(
       'invalid',
-      `actor system of ${system.peer} over the transport of ${transport.self}: both must be one peer`,
+      `the actor system belongs to ${system.peer} and the transport to ${transport.self}: both must be the same peer`,
     );
   }
   const isRevoked = options.isRevoked ?? (() => false);
   const view = createMeshView((error) =>
-    log.error('a listener for members failed', { why: String(error) }),
+    log.error('a membership listener failed', { why: String(error) }),
   );
   const router = createRemoteRouter(transport, system, view, log, options.protocols ?? []);
   const counters: MeshCounters = {
@@ -91,7 +91,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     hintsIgnored: 0,
   };
   const hints = createHintBudget();
-  const book = createAddressBookWriter(options.addressBook, options.clock, log);
+  const addressBook = createAddressBookWriter(options.addressBook, options.clock, log);
   const streams = new Map<string, StreamHandler>();
   const bookEntries = merged(await options.addressBook.load(), options.peers ?? [], transport.self);
 
@@ -102,9 +102,9 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
   };
   const hearsHint = (origin: string): boolean => {
     // Publishers divide the budget by the same number, apart from suspected members.
-    const isHeard = hints.receive(origin, options.clock.monotonicMs(), view.outlook().alive);
-    if (!isHeard) counters.hintsIgnored += 1;
-    return isHeard;
+    const isAccepted = hints.receive(origin, options.clock.monotonicMs(), view.outlook().alive);
+    if (!isAccepted) counters.hintsIgnored += 1;
+    return isAccepted;
   };
   const tell = (message: MeshMessage): void => toActor(message);
   await transport.start(createHandlers({ tell, hearsHint, router, streams, counters, options }));
@@ -113,7 +113,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     signer: options.signer,
     timing: options.timing ?? LAN,
     view,
-    book,
+    book: addressBook,
     bookEntries,
     facts: options.facts ?? {},
     isRevoked,
@@ -136,7 +136,8 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     outlook: view.outlook,
     onOutlook: view.onOutlook,
     setFacts: (facts) => actor.tell({ type: 'set-facts', facts }),
-    setLastFacts: (facts) => new Promise((told) => actor.tell({ type: 'last-facts', facts, told })),
+    setLastFacts: (facts) =>
+      new Promise((onSent) => actor.tell({ type: 'last-facts', facts, told: onSent })),
     resolver: router.resolver,
     openStream: transport.open,
     links: transport.links,
@@ -150,7 +151,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
     leave: () => new Promise((left) => actor.tell({ type: 'leave', left })),
     stop: async () => {
       forget?.();
-      await book.close();
+      await addressBook.close();
       await transport.stop();
     },
     counters: () => ({
@@ -170,9 +171,9 @@ interface HandlerParts {
   readonly options: Pick<MeshOptions, 'clock' | 'log'>;
 }
 
-function createHandlers(parts: HandlerParts): TransportHandlers {
-  const { tell, hearsHint, router, streams, counters } = parts;
-  const { clock, log } = parts.options;
+function createHandlers(deps: HandlerParts): TransportHandlers {
+  const { tell, hearsHint, router, streams, counters } = deps;
+  const { clock, log } = deps.options;
   const gate = createGossipGate();
   const sayMalformed = limitLines(log.warn, clock);
   /** A frame of a later format is ignored; a malformed frame of this format closes the link. */
@@ -230,17 +231,20 @@ function createHandlers(parts: HandlerParts): TransportHandlers {
     stream: (from, protocol, header, stream) => {
       const handler = streams.get(protocol);
       if (handler !== undefined) handler(from, header, stream);
-      else stream.destroy(new SkeinError('unsupported', `no streams of ${protocol} here`));
+      else
+        stream.destroy(
+          new SkeinError('unsupported', `this peer has no handler for streams of ${protocol}`),
+        );
     },
   };
 }
 
 function merged(
-  book: readonly AddressBookEntry[],
+  addressBook: readonly AddressBookEntry[],
   peers: JoinGrant['peers'],
   self: PeerId,
 ): readonly AddressBookEntry[] {
-  const entries = new Map(book.map((entry) => [entry.peer, entry]));
+  const entries = new Map(addressBook.map((entry) => [entry.peer, entry]));
   for (const { peer, addresses } of peers) {
     const known = entries.get(peer);
     const all = [...new Set([...addresses, ...(known?.addresses ?? [])])];

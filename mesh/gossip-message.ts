@@ -152,13 +152,13 @@ export function decodeHint(frame: Uint8Array): Result<Hint> {
 
 function decode<T>(frame: Uint8Array, schema: z.ZodType<T>): Result<T> {
   if (frame[0] !== GOSSIP_V2) {
-    return failed(new SkeinError('unsupported', `gossip format ${frame[0]} is not known here`));
+    return failed(new SkeinError('unsupported', `unsupported gossip format ${frame[0]}`));
   }
   try {
     const parsed = schema.safeParse(unpack(frame.subarray(1)));
     if (parsed.success) return ok(parsed.data);
     return failed(new SkeinError('corrupt', `malformed gossip: ${z.prettifyError(parsed.error)}`));
   } catch (error) {
-    return failed(new SkeinError('corrupt', 'gossip that does not decode', {}, error));
+    return failed(new SkeinError('corrupt', 'gossip cannot be decoded', {}, error));
   }
 }

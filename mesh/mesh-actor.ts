@@ -101,8 +101,9 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     suspicionsDueMs: undefined,
     stalledMs: 0,
   };
-  const said = state.known.set(args.facts, ctx.clock.wallMs());
-  if (!said.ok) ctx.log.warn('facts of this peer not told', { why: said.error.message });
+  const outcome = state.known.set(args.facts, ctx.clock.wallMs());
+  if (!outcome.ok)
+    ctx.log.warn("failed to publish this peer's facts", { why: outcome.error.message });
   state.talk.rumors.add(self);
   state.view.put({ type: 'status', member: memberOf(state, self)!, was: undefined });
   keepLinks(state);
@@ -265,7 +266,7 @@ function excuseStall(state: MeshState, dueMs: number, ctx: MeshContext): void {
   state.stalledMs = nowMs;
   state.detector.stalled();
   state.membership.excuse(lateMs);
-  ctx.log.warn('this peer stood still', { ms: Math.round(lateMs) });
+  ctx.log.warn('this peer was stalled', { ms: Math.round(lateMs) });
 }
 
 /** Compares all members with one peer, which may even be considered dead if it has a link. */

@@ -69,9 +69,9 @@ export function createMeshView(failed: (error: unknown) => void): MeshView {
     outlook: () => outlook,
     onOutlook: outlooks.add,
     putOutlook: (next) => {
-      const isNews = next.state !== outlook.state;
+      const isChanged = next.state !== outlook.state;
       outlook = next;
-      if (isNews) outlooks.tell(next);
+      if (isChanged) outlooks.tell(next);
     },
   };
 }
@@ -89,21 +89,21 @@ function placeIn(peers: readonly PeerId[], peer: PeerId): number {
 }
 
 function createListeners<T>(failed: (error: unknown) => void): {
-  readonly add: (changed: (news: T) => void) => () => void;
-  readonly tell: (news: T) => void;
+  readonly add: (changed: (event: T) => void) => () => void;
+  readonly tell: (event: T) => void;
 } {
-  const listeners = new Set<(news: T) => void>();
+  const listeners = new Set<(event: T) => void>();
   return {
     add: (changed) => {
       // Wrapped, so that the same function may be added twice.
-      const listener = (news: T): void => changed(news);
+      const listener = (event: T): void => changed(event);
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    tell: (news) => {
+    tell: (event) => {
       for (const listener of listeners) {
         try {
-          listener(news);
+          listener(event);
         } catch (error) {
           failed(error);
         }

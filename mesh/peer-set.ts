@@ -16,25 +16,25 @@ export interface PeerSet {
 
 export function createPeerSet(): PeerSet {
   const peers: PeerId[] = [];
-  const places = new Map<PeerId, number>();
+  const indexes = new Map<PeerId, number>();
 
-  const put = (peer: PeerId, place: number): void => {
-    peers[place] = peer;
-    places.set(peer, place);
+  const put = (peer: PeerId, index: number): void => {
+    peers[index] = peer;
+    indexes.set(peer, index);
   };
 
   return {
     add: (peer) => {
-      if (!places.has(peer)) put(peer, peers.length);
+      if (!indexes.has(peer)) put(peer, peers.length);
     },
     remove: (peer) => {
-      const place = places.get(peer);
-      if (place === undefined) return;
-      places.delete(peer);
+      const index = indexes.get(peer);
+      if (index === undefined) return;
+      indexes.delete(peer);
       const last = peers.pop()!;
-      if (last !== peer) put(last, place);
+      if (last !== peer) put(last, index);
     },
-    has: (peer) => places.has(peer),
+    has: (peer) => indexes.has(peer),
     size: () => peers.length,
     all: () => peers,
     sample: (random, count) => {

@@ -48,8 +48,8 @@ function assemble(kernel: Kernel, guardian: Guardian, deadLetters: () => number)
       return kernel.spawn(guardian, name, actor as unknown as AnyActor, args, supervision).ref;
     },
     ref: (address) => createRef(kernel, address),
-    ask: (to, question, deadlineMs) =>
-      ask(kernel, to as ActorRef<unknown>, question, deadlineMs) as Promise<Result<never>>,
+    ask: (to, request, deadlineMs) =>
+      ask(kernel, to as ActorRef<unknown>, request, deadlineMs) as Promise<Result<never>>,
     connect: (resolver) => {
       if (kernel.resolver !== undefined) {
         throw new SkeinError('already-exists', `${kernel.peer} is connected to a mesh already`);
@@ -72,17 +72,21 @@ function assemble(kernel: Kernel, guardian: Guardian, deadLetters: () => number)
 function ask(
   kernel: Kernel,
   to: ActorRef<unknown>,
-  question: (replyTo: ActorRef<unknown>) => unknown,
+  request: (replyTo: ActorRef<unknown>) => unknown,
   deadlineMs: number,
 ): Promise<Result<unknown>> {
   return new Promise((resolve) => {
     const opened = kernel.asks.open(to.address, deadlineMs, resolve);
-    if (opened.ok) to.tell(question(createRef(kernel, opened.value.replyTo)));
+    if (opened.ok) to.tell(request(createRef(kernel, opened.value.replyTo)));
     else resolve(opened);
   });
 }
 
 function checkPeer(peer: string): void {
   if (/^[^/#\s]+$/.test(peer)) return;
-  throw new SkeinError('invalid', `"${peer}" cannot name a peer: no "/", "#" or space`, { peer });
+  throw new SkeinError(
+    'invalid',
+    `"${peer}" is not a valid peer id: it must not contain "/", "#" or whitespace`,
+    { peer },
+  );
 }

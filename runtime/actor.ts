@@ -95,7 +95,7 @@ export interface Context<M> {
    */
   readonly ask: <const Q, R = ReplyOf<Q>>(
     to: ActorRef<Q>,
-    question: (replyTo: ActorRef<R>) => NoInfer<Q>,
+    request: (replyTo: ActorRef<R>) => NoInfer<Q>,
     deadlineMs: number,
     toMessage: (reply: Result<R>) => M,
   ) => void;

@@ -70,48 +70,48 @@ export interface AskTableOptions {
 
 export function createAskTable(options: AskTableOptions): AskTable {
   const { peer, clock, random, maxOpen = PENDING_REQUESTS_LIMIT } = options;
-  const questions = new Map<string, PendingRequest>();
+  const requests = new Map<string, PendingRequest>();
   // A reply to a request from an earlier run of this peer must not match a request of this run.
-  const life = randomHex(random, 8);
+  const incarnation = randomHex(random, 8);
   let lastNumber = 0;
 
   const close = (id: string, outcome: Result<unknown>): boolean => {
-    const question = questions.get(id);
-    if (question === undefined) return false;
+    const request = requests.get(id);
+    if (request === undefined) return false;
     drop(id);
-    question.settle(outcome, id);
+    request.settle(outcome, id);
     return true;
   };
   const drop = (id: string): void => {
-    const question = questions.get(id);
-    questions.delete(id);
-    question?.timer.cancel();
+    const request = requests.get(id);
+    requests.delete(id);
+    request?.timer.cancel();
   };
 
   return {
     open: (to, deadlineMs, settle) => {
-      if (questions.size >= maxOpen) return failed(tooMany(to, maxOpen));
-      const id = `${life}-${++lastNumber}`;
+      if (requests.size >= maxOpen) return failed(tooMany(to, maxOpen));
+      const id = `${incarnation}-${++lastNumber}`;
       const timer = clock.setTimer(deadlineMs, () => close(id, failed(tooLate(to, deadlineMs))));
-      questions.set(id, { to, peer: peerOf(to), settle, timer });
+      requests.set(id, { to, peer: peerOf(to), settle, timer });
       return ok({ id, replyTo: formatAddress({ peer, path: askPrefix + id }) });
     },
     answer: (id, reply) => close(id, ok(reply)),
-    askedPeer: (id) => questions.get(id)?.peer,
+    askedPeer: (id) => requests.get(id)?.peer,
     linkLost: (lostPeer) => {
-      const lost = [...questions].filter(([, question]) => question.peer === lostPeer);
+      const lost = [...requests].filter(([, request]) => request.peer === lostPeer);
       for (const [id, { to }] of lost) close(id, failed(cutOff(to)));
     },
     undeliverable: (to, message, reason) => {
       const id = idOfRequest(peer, message);
-      const question = id === undefined ? undefined : questions.get(id);
+      const request = id === undefined ? undefined : requests.get(id);
       // A request has failed only if it was lost on its way to the actor that was asked. If that actor passed it on, it
       // may still reply itself.
-      if (id === undefined || question === undefined || !isSameActor(question.to, to)) return;
+      if (id === undefined || request === undefined || !isSameActor(request.to, to)) return;
       close(id, failed(unreached(to, reason)));
     },
     drop,
-    size: () => questions.size,
+    size: () => requests.size,
   };
 }
 
@@ -131,7 +131,7 @@ function isSameActor(one: Address, other: Address): boolean {
 function tooMany(to: Address, limit: number): SkeinError {
   return new SkeinError(
     'overloaded',
-    `${to} was not asked: ${limit} questions of this peer wait already, ask again later`,
+    `the request to ${to} was not sent: ${limit} requests of this peer are already pending; retry later`,
     { to, limit },
   );
 }
@@ -146,12 +146,12 @@ function tooLate(to: Address, deadlineMs: number): SkeinError {
 function cutOff(to: Address): SkeinError {
   return new SkeinError(
     'timeout',
-    `the link to the peer of ${to} was lost before it answered: it may or may not have been done`,
+    `the link to the peer of ${to} was lost before it answered: the request may or may not have taken effect`,
     { to },
   );
 }
 
 function unreached(to: Address, reason: DeadLetterReason): SkeinError {
   const code = reason === 'mailbox full' ? 'overloaded' : 'unavailable';
-  return new SkeinError(code, `the question did not reach ${to}: ${reason}`, { to, reason });
+  return new SkeinError(code, `the request did not reach ${to}: ${reason}`, { to, reason });
 }

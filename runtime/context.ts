@@ -37,8 +37,8 @@ export function createContext(cell: Cell): Context<unknown> {
       if (isActive(cell)) cell.timers.set(key, delayMs, message);
     },
     cancel: (key) => cell.timers.cancel(key),
-    ask: (to, question, deadlineMs, toMessage) => {
-      ask(cell, to as ActorRef<unknown>, question, deadlineMs, toMessage as ToMessage);
+    ask: (to, request, deadlineMs, toMessage) => {
+      ask(cell, to as ActorRef<unknown>, request, deadlineMs, toMessage as ToMessage);
     },
     run: (effect, toMessage) => run(cell, effect, toMessage as ToMessage),
   };
@@ -56,7 +56,7 @@ function stop(cell: Cell, ref: ActorRef<never>): void {
   if (target === undefined && parts?.path.startsWith(`${cell.path}/`) === true) return;
   throw new SkeinError(
     'invalid',
-    `${cell.path} cannot stop ${ref.address}: an actor ends its children and itself, ask the others`,
+    `${cell.path} cannot stop ${ref.address}: an actor may stop only itself and its children`,
     { actor: cell.path, target: ref.address },
   );
 }
@@ -64,7 +64,7 @@ function stop(cell: Cell, ref: ActorRef<never>): void {
 function ask(
   cell: Cell,
   to: ActorRef<unknown>,
-  question: (replyTo: ActorRef<unknown>) => unknown,
+  request: (replyTo: ActorRef<unknown>) => unknown,
   deadlineMs: number,
   toMessage: ToMessage,
 ): void {
@@ -79,7 +79,7 @@ function ask(
     return;
   }
   cell.questions.add(opened.value.id);
-  to.tell(question(createRef(kernel, opened.value.replyTo)));
+  to.tell(request(createRef(kernel, opened.value.replyTo)));
 }
 
 function run(
@@ -125,7 +125,7 @@ function depositOutcome(
 }
 
 function notActive(cell: Cell, what: string): SkeinError {
-  return new SkeinError('stopped', `${cell.path} cannot ${what}: it has stopped or restarts`, {
+  return new SkeinError('stopped', `${cell.path} cannot ${what}: it has stopped or is restarting`, {
     actor: cell.path,
   });
 }

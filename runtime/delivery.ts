@@ -29,27 +29,28 @@ export function deliver(
   message: unknown,
 ): string | undefined {
   const parts = parseAddress(to);
-  if (parts?.peer !== kernel.peer) return refuse(kernel, `${to} is no address on ${kernel.peer}`);
+  if (parts?.peer !== kernel.peer)
+    return refuse(kernel, `${to} is not an address on ${kernel.peer}`);
 
   const id = askId(parts.path);
   if (id !== undefined) {
     const asked = kernel.asks.askedPeer(id);
     if (asked !== undefined && asked !== from) {
-      return refuse(kernel, `${from} answers a question that was put to ${asked}`);
+      return refuse(kernel, `${from} replied to a request that was sent to ${asked}`);
     }
     if (kernel.asks.answer(id, message)) return undefined;
     kernel.deadLetter(to, message, 'nobody asked');
-    return `nobody waits at ${to}`;
+    return `no request is pending at ${to}`;
   }
 
   const cell = findCell(kernel, parts);
   if (cell === undefined) {
     kernel.deadLetter(to, message, 'no such actor');
-    return `no actor lives at ${to}`;
+    return `there is no actor at ${to}`;
   }
   const fault = faultOf(cell, from, message);
   if (fault !== undefined) return refuse(kernel, `${to} refuses the message: ${fault}`);
-  return offer(cell, message) ? undefined : `${to} stops or its mailbox is full`;
+  return offer(cell, message) ? undefined : `${to} is stopping or its mailbox is full`;
 }
 
 /** A ref that came inside a message of peer `from`. */
@@ -61,7 +62,7 @@ export function createRefFrom(kernel: Kernel, from: string, address: Address): A
   if (parts !== undefined && parts.peer !== from && askId(parts.path) !== undefined) {
     throw new SkeinError(
       'forbidden',
-      `${from} passes on ${address}, which only the peer that was asked may answer`,
+      `${from} forwarded the reply address ${address}, which only the recipient of the request may use`,
       { from, address },
     );
   }
@@ -69,12 +70,14 @@ export function createRefFrom(kernel: Kernel, from: string, address: Address): A
 }
 
 function faultOf({ actor }: Cell, from: string, message: unknown): string | undefined {
-  if (actor.schema === undefined) return 'it takes no messages of other peers';
+  if (actor.schema === undefined) return 'it accepts no messages from other peers';
   try {
     const fault = actor.schema(message);
     if (fault !== undefined) return fault;
     const claimed = actor.claimedPeer?.(message);
-    return claimed === undefined || claimed === from ? undefined : `${from} speaks as ${claimed}`;
+    return claimed === undefined || claimed === from
+      ? undefined
+      : `${from} claims to be ${claimed}`;
   } catch (thrown) {
     // A schema that throws on an untrusted value has refused it.
     return asSkeinError(thrown).message;

@@ -26,7 +26,7 @@ export function fail(cell: Cell, thrown: unknown): void {
   const fields = { actor: cell.path, error: error.message, stack: error.stack };
   switch (decision.type) {
     case 'restart':
-      log.warn('actor failed, restarts', { ...fields, backoffMs: decision.delayMs });
+      log.warn('actor failed; restarting', { ...fields, backoffMs: decision.delayMs });
       cell.failures = decision.history;
       cell.backoffMs = decision.delayMs;
       cell.status = 'restarting';
@@ -34,11 +34,11 @@ export function fail(cell: Cell, thrown: unknown): void {
       endChildren(cell);
       return;
     case 'stop':
-      log.error('actor failed, stops', fields);
+      log.error('actor failed; stopping', fields);
       beginStop(cell, error);
       return;
     case 'escalate':
-      log.error('actor failed, escalates', fields);
+      log.error('actor failed; escalating', fields);
       // The parent is told before the children have ended, so that it fails now and not later.
       cell.parent.notify({ type: 'escalated', error });
       beginStop(cell, error);
@@ -103,7 +103,7 @@ function callStopped(cell: Cell): void {
   } catch (thrown) {
     // The actor ends anyway, so there is no decision left to make.
     const error = asSkeinError(thrown);
-    cell.kernel.log.error('actor failed while it stopped', {
+    cell.kernel.log.error('actor failed while stopping', {
       actor: cell.path,
       why: error.message,
       stack: error.stack,

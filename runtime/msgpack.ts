@@ -78,7 +78,7 @@ export function extendMsgpack<T>(extension: MsgpackExtension<T>): void {
 export function unpack(bytes: Uint8Array, valuesLimit: number = VALUES_LIMIT): unknown {
   const end = skipValue({ bytes, left: valuesLimit }, 0, 0);
   if (end !== bytes.length)
-    throw corrupt(end > bytes.length ? 'it is cut short' : 'more follows it');
+    throw corrupt(end > bytes.length ? 'it is truncated' : 'it has trailing bytes');
   return packr.unpack(bytes);
 }
 
@@ -91,7 +91,7 @@ interface Walk {
 /** Returns where the value that begins at `start` ends, which may be beyond the bytes. */
 function skipValue(walk: Walk, start: number, depth: number): number {
   const { bytes } = walk;
-  if (start >= bytes.length) throw corrupt('it is cut short');
+  if (start >= bytes.length) throw corrupt('it is truncated');
   const token = bytes[start]!;
   let at = start + 1;
   if (token < 0x80 || token >= 0xe0) return at;
@@ -100,20 +100,20 @@ function skipValue(walk: Walk, start: number, depth: number): number {
   if (token < 0xc0) return at + (token & 0x1f);
   const lengthBytes = LENGTH_BYTES[token - 0xc0]!;
   const length = lengthBytes > 0 ? numberAt(bytes, at, lengthBytes) : VALUE_BYTES[token - 0xc0];
-  if (length === undefined) throw corrupt(`nobody writes ${token}`);
+  if (length === undefined) throw corrupt(`unsupported type byte ${token}`);
   at += lengthBytes;
   if (token >= 0xde) return skipValues(walk, at, length * 2, depth);
   if (token >= 0xdc) return skipValues(walk, at, length, depth);
   const isExtension = (token >= 0xc7 && token <= 0xc9) || (token >= 0xd4 && token <= 0xd8);
   if (!isExtension) return at + length;
-  if (!extensions.has(bytes[at]!)) throw corrupt(`nobody writes extension ${bytes[at]}`);
+  if (!extensions.has(bytes[at]!)) throw corrupt(`unsupported extension ${bytes[at]}`);
   return at + 1 + length;
 }
 
 function skipValues(walk: Walk, start: number, count: number, depth: number): number {
   // Each element takes at least one byte.
-  if (count > walk.bytes.length - start) throw corrupt('it holds less than it claims');
-  if (count > walk.left) throw new SkeinError('too-large', 'a message of too many values');
+  if (count > walk.bytes.length - start) throw corrupt('it declares more values than it contains');
+  if (count > walk.left) throw new SkeinError('too-large', 'the message has too many values');
   if (depth >= DEPTH_LIMIT) throw corrupt(`it is nested deeper than ${DEPTH_LIMIT}`);
   walk.left -= count;
   let at = start;
@@ -128,4 +128,4 @@ function numberAt(bytes: Uint8Array, at: number, width: number): number {
 }
 
 const corrupt = (why: string): SkeinError =>
-  new SkeinError('corrupt', `this does not decode as MessagePack: ${why}`);
+  new SkeinError('corrupt', `invalid MessagePack: ${why}`);

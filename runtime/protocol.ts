@@ -67,7 +67,7 @@ export const isRef = (value: unknown): boolean =>
 export const question =
   (fields?: z.ZodType): MessageDeclaration<never>['faultOf'] =>
   (value) => {
-    if (!isRef(value['replyTo'])) return 'nobody to answer';
+    if (!isRef(value['replyTo'])) return 'invalid replyTo';
     const issue = fields?.safeParse(value).error?.issues[0];
     return issue === undefined ? undefined : `${issue.path.join('.')}: ${issue.message}`;
   };

@@ -12,7 +12,7 @@ import { asSkeinError, SkeinError } from './errors.ts';
 export function createRef(kernel: Kernel, address: Address): ActorRef<unknown> {
   const parts = parseAddress(address);
   if (parts === undefined) {
-    throw new SkeinError('invalid', `"${address}" is no address: use skein://PEER/PATH`, {
+    throw new SkeinError('invalid', `"${address}" is not an address: use skein://PEER/PATH`, {
       address,
     });
   }

@@ -63,7 +63,7 @@ export function createSimulation(seed: string | number): Simulation {
   const random = createSeededRandom(seed);
   const digest = createTraceDigest();
   const events = createEventQueue();
-  const lives = new Map<string, { count: number; peer: SimulatedPeer }>();
+  const incarnations = new Map<string, { count: number; peer: SimulatedPeer }>();
   let nowMs = 0;
   let steps = 0;
   // How many steps had been taken when the present instant began.
@@ -110,17 +110,20 @@ export function createSimulation(seed: string | number): Simulation {
     random,
     nowMs: () => nowMs,
     peer: (name, options = {}) => {
-      const last = lives.get(name);
-      assert(last === undefined || last.peer.status() === 'crashed', `two living peers "${name}"`);
+      const last = incarnations.get(name);
+      assert(
+        last === undefined || last.peer.status() === 'crashed',
+        `two running peers are named "${name}"`,
+      );
       const count = (last?.count ?? 0) + 1;
       const stream = random.fork(`peer ${name} life ${count}`);
       const peer = createSimulatedPeer(world, name, stream, options);
-      lives.set(name, { count, peer });
+      incarnations.set(name, { count, peer });
       return peer;
     },
     schedule,
     run: async (goal) => {
-      assert(!isRunning, 'a simulation that runs is run again');
+      assert(!isRunning, 'the simulation is already running');
       isRunning = true;
       try {
         return await run(goal);
@@ -154,7 +157,7 @@ function fireDue(events: EventQueue, nowMs: number): number {
 function standsStill(nowMs: number): SkeinError {
   return new SkeinError(
     'overloaded',
-    `virtual time stands still at ${nowMs} ms after ${STEPS_PER_INSTANT_LIMIT} steps: who tells whom for ever?`,
+    `virtual time stands still at ${nowMs} ms after ${STEPS_PER_INSTANT_LIMIT} steps: are actors messaging each other in a loop?`,
     { nowMs },
   );
 }

@@ -45,7 +45,7 @@ function checkName(parent: Parent, name: string): void {
   if (parent.children.has(name)) {
     throw new SkeinError(
       'already-exists',
-      `"${name}" lives already under "${parent.path}": choose another name, or wait for child-stopped`,
+      `"${name}" already exists under "${parent.path}": choose another name, or wait for child-stopped`,
       { name, parent: parent.path },
     );
   }

@@ -45,7 +45,7 @@ export function createStreamLogger(options: StreamLoggerOptions): Logger {
       lost++;
       return;
     }
-    if (lost > 0) stream.write(`${render(time, 'warn', 'lines of this log are lost', { lost })}\n`);
+    if (lost > 0) stream.write(`${render(time, 'warn', 'log lines were dropped', { lost })}\n`);
     lost = 0;
     stream.write(`${line}\n`);
   }

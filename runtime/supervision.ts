@@ -56,7 +56,7 @@ export function checkSupervision(supervision: Supervision): void {
   if (isSane) return;
   throw new SkeinError(
     'invalid',
-    `restart at most ${maxRestarts} times in ${withinMs} ms after ${backoffMs} ms is no supervision: ` +
+    `invalid supervision (at most ${maxRestarts} restarts in ${withinMs} ms, after ${backoffMs} ms): ` +
       `use 0 to ${RESTART_LIMIT} restarts, a window above 0 ms and a backoff of 0 ms or more`,
     { maxRestarts, withinMs, backoffMs },
   );

@@ -46,7 +46,7 @@ export interface ActorSystem {
    */
   readonly ask: <const Q, R = ReplyOf<Q>>(
     to: ActorRef<Q>,
-    question: (replyTo: ActorRef<R>) => NoInfer<Q>,
+    request: (replyTo: ActorRef<R>) => NoInfer<Q>,
     deadlineMs: number,
   ) => Promise<Result<R>>;
   /** Connects the mesh. Before that, messages to other peers become dead letters. */

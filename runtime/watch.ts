@@ -8,16 +8,16 @@ import { findCell } from './refs.ts';
 /** Arranges that `cell` gets `terminated` once when the actor at `address` has ended or its peer is gone. */
 export function watch(cell: Cell, address: Address): void {
   if (cell.watching.has(address)) return;
-  const tellEnd = (): void => cell.notify({ type: 'terminated', address });
+  const notifyEnd = (): void => cell.notify({ type: 'terminated', address });
   const parts = parseAddress(address);
   if (parts !== undefined && parts.peer !== cell.kernel.peer) {
-    watchRemote(cell, address, tellEnd);
+    watchRemote(cell, address, notifyEnd);
     return;
   }
   const target = parts === undefined ? undefined : findCell(cell.kernel, parts);
   if (target === undefined || target.status === 'ended') {
     cell.watching.set(address, () => undefined);
-    tellEnd();
+    notifyEnd();
     return;
   }
   const watcher: Watcher = { cell, address };
@@ -31,13 +31,13 @@ export function unwatch(cell: Cell, address: Address): void {
   cell.watching.delete(address);
 }
 
-function watchRemote(cell: Cell, address: Address, tellEnd: () => void): void {
+function watchRemote(cell: Cell, address: Address, notifyEnd: () => void): void {
   const { resolver } = cell.kernel;
   if (resolver === undefined) {
     cell.watching.set(address, () => undefined);
-    tellEnd();
+    notifyEnd();
     return;
   }
   // `tellEnd` may be called at once. That is safe: its signal is handled in a later turn, when the entry exists.
-  cell.watching.set(address, resolver.watch(address, tellEnd));
+  cell.watching.set(address, resolver.watch(address, notifyEnd));
 }

@@ -45,13 +45,13 @@ export function placeManifest(
   const resource = resources.ofKind(apiVersion, kind);
   if (resource === undefined) {
     throw refused(
-      `${source}: no kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)} is ` +
-        'served here. Check apiVersion and kind.',
+      `${source}: the cluster has no kind ${JSON.stringify(kind)} in version ${JSON.stringify(apiVersion)}. ` +
+        'Check apiVersion and kind.',
     );
   }
   if (manifest.name === '' && !mayLackName) {
     throw refused(
-      `${source}: ${kind} has metadata.generateName and no name. Only \`skein create\` makes names.`,
+      `${source}: ${kind} has metadata.generateName and no name. Use \`skein create\` to generate a name.`,
     );
   }
   if (!resource.namespaced) return { manifest, resource, namespace: '' };
@@ -67,8 +67,8 @@ export function placeManifest(
 /** The same for several manifests. If one is refused, all are. */
 export const placeManifests = (
   manifests: readonly Manifest[],
-  place: ManifestPlace,
-): readonly Placed[] => manifests.map((manifest) => placeManifest(manifest, place));
+  scope: ManifestPlace,
+): readonly Placed[] => manifests.map((manifest) => placeManifest(manifest, scope));
 
 /** A null field means that the field is not wanted. */
 function withoutNulls(value: unknown): unknown {
@@ -86,11 +86,11 @@ function wantedOf({ manifest, namespace }: Placed, isThere: boolean): Fields {
   const { status: _, ...object } = withoutNulls(manifest.object) as Fields;
   const { annotations, ...metadata } = (object['metadata'] ?? {}) as Fields;
   const dropped = isThere ? SERVERS : [...SERVERS, 'resourceVersion'];
-  const kept = Object.entries(metadata).filter(([name]) => !dropped.includes(name));
+  const retained = Object.entries(metadata).filter(([name]) => !dropped.includes(name));
   return {
     ...object,
     metadata: {
-      ...Object.fromEntries(kept),
+      ...Object.fromEntries(retained),
       ...(namespace === '' ? {} : { namespace }),
       // The server fills in this annotation, for kubectl's client-side apply and for --prune.
       annotations: { ...(annotations as Fields | undefined), [LAST_APPLIED]: '' },

@@ -27,7 +27,7 @@ export async function filedObjects(
   const { resources, namespace } = await invocation.session();
   const served = await resources();
   const defined = definedKinds(manifests);
-  const place = {
+  const scope = {
     resources: defined.length === 0 ? served : indexResources([...served.all, ...defined]),
     namespace,
     isNamespaceGiven: args.text('namespace') !== undefined,
@@ -35,7 +35,7 @@ export async function filedObjects(
   };
   const placed: Placed[] = [];
   await eachOf(invocation, manifests.filter(isWanted), async (manifest) => {
-    placed.push(placeManifest(manifest, place));
+    placed.push(placeManifest(manifest, scope));
   });
   return placed;
 }

@@ -27,7 +27,7 @@ function textField(value: unknown, field: string, source: string): string {
   if (typeof value === 'string' && value !== '') return value;
   const found =
     value === undefined || value === null ? 'is missing' : `is ${JSON.stringify(value)}`;
-  throw refused(`${source}: ${field} ${found}; it must be a text that is not empty.`);
+  throw refused(`${source}: ${field} ${found}; it must be a non-empty string.`);
 }
 
 /** Returns the object, or the objects of a List. Refuses objects without kind, version or name. */
@@ -74,7 +74,7 @@ export async function readManifests(
   terminal: Terminal,
   command: string,
 ): Promise<readonly Manifest[]> {
-  if (names.length === 0) throw wrongUsage('Say what to read with -f FILE.', command);
+  if (names.length === 0) throw wrongUsage('Specify the manifests with -f FILE.', command);
   const found: Manifest[] = [];
   for (const name of names) {
     for (const { source, bytes } of await textsOf(name, recursive, terminal)) {
@@ -83,7 +83,9 @@ export async function readManifests(
   }
   if (found.length === 0) throw refused(`There are no objects in ${names.join(', ')}.`);
   if (found.length > OBJECTS_LIMIT) {
-    throw refused(`${found.length} objects are more than ${OBJECTS_LIMIT}: apply them in parts.`);
+    throw refused(
+      `${found.length} objects exceed the limit of ${OBJECTS_LIMIT}: apply them in smaller batches.`,
+    );
   }
   return found;
 }

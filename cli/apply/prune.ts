@@ -31,13 +31,13 @@ const DEFAULT_KINDS = [
 
 /** The kinds that may be deleted. Refuses names of unknown kinds. */
 export function prunedKinds(allowed: readonly string[], resources: Resources): readonly Resource[] {
-  return (allowed.length === 0 ? DEFAULT_KINDS : allowed).map((words) => {
-    const [group = '', version = '', kind = '', ...more] = words.split('/');
+  return (allowed.length === 0 ? DEFAULT_KINDS : allowed).map((entry) => {
+    const [group = '', version = '', kind = '', ...more] = entry.split('/');
     const apiVersion = group === 'core' || group === '' ? version : `${group}/${version}`;
     const resource = more.length === 0 ? resources.ofKind(apiVersion, kind) : undefined;
     if (resource !== undefined) return resource;
     throw refused(
-      `--prune-allowlist ${words} names no kind that is served: write GROUP/VERSION/KIND, as core/v1/ConfigMap.`,
+      `--prune-allowlist ${entry} is not a known kind: use GROUP/VERSION/KIND, such as core/v1/ConfigMap.`,
     );
   });
 }
@@ -60,7 +60,7 @@ export async function objectsToPrune(
 ): Promise<readonly Pruned[]> {
   const keyOf = ({ resource, namespace, name }: Pruned): string =>
     [resource.group, resource.plural, namespace, name].join('/');
-  const kept = new Set(placed.map((one) => keyOf({ ...one, name: one.manifest.name })));
+  const retained = new Set(placed.map((one) => keyOf({ ...one, name: one.manifest.name })));
   const touched = [...new Set(placed.map(({ namespace }) => namespace))].filter(Boolean);
   const found: Pruned[] = [];
   for (const resource of kinds) {
@@ -69,7 +69,7 @@ export async function objectsToPrune(
       for (const { metadata } of (await client.json<ApiList>({ path })).items) {
         const one = { resource, namespace, name: metadata?.name ?? '' };
         const wasApplied = metadata?.annotations?.[LAST_APPLIED] !== undefined;
-        if (wasApplied && !kept.has(keyOf(one))) found.push(one);
+        if (wasApplied && !retained.has(keyOf(one))) found.push(one);
       }
     }
   }

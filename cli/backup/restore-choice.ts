@@ -20,8 +20,8 @@ export const restoreFlags: FlagDefinitions = {
 };
 
 const QUESTION =
-  'If one of them still runs, pods that must never run twice do.\n' +
-  'Are all of them gone for good? Type yes: ';
+  'If one of them is still running, single-writer pods will run twice.\n' +
+  'Are all of them permanently gone? Type yes: ';
 
 /**
  * Adds the answers for --restore to the options. A data directory that already has a member needs neither passphrase
@@ -44,7 +44,7 @@ async function restoreChoice(
   if (given === undefined) return undefined;
   if (joining !== undefined) {
     throw wrongUsage(
-      'A cluster is restored at one peer, and others join it: leave out --join or the address.',
+      'A cluster is restored on one peer, and the others join it afterwards: omit --join or the address.',
       'up',
     );
   }
@@ -57,7 +57,9 @@ async function restoreChoice(
   const machines = peers
     .map(({ name, addresses }) => `  ${name} ${addresses.join(' ')}\n`)
     .join('');
-  terminal.err(`Cluster ${cluster} begins again as of ${createdAt}, without its old machines:\n`);
+  terminal.err(
+    `Cluster ${cluster} will be restored as of ${createdAt}, without its old machines:\n`,
+  );
   terminal.err(machines);
   terminal.err(claimsText(given, file, claims));
   terminal.err(zonesText(zone, await homeNamespacesIn(file, passphrase)));
@@ -79,7 +81,7 @@ function claimsText(given: string, file: string, claims: readonly string[]): str
       saved,
     ) +
     section(
-      `These claims have no file in ${given}.volumes. If their data was on a disk of these machines, they begin empty`,
+      `These claims have no file in ${given}.volumes. If their data was on a disk of these machines, they start empty`,
       claims.filter((claim) => !saved.includes(claim)),
     )
   );
@@ -95,7 +97,10 @@ const zonesText = (zone: string, namespaces: readonly string[]): string =>
 
 async function agree({ terminal }: Invocation): Promise<void> {
   if (!terminal.isInteractive) {
-    throw wrongUsage('Nobody is here to say that the old machines are gone: add --yes.', 'up');
+    throw wrongUsage(
+      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
+      'up',
+    );
   }
   await confirm(terminal, QUESTION);
 }

@@ -69,9 +69,9 @@ const CERTIFICATE_CODES = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ALTNAME/;
 
 function reasonOf(error: NodeJS.ErrnoException, peer: PeerAccess): string {
   const { code = '', message } = error;
-  if (code === 'ECONNREFUSED') return 'nothing listens there (connection refused)';
+  if (code === 'ECONNREFUSED') return 'connection refused';
   if (code === 'ENOTFOUND') return 'its name cannot be resolved';
-  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'there is no route to it';
+  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'no route to host';
   if (CERTIFICATE_CODES.test(code)) {
     return (
       `its certificate is not trusted (${message}); the kubeconfig may belong to another cluster, ` +
@@ -121,7 +121,7 @@ function send(
     let timer: NodeJS.Timeout | undefined;
     const allow = (limitMs: number, before = ''): void => {
       clearTimeout(timer);
-      timer = setTimeout(() => fail(`${before}no answer within ${limitMs / 1_000} s`), limitMs);
+      timer = setTimeout(() => fail(`${before}no response within ${limitMs / 1_000} s`), limitMs);
     };
     const onConnected = (): void => {
       connected = true;
@@ -149,7 +149,7 @@ async function readText(response: IncomingMessage): Promise<string> {
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
     if (length > ANSWER_LIMIT_BYTES)
-      throw new Error(`the answer exceeds ${ANSWER_LIMIT_BYTES} bytes`);
+      throw new Error(`the response exceeds ${ANSWER_LIMIT_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');
@@ -180,7 +180,7 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   if (code === 401) {
     return new CommandFailure(
       EXIT.refused,
-      `${peer.server} does not know who you are (${message || 'Unauthorized'}). ` +
+      `${peer.server} rejected your credentials (${message || 'Unauthorized'}). ` +
         'Use the kubeconfig that a peer of this cluster wrote: --kubeconfig FILE.',
       known,
     );
@@ -207,7 +207,7 @@ export function createClient(options: ClientOptions): Client {
     !failure.mayBeDone || (request.method ?? 'GET') === 'GET';
 
   const ask = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
-    const troubles: string[] = [];
+    const failures: string[] = [];
     const inTurn = order;
     for (const peer of inTurn) {
       const hasNext = options.mayMoveOn && peer !== inTurn.at(-1);
@@ -219,21 +219,21 @@ export function createClient(options: ClientOptions): Client {
         if (!(error instanceof ConnectionFailure)) throw error;
         if (signal?.aborted === true) throw unreachablePeer('interrupted', error);
         const trouble = `${peer.name} (${peer.server}): ${error.message}`;
-        troubles.push(trouble);
+        failures.push(trouble);
         if (!mayRepeat(request, error)) {
           throw unreachablePeer(
-            `Lost ${trouble}. The request may have been carried out: look before you repeat it.`,
+            `Lost the connection to ${trouble}. The request may have taken effect: check before you retry.`,
             error,
           );
         }
         if (!hasNext) break;
-        options.note(`Cannot reach ${trouble}; asking the next peer.`);
+        options.note(`Cannot reach ${trouble}; trying the next peer.`);
       }
     }
     throw unreachablePeer(
-      troubles.length === 1
-        ? `Cannot reach ${troubles[0]}. Is the peer running? Name another with --peer URL.`
-        : `No peer can be reached:\n${troubles.map((line) => `  ${line}`).join('\n')}`,
+      failures.length === 1
+        ? `Cannot reach ${failures[0]}. Is the peer running? Use --peer URL to try another.`
+        : `No peer can be reached:\n${failures.map((line) => `  ${line}`).join('\n')}`,
     );
   };
 
@@ -249,12 +249,15 @@ export function createClient(options: ClientOptions): Client {
       return await send(agentOf(peer), peer, request, false, signal);
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
-      const words = `${order[0]!.server} said to ask ${server}, which cannot be reached from here`;
-      throw unreachablePeer(`${words}: ${error.message}.`, error);
+      const message = `${order[0]!.server} redirected to ${server}, which cannot be reached from here`;
+      throw unreachablePeer(`${message}: ${error.message}.`, error);
     }
   };
 
-  const answer = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
+  const requestStream = async (
+    request: Request,
+    signal?: AbortSignal,
+  ): Promise<IncomingMessage> => {
     const first = await ask(request, signal);
     const { location } = first.headers;
     if (first.statusCode !== 307 || location === undefined) return first;
@@ -263,9 +266,9 @@ export function createClient(options: ClientOptions): Client {
   };
 
   const open = async (request: Request, signal?: AbortSignal): Promise<IncomingMessage> => {
-    const response = await answer(request, signal);
+    const response = await requestStream(request, signal);
     const header = response.headers['warning'];
-    for (const words of warningsOf(header)) options.note(`Warning: ${words}`);
+    for (const message of warningsOf(header)) options.note(`Warning: ${message}`);
     const code = response.statusCode ?? 0;
     if (code >= 200 && code < 300) return response;
     throw refusal(code, await readText(response), order[0]!);
@@ -275,12 +278,12 @@ export function createClient(options: ClientOptions): Client {
     json: async <T>(request: Request) => {
       const response = await open(request);
       const text = await readText(response).catch((error: unknown) => {
-        throw unreachablePeer(`The answer of ${order[0]!.server} broke off.`, error);
+        throw unreachablePeer(`The response from ${order[0]!.server} was interrupted.`, error);
       });
       return JSON.parse(text) as T;
     },
     stream: open,
-    answer,
+    answer: requestStream,
     peer: () => order[0]!,
     close: () => {
       for (const agent of agents.values()) agent.destroy();

@@ -91,7 +91,7 @@ function schemasIn(all: Readonly<Record<string, Schema>>): Schemas {
         ),
       );
       if (found !== undefined) return found;
-      throw refused(`The peer publishes no fields of ${kind}.`);
+      throw refused(`The peer publishes no schema for ${kind}.`);
     },
   };
 }
@@ -100,8 +100,8 @@ function schemasIn(all: Readonly<Record<string, Schema>>): Schemas {
 export async function readSchemas(client: Client, resource: Resource): Promise<Schemas> {
   const { paths } = await client.json<Index>({ path: '/openapi/v3' });
   const name = groupVersion(resource);
-  const place = paths[resource.group === '' ? `api/${name}` : `apis/${name}`];
-  if (place === undefined) throw refused(`The peer publishes no fields of ${name}.`);
-  const { components } = await client.json<Document>({ path: place.serverRelativeURL });
+  const schemaPath = paths[resource.group === '' ? `api/${name}` : `apis/${name}`];
+  if (schemaPath === undefined) throw refused(`The peer publishes no schema for ${name}.`);
+  const { components } = await client.json<Document>({ path: schemaPath.serverRelativeURL });
   return schemasIn(components?.schemas ?? {});
 }

@@ -102,7 +102,7 @@ export function indexResources(all: readonly Resource[]): Resources {
       const found = find(name);
       if (found !== undefined) return found;
       const known = all.map(({ plural }) => plural).join(', ');
-      throw refused(`No kind is called ${JSON.stringify(name)} here. Known kinds: ${known}.`);
+      throw refused(`Unknown kind ${JSON.stringify(name)}. Known kinds: ${known}.`);
     },
     ofKind: (apiVersion, kind) =>
       all.find((one) => groupVersion(one) === apiVersion && one.kind === kind),
@@ -128,10 +128,10 @@ export function pathOf(resource: Resource, namespace: string, name = '', subreso
 }
 
 /** Resolves lists such as `pods,services`, and the word `all`. */
-function kindsOf(resources: Resources, words: string): readonly Resource[] {
-  const found = words.split(',').flatMap((word) => {
-    const inCategory = resources.all.filter(({ categories }) => categories.includes(word));
-    return inCategory.length > 0 ? inCategory : [resources.named(word)];
+function kindsOf(resources: Resources, args: string): readonly Resource[] {
+  const found = args.split(',').flatMap((arg) => {
+    const inCategory = resources.all.filter(({ categories }) => categories.includes(arg));
+    return inCategory.length > 0 ? inCategory : [resources.named(arg)];
   });
   return [...new Set(found)];
 }
@@ -139,21 +139,21 @@ function kindsOf(resources: Resources, words: string): readonly Resource[] {
 /** Parses `KIND`, `KIND NAME…`, `KIND/NAME…` and `KIND,KIND`. Throws a usage error when they are mixed. */
 export function targetsOf(
   resources: Resources,
-  words: readonly string[],
+  args: readonly string[],
   command: string,
 ): readonly Target[] {
-  const [first, ...names] = words;
-  if (first === undefined) throw wrongUsage('Say which kind: for example pods.', command);
-  if (!words.some((word) => word.includes('/'))) {
+  const [first, ...names] = args;
+  if (first === undefined) throw wrongUsage('Specify a kind, such as pods.', command);
+  if (!args.some((arg) => arg.includes('/'))) {
     const kinds = kindsOf(resources, first);
     if (names.length === 0) return kinds.map((resource) => ({ resource, name: '' }));
     return kinds.flatMap((resource) => names.map((name) => ({ resource, name })));
   }
-  return words.map((word) => {
-    const [kind, name, ...more] = word.split('/');
+  return args.map((arg) => {
+    const [kind, name, ...more] = arg.split('/');
     if (kind === undefined || name === undefined || kind === '' || name === '' || more.length > 0) {
       throw wrongUsage(
-        `${JSON.stringify(word)} is not KIND/NAME; names and KIND/NAME cannot be mixed.`,
+        `${JSON.stringify(arg)} is not KIND/NAME; names and KIND/NAME cannot be mixed.`,
         command,
       );
     }

@@ -35,7 +35,7 @@ interface PeerObject {
 }
 
 /** Asks the known peers for the address of the peer with this name. */
-async function locate(peers: readonly PeerAccess[], name: string, note: (words: string) => void) {
+async function locate(peers: readonly PeerAccess[], name: string, note: (message: string) => void) {
   const client = createClient({ peers, mayMoveOn: true, note });
   try {
     const path = `/apis/skein.dev/v1/peers/${encodeURIComponent(name)}`;
@@ -43,7 +43,7 @@ async function locate(peers: readonly PeerAccess[], name: string, note: (words: 
     if (status?.api !== undefined && status.api !== '') {
       return { ...client.peer(), name, server: status.api };
     }
-    throw refused(`The peer ${name} tells no API address. Name it by HOST:PORT: --peer HOST:PORT.`);
+    throw refused(`The peer ${name} publishes no API address. Use --peer HOST:PORT.`);
   } catch (error) {
     if (!isNotFound(error)) throw asFailure(error);
     throw refused(`There is no peer ${JSON.stringify(name)}. \`skein peers\` lists them.`);
@@ -58,7 +58,7 @@ export const ALL_ZONES = 'all';
 /** A client for each zone, or why there is none. */
 async function partsOf(
   client: Client,
-  note: (words: string) => void,
+  note: (message: string) => void,
 ): Promise<readonly ZonePart[]> {
   const zones = await knownZones(client);
   return zones.map((zone) => {
@@ -73,11 +73,11 @@ async function partsOf(
 async function clientFor(
   zone: string,
   client: Client,
-  note: (words: string) => void,
+  note: (message: string) => void,
 ): Promise<Client> {
   const found = await zoneNamed(client, zone);
-  const trouble = silence(found);
-  if (trouble !== undefined) throw trouble;
+  const failure = silence(found);
+  if (failure !== undefined) throw failure;
   const access = accessTo(found, client.peer());
   return access === undefined ? client : createClient({ peers: [access], mayMoveOn: false, note });
 }
@@ -87,7 +87,7 @@ export async function openSession(
   args: Pick<Arguments, 'text'>,
   terminal: Terminal,
 ): Promise<Session> {
-  const note = (words: string): void => terminal.err(`${words}\n`);
+  const note = (message: string): void => terminal.err(`${message}\n`);
   const file = readKubeconfigs(chooseKubeconfigs(args.text('kubeconfig'), terminal));
   const choice = choosePeers(file, { context: args.text('context'), peer: args.text('peer') });
   const known = await withCredentials(choice.peers, terminal);

@@ -48,7 +48,8 @@ export const alertsSilenceCommand: Command = {
   ],
   run: async ({ args, terminal, session }) => {
     const [rule, name, ...more] = args.positionals;
-    if (more.length > 0) throw wrongUsage('Name one rule, and one thing or machine.', NAME);
+    if (more.length > 0)
+      throw wrongUsage('Specify one rule and at most one object or machine.', NAME);
     if (rule === undefined) {
       const { client } = await session();
       const { items } = await client.json<{ readonly items: readonly SilenceObject[] }>({
@@ -56,14 +57,14 @@ export const alertsSilenceCommand: Command = {
       });
       const header = ['ID', 'RULE', 'ABOUT', 'UNTIL', 'BY', 'WHY'];
       terminal.out(
-        items.length === 0 ? 'Nothing is silent.\n' : formatTable([header, ...items.map(row)]),
+        items.length === 0 ? 'No silences.\n' : formatTable([header, ...items.map(row)]),
       );
       return EXIT.done;
     }
     const [time = '', why] = [args.text('for'), args.text('why')];
     const seconds = parseSeconds(time);
-    if (seconds === undefined) throw wrongUsage('Say how long: --for 2h.', NAME);
-    if (why === undefined) throw wrongUsage('Say why, for those who wonder: --why TEXT.', NAME);
+    if (seconds === undefined) throw wrongUsage('Specify a duration: --for 2h.', NAME);
+    if (why === undefined) throw wrongUsage('Specify a reason: --why TEXT.', NAME);
     const selector = args.text('selector');
     const spec = {
       ...(rule !== EVERY_RULE && { rule }),
@@ -76,7 +77,7 @@ export const alertsSilenceCommand: Command = {
     const body = { apiVersion: 'skein.dev/v1', kind: 'AlertSilence', spec };
     const made = await client.json<SilenceObject>({ method: 'POST', path: PATH, body });
     const { metadata, spec: set } = made;
-    terminal.out(`silence ${metadata.name} holds until ${set.until}\n`);
+    terminal.out(`silence ${metadata.name} is active until ${set.until}\n`);
     return EXIT.done;
   },
 };
@@ -90,7 +91,10 @@ export const alertsUnsilenceCommand: Command = {
   examples: ['skein alerts silence', 'skein alerts unsilence 4f1c22ab'],
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length === 0) {
-      throw wrongUsage('Say which: `skein alerts silence` shows ids.', 'alerts unsilence');
+      throw wrongUsage(
+        'Specify the id of a silence: `skein alerts silence` lists them.',
+        'alerts unsilence',
+      );
     }
     const { client } = await session();
     for (const id of args.positionals) {

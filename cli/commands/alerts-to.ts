@@ -60,7 +60,7 @@ export const alertsToCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [text = '', ...more] = args.positionals;
     if (more.length > 0 || !URL.canParse(text)) {
-      throw wrongUsage('Name one address, such as https://ntfy.example.org/topic.', 'alerts to');
+      throw wrongUsage('Specify one URL, such as https://ntfy.example.org/topic.', 'alerts to');
     }
     const url = new URL(text);
     const type = args.text('type') ?? receiverType(url);
@@ -99,12 +99,12 @@ export const alertsToCommand: Command = {
     } catch (error) {
       if (!isConflict(error) && !isThere(error)) throw error;
       throw refused(
-        `There is a receiver ${name} or its Secret already: choose another --name, or delete them: skein delete alertreceiver ${name}; skein delete secret ${secretName} -n kube-system`,
+        `The receiver ${name} or its Secret already exists: choose another --name, or delete them: skein delete alertreceiver ${name}; skein delete secret ${secretName} -n kube-system`,
       );
     }
     terminal.out(`alertreceiver.skein.dev/${name} created\n`);
     await test(client, name);
-    terminal.out(`${name} was sent a test: see whether it arrived\n`);
+    terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
     return EXIT.done;
   },
 };
@@ -122,11 +122,14 @@ export const alertsTestCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [name, ...more] = args.positionals;
     if (name === undefined || more.length > 0) {
-      throw wrongUsage('Name one receiver: `skein get alertreceivers` shows them.', 'alerts test');
+      throw wrongUsage(
+        'Specify one receiver: `skein get alertreceivers` lists them.',
+        'alerts test',
+      );
     }
     const { client } = await session();
     await test(client, name);
-    terminal.out(`${name} was sent a test: see whether it arrived\n`);
+    terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
     return EXIT.done;
   },
 };

@@ -87,7 +87,7 @@ export const alertsCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), 'alerts');
     if (args.positionals.length > 0) {
-      throw wrongUsage('`skein alerts` shows all that you may see: name none.', 'alerts');
+      throw wrongUsage('`skein alerts` takes no arguments.', 'alerts');
     }
     const { client, namespace } = await session();
     const within = `${SKEIN_API}/namespaces/${encodeURIComponent(namespace)}/alerts`;
@@ -95,7 +95,9 @@ export const alertsCommand: Command = {
     const isOne = args.text('namespace') !== undefined;
     const found = await ask(isOne ? within : `${SKEIN_API}/alerts`).catch((error: unknown) => {
       if (isOne || !isForbidden(error)) throw error;
-      terminal.err(`You may not see those of the whole cluster: these are of ${namespace}.\n`);
+      terminal.err(
+        `You may not list the alerts of the whole cluster; showing those of namespace ${namespace}.\n`,
+      );
       return ask(within);
     });
     if (format === 'json' || format === 'yaml') {
@@ -104,7 +106,9 @@ export const alertsCommand: Command = {
     }
     terminal.out(found.items.length === 0 ? 'No alerts.\n' : alertsText(found.items, Date.now()));
     if ((await receivers(client)) === 0) {
-      terminal.err('Nobody is told of alerts, so nothing is watched: `skein alerts to URL`.\n');
+      terminal.err(
+        'No alert receiver is configured, so alert rules are not evaluated. Add one: `skein alerts to URL`.\n',
+      );
     }
     return EXIT.done;
   },

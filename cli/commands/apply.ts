@@ -40,7 +40,10 @@ function labelsOf(selector: string): ApplyRequest['labels'] {
   return selector.split(',').map((part) => {
     const [, key, value] = /^\s*([\w./-]+)\s*==?\s*([\w.-]*)\s*$/.exec(part) ?? [];
     if (key !== undefined && value !== undefined) return [key, value];
-    throw wrongUsage(`-l ${selector} is not KEY=VALUE,KEY=VALUE: apply chooses by these.`, 'apply');
+    throw wrongUsage(
+      `-l ${selector} is not KEY=VALUE,KEY=VALUE: apply supports only this form of selector.`,
+      'apply',
+    );
   });
 }
 
@@ -49,19 +52,22 @@ function applyRequestOf(args: Arguments): ApplyRequest {
   const kustomization = args.text('kustomize');
   if (kustomization !== undefined) {
     const line = `kubectl kustomize ${kustomization} | skein apply -f -`;
-    throw wrongUsage(`skein builds no kustomizations. This does: ${line}`, 'apply');
+    throw wrongUsage(`skein does not build kustomizations. Run: ${line}`, 'apply');
   }
   if (args.positionals.length > 0) {
-    throw wrongUsage(`Name files with -f: -f ${args.positionals.join(' -f ')}.`, 'apply');
+    throw wrongUsage(`Specify files with -f: -f ${args.positionals.join(' -f ')}.`, 'apply');
   }
   const dryRun = args.text('dry-run') ?? 'none';
   if (DRY_RUNS[dryRun] === undefined) {
-    throw wrongUsage(`--dry-run=${dryRun} is not known: take client, server or none.`, 'apply');
+    throw wrongUsage(`--dry-run=${dryRun} is invalid: use client, server or none.`, 'apply');
   }
   const selector = args.text('selector');
   const isAll = args.isSet('all') === true;
   if (args.isSet('prune') === true && (selector !== undefined) === isAll) {
-    throw wrongUsage('--prune needs -l SELECTOR or --all: which objects may be deleted.', 'apply');
+    throw wrongUsage(
+      '--prune needs either -l SELECTOR or --all to select the objects that it may delete.',
+      'apply',
+    );
   }
   return { dryRun, labels: selector === undefined ? [] : labelsOf(selector) };
 }
@@ -117,31 +123,31 @@ export const applyCommand: Command = {
   examples: ['skein apply -f examples/hello.yaml', 'cat web.yaml | skein apply -f -'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    const wish = applyRequestOf(args);
+    const applyRequest = applyRequestOf(args);
     const { client } = await invocation.session();
     const options: ApplyOptions = {
-      isDryRun: wish.dryRun === 'server',
+      isDryRun: applyRequest.dryRun === 'server',
       keepsOthers: args.isSet('server-side') === true && args.isSet('force-conflicts') !== true,
     };
     const placed = await filedObjects(invocation, {
-      isWanted: (manifest) => hasLabels(manifest, wish.labels),
+      isWanted: (manifest) => hasLabels(manifest, applyRequest.labels),
     });
     await eachOf(
       invocation,
       placed,
       async (one) => {
         const outcome =
-          wish.dryRun === 'client'
+          applyRequest.dryRun === 'client'
             ? await foreseenOutcome(client, one)
             : await applyManifest(client, one, options);
         const name = fullName(one.resource, one.manifest.name);
-        terminal.out(`${name} ${outcome}${DRY_RUNS[wish.dryRun]}\n`);
+        terminal.out(`${name} ${outcome}${DRY_RUNS[applyRequest.dryRun]}\n`);
       },
       ({ manifest, resource }) => `${manifest.source}: ${fullName(resource, manifest.name)}: `,
     );
     // After a failure nothing is pruned, because the missing objects may belong to the manifests that failed.
     if (args.isSet('prune') === true && !invocation.hasFailed()) {
-      await prune(invocation, wish, placed);
+      await prune(invocation, applyRequest, placed);
     }
   },
 };

@@ -21,11 +21,11 @@ interface Rotation {
   };
 }
 
-const BEGUN = `The new authority signs, and the old one is still trusted. Before you end it:
-  - print all kubeconfigs anew: skein kubeconfig > config
-  - make new tokens for those of \`skein token create\`
+const BEGUN = `The new certificate authority now signs, and the old one is still trusted. Before you revoke it:
+  - print all kubeconfigs again: skein kubeconfig > config
+  - replace the tokens from \`skein token create\`
   - restart pods that use the API, since most read its certificate only once
-Then end it: skein authority rotate --finish
+Then revoke it: skein authority rotate --finish
 `;
 
 /** An old kubeconfig would stop working with the old keys, before the user could print a new one with it. */
@@ -35,7 +35,7 @@ async function checkKubeconfig(client: Client): Promise<void> {
   if (status.authority === undefined || authority === undefined) return;
   if (authority.includes(status.authority.trim())) return;
   throw refused(
-    'This kubeconfig was printed before the new authority was there, and would end now. Print a new one first: skein kubeconfig > config',
+    'This kubeconfig predates the new certificate authority and would stop working. Print a new one first: skein kubeconfig > config',
   );
 }
 
@@ -74,8 +74,11 @@ export const authorityRotateCommand: Command = {
     const { away } = await untilStep(client, ({ step, waitingFor }) =>
       finish ? step === 'none' : step === 'signing' && waitingFor.length === 0,
     );
-    terminal.out(finish ? 'The old authority has ended.\n' : BEGUN);
-    if (away.length > 0) terminal.err(`Away, and renewed when they return: ${away.join(', ')}\n`);
+    terminal.out(finish ? 'The old certificate authority is no longer trusted.\n' : BEGUN);
+    if (away.length > 0)
+      terminal.err(
+        `These peers are unreachable, and get new certificates when they return: ${away.join(', ')}\n`,
+      );
     return EXIT.done;
   },
 };

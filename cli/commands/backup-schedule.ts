@@ -41,8 +41,10 @@ function scheduleText({ spec, status }: Schedule): string {
   const { madeAt, name, failedAt, why, by } = status;
   return [
     `Every ${everySeconds / 3_600} h, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} are kept.\n`,
-    madeAt === undefined ? 'None is made yet.\n' : `Last: ${name} at ${madeAt}, by ${by}.\n`,
-    failedAt === undefined ? '' : `Failed at ${failedAt}, at ${by}: ${why}\n`,
+    madeAt === undefined
+      ? 'No backup has been made yet.\n'
+      : `Last: ${name} at ${madeAt}, by ${by}.\n`,
+    failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
   ].join('');
 }
 
@@ -88,11 +90,11 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   if (spec.volumes === true) await assertVolumesLevel(client);
   const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
   await client.json({ method: 'POST', path: PATH, body });
-  terminal.err(
-    'The first backup is made now. `skein doctor` tells when one fails or is too old.\n',
-  );
+  terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
   if (given !== undefined) return;
-  terminal.err('They open with this passphrase only. Nobody keeps it: write it down, elsewhere.\n');
+  terminal.err(
+    'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
+  );
   terminal.out(`${passphrase}\n`);
 }
 
@@ -101,7 +103,7 @@ async function schedule(invocation: Invocation): Promise<void> {
   const [to, ...more] = args.positionals;
   const isEnd = args.isSet('off') === true;
   if (more.length > 0 || (isEnd && to !== undefined)) {
-    throw wrongUsage('Name one directory or bucket, or say --off.', NAME);
+    throw wrongUsage('Specify one directory or bucket, or --off.', NAME);
   }
   assertFreezeHasVolumes(args, NAME);
   if (to !== undefined) return set(invocation, to);
@@ -112,7 +114,9 @@ async function schedule(invocation: Invocation): Promise<void> {
   try {
     const method = isEnd ? 'DELETE' : 'GET';
     const found = await client.json<Schedule>({ method, path: `${PATH}/zone` });
-    terminal.out(isEnd ? 'No more backups are made. Those there are stay.\n' : scheduleText(found));
+    terminal.out(
+      isEnd ? 'The schedule was removed. Existing backups are kept.\n' : scheduleText(found),
+    );
   } catch (error) {
     if (!isNotFound(error)) throw error;
     terminal.out('No backups are scheduled.\n');

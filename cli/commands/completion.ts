@@ -99,7 +99,7 @@ export const completionCommand: Command = {
     if (script === undefined || asking !== undefined) {
       const known = Object.keys(SCRIPTS).join(', ');
       throw wrongUsage(
-        `Say for which shell, one of ${known}, not "${args.positionals.join(' ')}".`,
+        `Specify a shell: one of ${known}, not "${args.positionals.join(' ')}".`,
         NAME,
       );
     }

@@ -28,8 +28,8 @@ export async function setUnschedulable(
 
 /** Reads node names; `peer-1` and `node/peer-1` mean the same. Throws a usage error when there is none. */
 export function nodeNames(positionals: readonly string[], command: string): readonly string[] {
-  if (positionals.length === 0) throw wrongUsage('Say which node.', command);
-  return positionals.map((word) => word.replace(/^(nodes?|no)\//, ''));
+  if (positionals.length === 0) throw wrongUsage('Specify a node.', command);
+  return positionals.map((arg) => arg.replace(/^(nodes?|no)\//, ''));
 }
 
 function cordoning(command: string, unschedulable: boolean, summary: string): Command {
@@ -44,9 +44,9 @@ function cordoning(command: string, unschedulable: boolean, summary: string): Co
       const { client, resources } = await session();
       const known = await resources();
       for (const name of names) {
-        const isNews = await setUnschedulable(client, known, name, unschedulable);
+        const isChanged = await setUnschedulable(client, known, name, unschedulable);
         const shown = fullName(known.named('nodes'), name);
-        terminal.out(`${shown} ${isNews ? '' : 'already '}${command}ed\n`);
+        terminal.out(`${shown} ${isChanged ? '' : 'already '}${command}ed\n`);
       }
     },
   };

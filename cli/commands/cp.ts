@@ -50,36 +50,36 @@ interface Ended {
 async function runThere(
   { args, session, terminal }: Invocation,
   { pod = '', namespace }: CopyLocation,
-  words: readonly string[],
+  argv: readonly string[],
   { input, out = new PassThrough().resume() }: Streams = {},
 ): Promise<Ended> {
   const { client, resources, namespace: own } = await session();
   const path = pathOf((await resources()).named('pods'), namespace ?? own, pod, 'exec');
   const wants = { container: args.text('container'), stdin: input !== undefined, tty: false };
-  let complaint = '';
+  let stderr = '';
   const err = new Writable({
     write: (chunk: Buffer, _encoding, done) => {
-      complaint = (complaint + chunk.toString('utf8')).slice(0, STDERR_LIMIT);
+      stderr = (stderr + chunk.toString('utf8')).slice(0, STDERR_LIMIT);
       done();
     },
   });
   const streams = { input, out, err, interrupted: terminal.interrupted };
-  const code = await runExec(client.peer(), pathTo(path, words, wants), streams);
-  return { code, complaint: complaint.trim() };
+  const code = await runExec(client.peer(), pathTo(path, argv, wants), streams);
+  return { code, complaint: stderr.trim() };
 }
 
-function check({ code, complaint }: Ended, deed: string): void {
+function check({ code, complaint }: Ended, action: string): void {
   if (code === 0) return;
   const hint = code === 126 || code === 127 ? ' The container needs the program tar.' : '';
   const [why = ''] = complaint.split('\n');
-  throw refused(`Cannot ${deed}: ${why || `tar ended with ${code}`}.${hint}`);
+  throw refused(`Cannot ${action}: ${why || `tar exited with code ${code}`}.${hint}`);
 }
 
 const isDirectory = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-const isDirectoryThere = async (invocation: Invocation, place: CopyLocation): Promise<boolean> =>
-  (await runThere(invocation, place, ['test', '-d', place.path])).code === 0;
+const isDirectoryThere = async (invocation: Invocation, location: CopyLocation): Promise<boolean> =>
+  (await runThere(invocation, location, ['test', '-d', location.path])).code === 0;
 
 /** Makes sure that no program takes the path for a flag. */
 const plainPath = (path: string): string => (path.startsWith('-') ? `./${path}` : path);
@@ -102,10 +102,10 @@ async function upload(invocation: Invocation, from: string, to: CopyLocation): P
   });
   const owner =
     args.isSet('no-preserve') === true ? ['--no-same-permissions', '--no-same-owner'] : [];
-  const words = ['tar', ...owner, '-xmf', '-', '-C', plainPath(dirname(target))];
+  const argv = ['tar', ...owner, '-xmf', '-', '-C', plainPath(dirname(target))];
   const input = new PassThrough();
   const [ended] = await Promise.all([
-    runThere(invocation, to, words, { input }).finally(() => input.destroy()),
+    runThere(invocation, to, argv, { input }).finally(() => input.destroy()),
     pipeline(archive, input).catch((error: NodeJS.ErrnoException) => {
       // The command in the container has ended first, and its result contains the reason.
       if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
@@ -124,7 +124,7 @@ async function download(invocation: Invocation, from: CopyLocation, to: string):
   const into = isWhole ? target : dirname(target);
   mkdirSync(into, { recursive: true });
   const top = basename(from.path);
-  const words = isWhole
+  const argv = isWhole
     ? ['tar', '-cf', '-', '-C', plainPath(from.path), '.']
     : ['tar', '-chf', '-', '-C', plainPath(dirname(from.path)), `./${top}`];
   const options: ExtractOptions & { readonly chown: boolean } = {
@@ -132,7 +132,7 @@ async function download(invocation: Invocation, from: CopyLocation, to: string):
     chown: false,
     ignore: (name, header) => {
       const isLink = header?.type === 'symlink';
-      if (isLink) terminal.err(`Left out: ${name} is a symbolic link.\n`);
+      if (isLink) terminal.err(`Skipped ${name}: it is a symbolic link.\n`);
       return isLink;
     },
     ...(isWhole ? {} : { map: (header) => ({ ...header, name: basename(target) }) }),
@@ -141,7 +141,7 @@ async function download(invocation: Invocation, from: CopyLocation, to: string):
   const written = pipeline(out, extract(into, options) as unknown as NodeJS.WritableStream);
   // The error is reported by the `await` below, after the command has ended.
   written.catch(() => undefined);
-  const ended = await runThere(invocation, from, words, { out });
+  const ended = await runThere(invocation, from, argv, { out });
   out.end();
   check(ended, `copy ${from.pod}:${from.path}`);
   await written;
@@ -161,11 +161,14 @@ export const cpCommand: Command = {
   run: async (invocation) => {
     const [from, to, ...more] = invocation.args.positionals;
     if (from === undefined || to === undefined || more.length > 0) {
-      throw wrongUsage('Say from where and to where: FILE POD:FILE, or POD:FILE FILE.', NAME);
+      throw wrongUsage(
+        'Specify a source and a destination: FILE POD:FILE, or POD:FILE FILE.',
+        NAME,
+      );
     }
     const [source, target] = [parseLocation(from), parseLocation(to)];
     if ((source.pod === undefined) === (target.pod === undefined)) {
-      throw wrongUsage('One of the two must be in a pod: POD:FILE.', NAME);
+      throw wrongUsage('Exactly one of the two paths must be in a pod: POD:FILE.', NAME);
     }
     if (target.pod === undefined) await download(invocation, source, target.path);
     else await upload(invocation, source.path, target);

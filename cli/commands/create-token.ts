@@ -26,7 +26,7 @@ export const createTokenCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [account, ...more] = args.positionals;
     if (account === undefined || more.length > 0) {
-      throw wrongUsage(`Give one service account, not ${args.positionals.length}.`, NAME);
+      throw wrongUsage(`Specify one service account, not ${args.positionals.length}.`, NAME);
     }
     const duration = args.text('duration');
     const expirationSeconds = duration === undefined ? undefined : parseSeconds(duration);

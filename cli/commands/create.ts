@@ -23,12 +23,12 @@ const makers = [
 ];
 
 function checkWords({ args }: Invocation): void {
-  const [word] = args.positionals;
-  if (word === undefined) return;
+  const [arg] = args.positionals;
+  if (arg === undefined) return;
   const known = [...makers.map(({ kind }) => kind), 'token'].join(', ');
   throw wrongUsage(
-    `\`skein create\` makes no ${JSON.stringify(word)} from flags. It makes: ${known}; all else ` +
-      'from a file, with -f FILE.',
+    `\`skein create\` cannot create ${JSON.stringify(arg)} from flags. It supports: ${known}. ` +
+      'For other kinds, use -f FILE.',
     'create',
   );
 }
@@ -45,7 +45,7 @@ const createFromFiles: Command = {
   ],
   run: async (invocation) => {
     checkWords(invocation);
-    const deeds = writeOptionsOf(invocation);
+    const writeOptions = writeOptionsOf(invocation);
     await eachOf(
       invocation,
       await filedObjects(invocation, { mayLackName: true }),
@@ -53,7 +53,7 @@ const createFromFiles: Command = {
         const metadata = manifest.object['metadata'] as object;
         const inside = resource.namespaced ? { namespace } : {};
         const object = { ...manifest.object, metadata: { ...metadata, ...inside } };
-        await makeObject(invocation, deeds, { resource, object });
+        await makeObject(invocation, writeOptions, { resource, object });
       },
       ({ manifest }) => `${manifest.source}: `,
     );

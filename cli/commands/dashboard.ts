@@ -31,15 +31,15 @@ async function clientOfAll({ args, terminal, session }: Invocation): Promise<Cli
     if (!isThere || server === '' || server === asked.server) return [];
     return [{ ...asked, name: metadata?.name ?? server, server }];
   });
-  const note = (words: string): void => terminal.err(`${words}\n`);
+  const note = (message: string): void => terminal.err(`${message}\n`);
   return createClient({ peers: [asked, ...others], mayMoveOn: true, note });
 }
 
 /** Peers of older versions have no page. */
 async function checkPage(client: Client): Promise<void> {
-  const answer = await client.answer({ path: PAGE, accept: 'text/html' });
-  answer.resume();
-  if (answer.statusCode === 200) return;
+  const response = await client.answer({ path: PAGE, accept: 'text/html' });
+  response.resume();
+  if (response.statusCode === 200) return;
   const { name } = client.peer();
   throw refused(
     `The peer ${name} has no dashboard. \`skein upgrade\` shows which version it runs.`,
@@ -58,23 +58,26 @@ export const dashboardCommand: Command = {
   examples: ['skein dashboard', 'skein dashboard --no-browser --port 8001'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    if (args.positionals.length > 0) throw wrongUsage('`skein dashboard` takes no names.', NAME);
+    if (args.positionals.length > 0)
+      throw wrongUsage('`skein dashboard` takes no arguments.', NAME);
     const port = args.count('port') ?? 0;
     if (port > LARGEST_PORT) throw wrongUsage(`--port ${port} is above ${LARGEST_PORT}.`, NAME);
     const client = await clientOfAll(invocation);
     await checkPage(client);
-    const door = await startLocalServer(client, port);
+    const server = await startLocalServer(client, port);
     const show = async (): Promise<void> => {
-      const link = door.link();
+      const link = server.link();
       terminal.out(`${link}\n`);
       if (terminal.isInteractive && args.isSet('no-browser') !== true) {
         const isOpened = await openBrowser(link, process.platform);
-        if (!isOpened) terminal.err('No browser was found here: open this link in one.\n');
+        if (!isOpened) terminal.err('No browser was found: open the link yourself.\n');
       }
     };
     await show();
     const { interrupted } = terminal;
-    terminal.err('The link works once. Enter gives another, Ctrl-C ends the dashboard.\n');
+    terminal.err(
+      'The link works once. Press Enter for another, or Ctrl-C to stop the dashboard.\n',
+    );
     const lines = createInterface({ input: terminal.input });
     lines.on('line', () => void show());
     await new Promise<void>((resolve) => {
@@ -82,7 +85,7 @@ export const dashboardCommand: Command = {
       interrupted.addEventListener('abort', () => resolve(), { once: true });
     });
     lines.close();
-    await door.close();
+    await server.close();
     client.close();
   },
 };

@@ -38,7 +38,7 @@ async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]>
     if (name !== '') doomed.push({ resource, namespace, name });
     else if (!isAll && labelSelector === undefined) {
       throw wrongUsage(
-        `Name which ${resource.plural}, or choose with -l SELECTOR or --all.`,
+        `Specify ${resource.plural} by name, with -l SELECTOR, or with --all.`,
         'delete',
       );
     } else {

@@ -36,7 +36,7 @@ export const describeCommand: Command = {
           : [await client.json<ApiObject>({ path })];
       for (const object of objects) {
         if (described === OBJECTS_LIMIT) {
-          throw refused(`More than ${OBJECTS_LIMIT} objects: choose fewer with -l SELECTOR.`);
+          throw refused(`More than ${OBJECTS_LIMIT} objects match: select fewer with -l SELECTOR.`);
         }
         if (described++ > 0) terminal.out('\n\n');
         terminal.out(await describeObject(client, known, resource, object));

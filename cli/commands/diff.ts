@@ -33,10 +33,10 @@ async function versionsOf(client: Client, placed: Placed): Promise<Versions> {
   const listening: Client = {
     ...client,
     json: async <T>(request: Parameters<Client['json']>[0]): Promise<T> => {
-      const answer = await client.json<T>(request);
-      if ((request.method ?? 'GET') === 'GET') live = answer as ApiObject;
-      else applied = answer as ApiObject;
-      return answer;
+      const response = await client.json<T>(request);
+      if ((request.method ?? 'GET') === 'GET') live = response as ApiObject;
+      else applied = response as ApiObject;
+      return response;
     },
   };
   await applyManifest(listening, placed, { isDryRun: true });

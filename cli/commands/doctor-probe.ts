@@ -43,7 +43,7 @@ export async function requestProbe(
   return Promise.race([client.json<Probe>(request), interruption]).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
     throw refused(
-      'This peer runs a version of Skein without the probe: upgrade it, or ask an upgraded one with --peer NAME.',
+      'The Skein version of this peer does not support the probe: upgrade it, or use an upgraded peer with --peer NAME.',
     );
   });
 }

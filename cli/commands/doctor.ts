@@ -77,7 +77,7 @@ export const doctorCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), 'doctor');
     if (args.positionals.length > 0) {
-      throw wrongUsage('`skein doctor` examines all peers: name none.', 'doctor');
+      throw wrongUsage('`skein doctor` takes no arguments: it checks all peers.', 'doctor');
     }
     const [isProbing, node] = [args.isSet('probe') === true, args.text('node')];
     if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.', 'doctor');

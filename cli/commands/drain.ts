@@ -42,21 +42,21 @@ export function podsToEvict(
     const controller = controllerOf(pod);
     if (controller === 'DaemonSet') {
       if (!accepts.ignoreDaemonSets) {
-        problems.push(`${label(pod)} belongs to a DaemonSet: --ignore-daemonsets leaves it`);
+        problems.push(`${label(pod)} belongs to a DaemonSet: use --ignore-daemonsets to skip it`);
       }
       return false;
     }
     if (isOver(pod)) return true;
     if (controller === undefined && !accepts.force) {
-      problems.push(`${label(pod)} has no controller, nothing would replace it: --force`);
+      problems.push(`${label(pod)} has no controller and would not be replaced: use --force`);
     }
     if (hasLocalData(pod) && !accepts.deleteLocalData) {
-      problems.push(`${label(pod)} has an emptyDir that would be lost: --delete-emptydir-data`);
+      problems.push(`${label(pod)} has an emptyDir that would be lost: use --delete-emptydir-data`);
     }
     return true;
   });
   if (problems.length === 0) return going;
-  throw refused(`Some pods cannot go without a flag:\n${problems.map((p) => `  ${p}`).join('\n')}`);
+  throw refused(`Some pods cannot be evicted:\n${problems.map((p) => `  ${p}`).join('\n')}`);
 }
 
 async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): Promise<void> {
@@ -82,7 +82,7 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
       if (isNotFound(error)) return;
       const isForbidden = error instanceof CommandFailure && error.status?.code === 429;
       if (!isForbidden || performance.now() > untilMs) throw error;
-      terminal.err(`pod ${label(pod)}: ${(error as Error).message}; asking again\n`);
+      terminal.err(`pod ${label(pod)}: ${(error as Error).message}; retrying\n`);
       await delay(RETRY_MS, undefined, { signal: terminal.interrupted });
     }
   }
@@ -91,7 +91,7 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
     client,
     { resource: pods, namespace, name, timeoutMs, interrupted: terminal.interrupted },
     (object) => object === undefined || object.metadata?.uid !== uid,
-    `pod ${label(pod)} to leave`,
+    `pod ${label(pod)} to be deleted`,
   );
   terminal.out(`pod/${name} evicted\n`);
 }
@@ -100,8 +100,8 @@ async function drain(invocation: Invocation, node: string, untilMs: number): Pro
   const { args, terminal } = invocation;
   const { client, resources } = await invocation.session();
   const known = await resources();
-  const isNews = await setUnschedulable(client, known, node, true);
-  terminal.out(`node/${node} ${isNews ? '' : 'already '}cordoned\n`);
+  const isChanged = await setUnschedulable(client, known, node, true);
+  terminal.out(`node/${node} ${isChanged ? '' : 'already '}cordoned\n`);
   const fieldSelector = `spec.nodeName=${node}`;
   const path = withQuery(pathOf(known.named('pods'), ''), {
     fieldSelector,

@@ -37,18 +37,23 @@ function openEditor({ environment }: Terminal, path: string): Promise<void> {
     child.on('error', (error) => reject(refused(`Cannot run a shell: ${error.message}.`)));
     child.on('close', (code) => {
       if (code === 0) resolve();
-      else reject(refused(`The editor ended with ${code}: ${editor}. KUBE_EDITOR names another.`));
+      else
+        reject(
+          refused(
+            `The editor exited with code ${code}: ${editor}. Set KUBE_EDITOR to use another.`,
+          ),
+        );
     });
   });
 }
 
 const HEAD = [
-  'What you change and save here is sent to the cluster. An empty file cancels.',
-  'Lines that begin with # are left out.',
+  'Saved changes are sent to the cluster. An empty file cancels the edit.',
+  'Lines that begin with # are ignored.',
 ];
 
-const withHead = (text: string, trouble: readonly string[]): string =>
-  [...HEAD, ...trouble.flatMap((words) => ['', ...words.split('\n')]), '']
+const withHead = (text: string, problems: readonly string[]): string =>
+  [...HEAD, ...problems.flatMap((message) => ['', ...message.split('\n')]), '']
     .map((line) => `# ${line}`.trimEnd())
     .concat(text)
     .join('\n');
@@ -66,7 +71,7 @@ function readEdited(text: string, path: string, before: ApiObject): Fields {
     manifest.apiVersion === before.apiVersion &&
     manifest.name === before.metadata?.name;
   if (isSame) return manifest.object;
-  throw refused('apiVersion, kind and metadata.name tell which object it is: they cannot change.');
+  throw refused('apiVersion, kind and metadata.name identify the object and cannot be changed.');
 }
 
 /** Refuses the changes if somebody else has changed the same fields in the meantime. */
@@ -81,7 +86,7 @@ async function checkStillFits(
   } catch (error) {
     const at = (error as { readonly operation?: Operation }).operation?.path ?? '';
     throw refused(
-      `Somebody else has changed ${at} meanwhile. Cancel, and edit the object as it is now.`,
+      `${at} was changed by another writer in the meantime. Cancel, and edit the current version of the object.`,
     );
   }
 }
@@ -108,7 +113,7 @@ async function editObject({ terminal, session }: Invocation, asked: Asked): Prom
   // Both versions are parsed from text, so that only the user's changes differ.
   const [original] = parseManifests(text, path);
   let refusal: string | undefined;
-  let isKept = false;
+  let keepsFile = false;
   try {
     for (;;) {
       writeFileSync(path, withHead(text, refusal === undefined ? [] : [refusal]), { mode: 0o600 });
@@ -116,8 +121,8 @@ async function editObject({ terminal, session }: Invocation, asked: Asked): Prom
       const edited = withoutHead(readFileSync(path, 'utf8'));
       if (edited.trim() === '') return `${name}: cancelled, the file is empty.`;
       if (refusal !== undefined && edited === text) {
-        isKept = true;
-        throw refused(`${name} was not changed: ${refusal}\nYour text is kept in ${path}.`);
+        keepsFile = true;
+        throw refused(`${name} was not changed: ${refusal}\nYour edits are saved in ${path}.`);
       }
       text = edited;
       try {
@@ -129,13 +134,13 @@ async function editObject({ terminal, session }: Invocation, asked: Asked): Prom
         return '';
       } catch (error) {
         const failure = asFailure(error);
-        isKept = failure.exitCode === EXIT.unreachable;
-        if (isKept) throw refused(`${failure.message}\nYour text is kept in ${path}.`);
+        keepsFile = failure.exitCode === EXIT.unreachable;
+        if (keepsFile) throw refused(`${failure.message}\nYour edits are saved in ${path}.`);
         refusal = failure.message;
       }
     }
   } finally {
-    if (!isKept) rmSync(directory, { recursive: true, force: true });
+    if (!keepsFile) rmSync(directory, { recursive: true, force: true });
   }
 }
 

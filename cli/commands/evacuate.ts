@@ -39,8 +39,8 @@ export interface Evacuation {
 }
 
 /** Such as `aws 5, paris 7`. */
-export const replicasText = (copies: Readonly<Record<string, number>>, sign = ''): string =>
-  Object.entries(copies)
+export const replicasText = (replicas: Readonly<Record<string, number>>, sign = ''): string =>
+  Object.entries(replicas)
     .map(([zone, count]) => `${zone} ${sign}${count}`)
     .join(', ');
 
@@ -48,7 +48,7 @@ export const priceText = (price: number): string => String(Number(price.toPrecis
 
 function movesText({ moves, pinned = [] }: Evacuation['status']): string {
   if (moves.length === 0)
-    return pinned.length > 0 ? '' : 'No copies of shared Deployments run there.\n';
+    return pinned.length > 0 ? '' : 'No replicas of spread Deployments run in this zone.\n';
   const rows = moves.map(({ namespace, name, copies, to, addedPrice = 0 }) => [
     `${namespace}/${name}`,
     String(copies),
@@ -72,16 +72,16 @@ export function planText(evacuation: Evacuation): string {
   const { name: zone } = metadata;
   const lines = Object.entries(missingMillis).map(([other, millis]) => {
     const processors = priceText(millis / 1_000);
-    return `${other} has too little room: ${processors} CPUs are missing. What does not fit there stays in ${zone}.`;
+    return `${other} lacks capacity: it needs ${processors} more CPUs. Replicas that do not fit there stay in ${zone}.`;
   });
   if (writes.length > 0) {
     const names = writes.join(', ');
     lines.push(
-      `Another zone writes these namespaces from then on, once it has all of them: ${names}.`,
+      `Another zone becomes the home zone of these namespaces once it has mirrored them completely: ${names}.`,
     );
   }
   if (stays === undefined) {
-    lines.push(`What else runs there, only ${zone} knows: ask one of its peers.`);
+    lines.push(`To list the other pods of ${zone}, run this command against one of its peers.`);
   } else if (stays.length > 0) {
     const rows = stays.map(({ namespace, name, why }) => [`${namespace}/${name}`, why]);
     const more = staying > stays.length ? [`and ${staying - stays.length} more pods`] : [];
@@ -103,7 +103,7 @@ export const evacuateCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), NAME);
     const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0) throw wrongUsage('Name one zone.', NAME);
+    if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', NAME);
     const isPlan = args.isSet('plan') === true;
     const { client } = await session();
     const body = { apiVersion: 'skein.dev/v1', kind: 'Evacuation', metadata: { name: zone } };
@@ -116,16 +116,16 @@ export const evacuateCommand: Command = {
     }
     if (isPlan) {
       const next = found.spec.enabled
-        ? `${zone} is being emptied already.`
-        : `Nothing is stopped before its replacement is ready. Do it: skein evacuate ${zone}`;
+        ? `${zone} is already being evacuated.`
+        : `No replica is stopped before its replacement is ready. To start: skein evacuate ${zone}`;
       terminal.out(`${planText(found)}${next}\n`);
     } else {
-      terminal.out(`${zone} is emptied: each copy stops when its replacement is ready.\n`);
+      terminal.out(`Evacuating ${zone}: each replica stops when its replacement is ready.\n`);
       terminal.out(pinnedText(found));
       const { staying = 0 } = found.status;
       if (staying > 0)
-        terminal.out(`Pods that stay: ${staying}. \`skein evacuate ${zone} --plan\` says why.\n`);
-      terminal.err(`To let everything return: skein zones open ${zone}\n`);
+        terminal.out(`Pods that stay: ${staying}. \`skein evacuate ${zone} --plan\` shows why.\n`);
+      terminal.err(`To move the replicas back: skein zones open ${zone}\n`);
     }
     return EXIT.done;
   },

@@ -77,8 +77,11 @@ function showing(
     ]);
     const lines = isHeaderDue ? [header, ...rows] : rows;
     isHeaderDue = false;
-    const places = ['NAMESPACE', ...events.map(({ metadata }) => cellText(metadata?.namespace))];
-    const first = places.slice(places.length - lines.length);
+    const namespaces = [
+      'NAMESPACE',
+      ...events.map(({ metadata }) => cellText(metadata?.namespace)),
+    ];
+    const first = namespaces.slice(namespaces.length - lines.length);
     terminal.out(printRows(isEverywhere ? lines.map((row, at) => [first[at]!, ...row]) : lines));
   };
 }
@@ -146,7 +149,7 @@ export const eventsCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     if (args.positionals.length > 0) {
-      throw wrongUsage(`Name an object with --for: --for ${args.positionals.join('/')}.`, NAME);
+      throw wrongUsage(`Specify an object with --for: --for ${args.positionals.join('/')}.`, NAME);
     }
     const types = typesOf(args.texts('types'));
     const isWanted = ({ type = '' }: EventObject): boolean =>
@@ -159,8 +162,8 @@ export const eventsCommand: Command = {
     const subject = await subjectOf(invocation);
     const query = { fieldSelector: selectorOf(subject) };
     const list = await client.json<ApiList<EventObject>>({ path: withQuery(path, query) });
-    const place = isEverywhere ? undefined : namespace;
-    const found = (await withPast(invocation, place, subject, list.items)).filter(isWanted);
+    const scope = isEverywhere ? undefined : namespace;
+    const found = (await withPast(invocation, scope, subject, list.items)).filter(isWanted);
     const isWatching = args.isSet('watch') === true;
     if (found.length === 0 && !isWatching) {
       terminal.err(`No events found${isEverywhere ? '' : ` in ${namespace} namespace`}.\n`);

@@ -77,7 +77,7 @@ function policyText({ spec, status }: EvictionPolicy): string {
   ]);
   const table = formatTable([['SETTING', 'VALUE', 'MEANING'], ...rows]);
   return status.awaitsUpgrade
-    ? `${table}\nPods of a silent node are deleted at once until you run \`skein upgrade finish\`.\n`
+    ? `${table}\nPods of an unreachable node are deleted immediately until you run \`skein upgrade finish\`.\n`
     : table;
 }
 

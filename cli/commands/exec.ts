@@ -12,14 +12,14 @@ function wordsOf({ args }: Invocation): {
   readonly words: readonly string[];
 } {
   const [target, ...before] = args.positionals;
-  if (target === undefined) throw wrongUsage('Say in which pod: POD -- COMMAND.', 'exec');
+  if (target === undefined) throw wrongUsage('Specify a pod: POD -- COMMAND.', 'exec');
   if (before.length > 0) {
     throw wrongUsage(
       `Put -- before the command: skein exec ${target} -- ${before.join(' ')}`,
       'exec',
     );
   }
-  if (args.rest.length === 0) throw wrongUsage('Say which command after --.', 'exec');
+  if (args.rest.length === 0) throw wrongUsage('Specify a command after --.', 'exec');
   return { target, words: args.rest };
 }
 
@@ -44,7 +44,7 @@ export const execCommand: Command = {
     const stdin = args.isSet('stdin') === true;
     const isTerminal = args.isSet('tty') === true && terminal.isInteractive;
     if (args.isSet('tty') === true && !isTerminal) {
-      terminal.err('Standard input is no terminal: going on without one.\n');
+      terminal.err('Standard input is not a terminal; continuing without a TTY.\n');
     }
     const resources = await session.resources();
     const path = pathOf(resources.named('pods'), namespace, name, 'exec');

@@ -57,10 +57,10 @@ function nestedFields(schemas: Schemas, schema: Schema, above: readonly Schema[]
 /** Separates the kind from the fields after it. The kind's name may contain dots too, as in `deployments.apps.spec`. */
 function findKind(
   resources: Resources,
-  words: readonly string[],
+  segments: readonly string[],
 ): { readonly resource: Resource; readonly fields: readonly string[] } {
-  for (const length of [words.length, ...words.keys()].toSorted((a, b) => b - a)) {
-    const name = words.slice(0, length).join('.').toLowerCase();
+  for (const length of [segments.length, ...segments.keys()].toSorted((a, b) => b - a)) {
+    const name = segments.slice(0, length).join('.').toLowerCase();
     const isNamed = resources.all.some(
       ({ plural, singular, kind, shortNames, group, version }) =>
         name.includes('.') &&
@@ -68,9 +68,9 @@ function findKind(
           [`${one}.${group}`, `${one}.${version}.${group}`].includes(name),
         ),
     );
-    if (isNamed) return { resource: resources.named(name), fields: words.slice(length) };
+    if (isNamed) return { resource: resources.named(name), fields: segments.slice(length) };
   }
-  return { resource: resources.named(words[0]!), fields: words.slice(1) };
+  return { resource: resources.named(segments[0]!), fields: segments.slice(1) };
 }
 
 /** The resource in the requested version. Throws wrong usage if this version is not served. */
@@ -84,7 +84,7 @@ function inVersion(
   if (found !== undefined) return found;
   const known = resources.all.filter(({ kind }) => kind === resource.kind).map(groupVersion);
   throw wrongUsage(
-    `--api-version ${version} has no ${resource.kind}: take ${known.join(', ')}.`,
+    `--api-version ${version} has no ${resource.kind}: use ${known.join(', ')}.`,
     NAME,
   );
 }
@@ -104,10 +104,10 @@ function explain(
     parent = schemas.inner(field);
     const next = parent.properties?.[name];
     if (next === undefined) {
-      const place = [resource.singular, ...fields.slice(0, index)].join('.');
+      const parentPath = [resource.singular, ...fields.slice(0, index)].join('.');
       const known = fieldsOf(parent).map(([one]) => one);
       const has = known.length === 0 ? 'has no fields' : `has: ${known.join(', ')}`;
-      throw wrongUsage(`There is no field ${JSON.stringify(name)}: ${place} ${has}.`, NAME);
+      throw wrongUsage(`There is no field ${JSON.stringify(name)}: ${parentPath} ${has}.`, NAME);
     }
     field = next;
   }
@@ -120,8 +120,8 @@ function explain(
       ? ''
       : `FIELD: ${name} <${schemas.typeOf(field)}>${required ? ' -required-' : ''}\n` +
         `${values === undefined ? '' : `ENUM:\n${values.map((one) => `    ${one}\n`).join('')}`}\n\n`;
-  const said = schemas.descriptionOf(field);
-  const text = wrapped(said === '' ? '<empty>' : said, '    ');
+  const description = schemas.descriptionOf(field);
+  const text = wrapped(description === '' ? '<empty>' : description, '    ');
   const listed = isRecursive ? nestedFields(schemas, schema, []) : describedFields(schemas, schema);
   const below = listed === '' ? '' : `FIELDS:\n${listed}`;
   return `${headerOf(resource)}${title}DESCRIPTION:\n${text}${below}\n`;
@@ -140,13 +140,13 @@ export const explainCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [path, ...more] = args.positionals;
     if (path === undefined || more.length > 0) {
-      throw wrongUsage('Name one kind or field: pod.spec.containers.', NAME);
+      throw wrongUsage('Specify one kind or field, such as pod.spec.containers.', NAME);
     }
     const { client, resources } = await session();
     const known = await resources();
-    const words = path.split('.').filter((word) => word !== '');
-    if (words.length === 0) throw wrongUsage(`${JSON.stringify(path)} names no kind.`, NAME);
-    const { resource, fields } = findKind(known, words);
+    const segments = path.split('.').filter((word) => word !== '');
+    if (segments.length === 0) throw wrongUsage(`${JSON.stringify(path)} names no kind.`, NAME);
+    const { resource, fields } = findKind(known, segments);
     const versioned = inVersion(known, resource, args.text('api-version'));
     const schemas = await readSchemas(client, versioned);
     terminal.out(explain(schemas, versioned, fields, args.isSet('recursive') === true));

@@ -51,7 +51,7 @@ function selectorOf(args: Arguments, { resource, object }: Found): Fields {
   const hasExpressions = !isPlain && (selector?.matchExpressions ?? []).length > 0;
   if (labels !== undefined && Object.keys(labels).length > 0 && !hasExpressions) return labels;
   throw refused(
-    `${name} has no plain labels by which a Service could find its pods. Name them: --selector KEY=VALUE.`,
+    `${name} has no equality-based selector that a Service could use. Specify one: --selector KEY=VALUE.`,
   );
 }
 
@@ -80,7 +80,7 @@ function portsOf(args: Arguments, found: Found): readonly Fields[] {
   const all: readonly Port[] = ports ?? ownPorts(found);
   if (all.length === 0) {
     const name = fullName(found.resource, found.object.metadata?.name ?? '');
-    throw wrongUsage(`${name} names no port: say which with --port PORT.`, NAME);
+    throw wrongUsage(`${name} declares no port: specify one with --port PORT.`, NAME);
   }
   const protocol = oneOf(args, 'protocol', PROTOCOLS);
   const target = args.text('target-port');
@@ -138,12 +138,12 @@ export const exposeCommand: Command = {
   examples: ['skein expose deploy/hello --port 80 --target-port 8080'],
   run: async (invocation) => {
     const { args } = invocation;
-    const deeds = writeOptionsOf(invocation);
+    const writeOptions = writeOptionsOf(invocation);
     const { client } = await invocation.session();
     const all = await askedByName(invocation);
     await eachOf(invocation, all, async (asked) => {
       const [found] = await objectsOf(client, asked);
-      await makeBuilt(invocation, [serviceOf(args, found!)], deeds, 'exposed');
+      await makeBuilt(invocation, [serviceOf(args, found!)], writeOptions, 'exposed');
     });
   },
 };

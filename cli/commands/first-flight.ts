@@ -20,10 +20,13 @@ export const firstFlightCommand: Command = {
   asksPeer: false,
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
-    if (args.positionals.length > 0) throw wrongUsage('It takes flags only.', 'first-flight');
+    if (args.positionals.length > 0)
+      throw wrongUsage('This command takes only flags.', 'first-flight');
     const zones = args.text('zones');
     if (zones !== undefined && zones !== '3') {
-      throw wrongUsage(`--zones ${JSON.stringify(zones)}: three peers make 3 zones, or one.`);
+      throw wrongUsage(
+        `--zones ${JSON.stringify(zones)} is not supported: use 3, or omit the flag for one zone.`,
+      );
     }
     const { SKEIN_MESH_PORT, SKEIN_API_PORT, npm_lifecycle_event } = terminal.environment;
     terminal.goOnUnread();

@@ -129,9 +129,9 @@ async function* tablesOf(
 
 async function printTables(
   invocation: Invocation,
-  wish: GetRequest,
+  request: GetRequest,
 ): Promise<readonly CommandFailure[]> {
-  const { all, isWide } = wish;
+  const { all, isWide } = request;
   const parts = await partsOf(invocation);
   const kinds = new Set(all.map(({ resource }) => resource));
   const failures: CommandFailure[] = [];
@@ -146,7 +146,7 @@ async function printTables(
     printers.set(resource, printer);
     for (const part of parts) {
       try {
-        for await (const table of tablesOf(invocation, clientOf(part), asked, wish)) {
+        for await (const table of tablesOf(invocation, clientOf(part), asked, request)) {
           const text = printer.print(withZone(table, part.zone));
           if (text === '') continue;
           if (isFirst && printed > 0) invocation.terminal.out('\n');
@@ -161,20 +161,24 @@ async function printTables(
   }
   if (printed === 0 && failures.length === 0) {
     const where = all.find(({ resource }) => resource.namespaced)?.namespace ?? '';
-    const words = where === '' ? 'No resources found' : `No resources found in ${where} namespace.`;
-    invocation.terminal.err(`${words}\n`);
+    const message =
+      where === '' ? 'No resources found' : `No resources found in ${where} namespace.`;
+    invocation.terminal.err(`${message}\n`);
   }
   return parts.length === 1 ? failures : missed(failures, printed > 0);
 }
 
-async function follow(invocation: Invocation, wish: GetRequest): Promise<void> {
+async function follow(invocation: Invocation, request: GetRequest): Promise<void> {
   const { client, parts } = await invocation.session();
   const { terminal } = invocation;
-  if (parts !== undefined) throw wrongUsage('--watch follows one zone: --zone NAME.', 'get');
-  const { printer: objects, selection, isWide } = wish;
-  if (wish.all.length !== 1) throw wrongUsage('--watch follows one kind or object.', 'get');
-  if (wish.sorting !== undefined) terminal.err('--watch shows changes as they come, not sorted.\n');
-  const { resource, name, namespace } = wish.all[0]!;
+  if (parts !== undefined)
+    throw wrongUsage('--watch supports only one zone: use --zone NAME.', 'get');
+  const { printer: objects, selection, isWide } = request;
+  if (request.all.length !== 1)
+    throw wrongUsage('--watch supports only one kind or object.', 'get');
+  if (request.sorting !== undefined)
+    terminal.err('--watch prints changes as they arrive, unsorted.\n');
+  const { resource, name, namespace } = request.all[0]!;
   const tables = createTablePrinter(styleOf(invocation, isWide, resource, false));
   const accept = objects === undefined ? TABLE_TYPE : 'application/json';
   const fieldSelector = name === '' ? selection.fieldSelector : `metadata.name=${name}`;
@@ -248,16 +252,16 @@ export const getCommand: Command = {
         fieldSelector: args.text('field-selector'),
       },
     };
-    const wish: GetRequest = { ...given, all: await askedObjects(invocation) };
-    if (wish.all.length === 0) return;
+    const request: GetRequest = { ...given, all: await askedObjects(invocation) };
+    if (request.all.length === 0) return;
     if (args.isSet('watch') === true) {
-      await follow(invocation, wish);
+      await follow(invocation, request);
       return EXIT.done;
     }
     const failures =
       given.printer === undefined
-        ? await printTables(invocation, wish)
-        : await printObjects(invocation, wish, given.printer);
+        ? await printTables(invocation, request)
+        : await printObjects(invocation, request, given.printer);
     for (const { message } of failures) terminal.err(`${message}\n`);
     return failures[0]?.exitCode ?? EXIT.done;
   },

@@ -32,7 +32,7 @@ const bodyOf = (spec: object) => ({ apiVersion: 'skein.dev/v1', kind: 'LoadedIma
 
 /** Throws, so that the unpacked files are removed before the command exits. */
 function endIf(interrupted: AbortSignal): void {
-  if (interrupted.aborted) throw refused('Interrupted. Load the file again to go on from there.');
+  if (interrupted.aborted) throw refused('Interrupted. Load the file again to resume.');
 }
 
 async function unpack(path: string, directory: string, signal: AbortSignal): Promise<void> {
@@ -54,8 +54,8 @@ async function send(
 ): Promise<void> {
   const put = async (offset: number, bytes: Buffer): Promise<number> => {
     endIf(interrupted);
-    const piece = { digest, sizeBytes, offset, data: bytes.toString('base64') };
-    const body = bodyOf({ piece });
+    const chunk = { digest, sizeBytes, offset, data: bytes.toString('base64') };
+    const body = bodyOf({ piece: chunk });
     const request = { method: 'POST', path: PATH, body } as const;
     return (await client.json<{ status: { hereBytes: number } }>(request)).status.hereBytes;
   };
@@ -74,7 +74,7 @@ async function send(
 function namesOf({ names, digest }: ArchivedImage, given: string | undefined): readonly string[] {
   if (given !== undefined) return [given];
   if (names.length > 0) return names;
-  throw wrongUsage(`The file does not say what ${digest} is called: add --name NAME.`, LOAD);
+  throw wrongUsage(`The file has no name for image ${digest}: add --name NAME.`, LOAD);
 }
 
 export const imagesLoadCommand: Command = {
@@ -92,14 +92,17 @@ export const imagesLoadCommand: Command = {
   ],
   run: async ({ args, terminal, session }) => {
     const [file, ...more] = args.positionals;
-    if (file === undefined || more.length > 0) throw wrongUsage('Name one file.', LOAD);
+    if (file === undefined || more.length > 0) throw wrongUsage('Specify one file.', LOAD);
     const name = args.text('name');
     const directory = mkdtempSync(join(tmpdir(), 'skein-images-'));
     try {
       await unpack(resolve(terminal.directory, file), directory, terminal.interrupted);
       const images = await readArchive(directory);
       if (name !== undefined && images.length > 1) {
-        throw wrongUsage(`${file} has ${images.length} images, and one name is for one.`, LOAD);
+        throw wrongUsage(
+          `${file} has ${images.length} images, but --name applies to a single image.`,
+          LOAD,
+        );
       }
       const named = images.map((one) => ({ ...one, names: namesOf(one, name) }));
       const { client } = await session();
@@ -127,7 +130,7 @@ export const imagesUnloadCommand: Command = {
   examples: ['skein images unload app:1'],
   run: async ({ args, terminal, session }) => {
     const [name, ...more] = args.positionals;
-    if (name === undefined || more.length > 0) throw wrongUsage('Name one image.', UNLOAD);
+    if (name === undefined || more.length > 0) throw wrongUsage('Specify one image.', UNLOAD);
     const { client } = await session();
     const { items } = await client.json<LoadedList>({ path: PATH });
     // The list has fully qualified names, and users leave out the default registry and tag.
@@ -136,7 +139,8 @@ export const imagesUnloadCommand: Command = {
         (one) => one === image || `${one}:latest` === image,
       );
     const found = items.find(({ spec }) => isMeant(spec.image));
-    if (found === undefined) throw refused(`no image ${name} was loaded: skein images shows all`);
+    if (found === undefined)
+      throw refused(`no image ${name} was loaded: skein images lists the loaded images`);
     await client.json({ method: 'DELETE', path: `${PATH}/${found.metadata.name}` });
     terminal.out(`${found.spec.image} unloaded\n`);
   },

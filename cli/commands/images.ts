@@ -65,10 +65,10 @@ const settingsText = ({ spec }: Settings): string =>
     ...Object.entries(spec.mirrors).map(([registry, urls]) => [registry, urls.join(', ')]),
     ...(spec.credentials === undefined ? [] : [['Credentials', `Secret ${spec.credentials}`]]),
     [
-      'While a registry is away',
+      'During a registry outage',
       spec.whenAway === 'known'
-        ? 'pods get the image that is known'
-        : 'pods that want the newest image wait',
+        ? 'pods use the last known image'
+        : 'pods that need the newest image wait',
     ],
   ]);
 
@@ -81,7 +81,7 @@ export const imagesCommand: Command = {
   examples: ['skein images', 'skein images -o json'],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), SHOW);
-    if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', SHOW);
+    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
     const { client } = await session();
     const found = await client.json<ImageList>({ path: IMAGES });
     const isData = format === 'json' || format === 'yaml';
@@ -128,7 +128,7 @@ export const imagesSetCommand: Command = {
   ],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), SET);
-    if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', SET);
+    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SET);
     const mirror = args.text('mirror');
     const mirrors = mirror === undefined ? undefined : mirrorsOf(mirror);
     const lent = args.text('credentials');

@@ -20,10 +20,10 @@ export const installCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     if (new Set([...args.positionals, ...args.texts('join')]).size > 1 || args.rest.length > 0) {
-      throw wrongUsage('Give the address of one member, or none.', 'install');
+      throw wrongUsage('Specify at most one address to join.', 'install');
     }
     if (args.text('passphrase-file') !== undefined && args.text('restore') === undefined) {
-      throw wrongUsage('--passphrase-file opens a backup: name it with --restore FILE.', 'install');
+      throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
     }
     assertServices('install', terminal);
     const { install } = await import('../service/installation.ts');

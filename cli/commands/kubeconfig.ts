@@ -13,12 +13,12 @@ async function contextsByZone(client: Client): Promise<string | undefined> {
   const zones = await knownZones(client);
   if (zones.length < 2) return undefined;
   const asked = client.peer();
-  const places = zones.map((zone): PeerAccess => ({
+  const contexts = zones.map((zone): PeerAccess => ({
     ...(accessTo(zone, asked) ?? asked),
     name: zone.metadata.name,
   }));
   const here = zones.find((zone) => accessTo(zone, asked) === undefined);
-  return kubeconfigText({ ...asked, name: here?.metadata.name ?? asked.name }, places);
+  return kubeconfigText({ ...asked, name: here?.metadata.name ?? asked.name }, contexts);
 }
 
 async function contextsByPeer(client: Client): Promise<string> {

@@ -19,31 +19,28 @@ interface LabelRequest {
   readonly changes: Changes;
 }
 
-const isChange = (word: string): boolean => word.includes('=') || /[^-]-$/.test(word);
+const isChange = (arg: string): boolean => arg.includes('=') || /[^-]-$/.test(arg);
 
 /** Separates the arguments `KIND NAME k=v other-` into objects and changes. */
 export function parseChanges(positionals: readonly string[], command: string): LabelRequest {
   const first = positionals.findIndex(isChange);
-  const words = first < 0 ? positionals : positionals.slice(0, first);
+  const objectArgs = first < 0 ? positionals : positionals.slice(0, first);
   const wanted = first < 0 ? [] : positionals.slice(first);
   const changes: Record<string, string | null> = {};
-  for (const word of wanted) {
-    if (!isChange(word)) {
-      throw wrongUsage(
-        `${JSON.stringify(word)} stands after changes: objects come first.`,
-        command,
-      );
+  for (const arg of wanted) {
+    if (!isChange(arg)) {
+      throw wrongUsage(`${JSON.stringify(arg)} follows a change: list the objects first.`, command);
     }
-    const at = word.indexOf('=');
-    const key = at < 0 ? word.slice(0, -1) : word.slice(0, at);
-    if (key === '') throw wrongUsage(`${JSON.stringify(word)} has no key.`, command);
+    const at = arg.indexOf('=');
+    const key = at < 0 ? arg.slice(0, -1) : arg.slice(0, at);
+    if (key === '') throw wrongUsage(`${JSON.stringify(arg)} has no key.`, command);
     if (Object.hasOwn(changes, key)) throw wrongUsage(`${key} is changed twice.`, command);
-    changes[key] = at < 0 ? null : word.slice(at + 1);
+    changes[key] = at < 0 ? null : arg.slice(at + 1);
   }
   if (wanted.length === 0) {
-    throw wrongUsage('Say what to change: KEY=VALUE sets, KEY- removes.', command);
+    throw wrongUsage('Specify a change: KEY=VALUE sets a key, KEY- removes it.', command);
   }
-  return { words, changes };
+  return { words: objectArgs, changes };
 }
 
 interface Found {
@@ -55,16 +52,16 @@ async function findObjects(
   { args }: Invocation,
   { client, namespace }: Session,
   resources: Resources,
-  words: readonly string[],
+  objectArgs: readonly string[],
   command: string,
 ): Promise<readonly Found[]> {
   const labelSelector = args.text('selector');
   const found: Found[] = [];
-  for (const { resource, name } of targetsOf(resources, words, command)) {
+  for (const { resource, name } of targetsOf(resources, objectArgs, command)) {
     const path = pathOf(resource, namespace, name);
     if (name !== '') found.push({ resource, object: await client.json<ApiObject>({ path }) });
     else if (labelSelector === undefined && args.isSet('all') !== true) {
-      throw wrongUsage(`Name which ${resource.plural}, or choose with -l or --all.`, command);
+      throw wrongUsage(`Specify ${resource.plural} by name, with -l, or with --all.`, command);
     } else {
       const list = await client.json<ApiList>({ path: withQuery(path, { labelSelector }) });
       found.push(...list.items.map((object) => ({ resource, object })));
@@ -81,7 +78,7 @@ function checkOverwrite(found: Found, field: Field, changes: Changes, mayOverwri
     if (value === null || before === undefined || before === value || mayOverwrite) continue;
     throw refused(
       `${fullName(found.resource, found.object.metadata?.name ?? '')} has ${key}=${before} ` +
-        'already. Give --overwrite to replace it.',
+        'already. Use --overwrite to replace it.',
     );
   }
 }
@@ -111,8 +108,10 @@ function changing(command: string, field: Field, done: string): Command {
       for (const { resource, object } of found) {
         const { name = '', namespace = '' } = object.metadata ?? {};
         const now = object.metadata?.[field] ?? {};
-        const isNews = Object.entries(changes).some(([key, value]) => (now[key] ?? null) !== value);
-        if (isNews) {
+        const isChanged = Object.entries(changes).some(
+          ([key, value]) => (now[key] ?? null) !== value,
+        );
+        if (isChanged) {
           await session.client.json({
             method: 'PATCH',
             path: pathOf(resource, namespace, name),
@@ -120,7 +119,7 @@ function changing(command: string, field: Field, done: string): Command {
             contentType: 'application/merge-patch+json',
           });
         }
-        terminal.out(`${fullName(resource, name)} ${isNews ? done : `not ${done}`}\n`);
+        terminal.out(`${fullName(resource, name)} ${isChanged ? done : `not ${done}`}\n`);
       }
     },
   };

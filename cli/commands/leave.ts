@@ -20,7 +20,7 @@ export const leaveCommand: Command = {
   examples: ['skein leave --peer peer-3'],
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length > 0) {
-      throw wrongUsage('Name the peer with --peer: `skein leave --peer NAME`.', 'leave');
+      throw wrongUsage('Specify the peer with --peer: `skein leave --peer NAME`.', 'leave');
     }
     const { client, resources } = await session();
     const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
@@ -31,8 +31,8 @@ export const leaveCommand: Command = {
         `These claims have their data on ${status.name} only, and it stays behind when the peer leaves:\n${claims}Copy what is still needed, then add --leave-data.`,
       );
     }
-    const first = isWitness ? 'its vote goes' : 'its pods move';
-    terminal.err(`${status.name} is leaving: ${first}, then it ends…\n`);
+    const first = isWitness ? 'it gives up its vote' : 'its pods are moved';
+    terminal.err(`${status.name} is leaving: ${first}, then it exits…\n`);
     await client.json({
       method: 'POST',
       path: '/apis/skein.dev/v1/leaves',

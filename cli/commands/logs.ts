@@ -69,7 +69,10 @@ async function printLog(
   } catch (error) {
     if (terminal.interrupted.aborted) return;
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') return;
-    throw unreachablePeer(`The log of ${name} broke off: ${(error as Error).message}.`, error);
+    throw unreachablePeer(
+      `The log stream of ${name} was interrupted: ${(error as Error).message}.`,
+      error,
+    );
   }
 }
 
@@ -142,7 +145,7 @@ async function podsOrPast(
     // A peer of an older version has no such search.
     const found = await printFound(invocation, session).catch(() => 0);
     if (found === 0) throw error;
-    terminal.err(`${target} is gone: this is what it wrote.\n`);
+    terminal.err(`${target} no longer exists; these are its retained logs.\n`);
     return undefined;
   }
 }
@@ -181,12 +184,12 @@ export const logsCommand: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    const [target, stray] = args.positionals;
+    const [target, extra] = args.positionals;
     const selector = args.text('selector');
     const searches = isSearch(invocation);
     const isNamed = (target === undefined) !== (selector === undefined);
-    if (stray !== undefined || !(isNamed || searches)) {
-      throw wrongUsage('Name one pod, one KIND/NAME, or a selector with -l.', 'logs');
+    if (extra !== undefined || !(isNamed || searches)) {
+      throw wrongUsage('Specify one pod, one KIND/NAME, or a selector with -l.', 'logs');
     }
     const isFollowing = args.isSet('follow') === true;
     if (isFollowing && (searches || selector !== undefined)) {
@@ -196,7 +199,7 @@ export const logsCommand: Command = {
     }
     const session = await invocation.session();
     if (searches) {
-      if ((await printFound(invocation, session)) === 0) terminal.err('No line was found.\n');
+      if ((await printFound(invocation, session)) === 0) terminal.err('No matching lines.\n');
       return EXIT.done;
     }
     const pods = await podsOrPast(invocation, session);

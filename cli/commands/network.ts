@@ -31,10 +31,10 @@ interface Network {
 }
 
 function balancersText({ spec: { loadBalancers, pool }, status }: Network): string {
-  if (loadBalancers === 'others') return 'left to a program of yours';
+  if (loadBalancers === 'others') return 'left to an external controller';
   if (pool.length === 0) return 'addresses of the machines';
   const { notGiven = [] } = status;
-  const without = notGiven.length === 0 ? '' : `; not ${notGiven.join(', ')}, which are taken`;
+  const without = notGiven.length === 0 ? '' : `; except ${notGiven.join(', ')}, which are in use`;
   return `${pool.join(', ')}${without}`;
 }
 
@@ -43,10 +43,10 @@ function networkText(network: Network): string {
   const settings = formatTable([
     ['Services', spec.services.join(', ')],
     ['API, DNS', `${status.api}, ${status.dns}`],
-    ['Pods', `${spec.pods.join(', ')}; room for ${status.freeNodeRanges} more machines`],
+    ['Pods', `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines`],
     [
       'Between machines',
-      `UDP port ${spec.podPort}${spec.trustsLan ? ', in the clear' : ', encrypted'}`,
+      `UDP port ${spec.podPort}${spec.trustsLan ? ', unencrypted' : ', encrypted'}`,
     ],
     ['Load balancers', balancersText(network)],
   ]);
@@ -70,7 +70,7 @@ export const networkCommand: Command = {
   examples: ['skein network', 'skein network -o yaml'],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), SHOW);
-    if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', SHOW);
+    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
     const { client } = await session();
     const found = await client.json<Network>({ path: `${PATH}/zone` });
     const isData = format === 'json' || format === 'yaml';
@@ -80,7 +80,7 @@ export const networkCommand: Command = {
 
 const listOf = (text: string | undefined): readonly string[] | undefined => {
   if (text === undefined) return undefined;
-  return text === 'none' ? [] : text.split(',').map((word) => word.trim());
+  return text === 'none' ? [] : text.split(',').map((item) => item.trim());
 };
 
 export const networkSetCommand: Command = {
@@ -127,7 +127,7 @@ export const networkSetCommand: Command = {
     };
     const isEmpty = Object.values(given).every((value) => value === undefined);
     if (isEmpty || args.positionals.length > 0) {
-      throw wrongUsage('Say with a flag what to change.', SET);
+      throw wrongUsage('Specify the change with a flag.', SET);
     }
     const { client } = await session();
     const body = { apiVersion: 'skein.dev/v1', kind: 'Network', spec: given };

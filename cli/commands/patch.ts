@@ -24,7 +24,7 @@ const TYPES: Readonly<Record<string, string>> = {
 function readPatch({ args, terminal }: Invocation): object {
   const [given, path] = [args.text('patch'), args.text('patch-file')];
   if ((given === undefined) === (path === undefined)) {
-    throw wrongUsage('Say what to change with -p PATCH or --patch-file FILE, one of them.', NAME);
+    throw wrongUsage('Specify the patch with either -p PATCH or --patch-file FILE.', NAME);
   }
   if (path === undefined) return structureOf(given!, '-p', NAME);
   try {
@@ -74,7 +74,7 @@ export const patchCommand: Command = {
   run: async (invocation) => {
     const patch = readPatch(invocation);
     const contentType = contentTypeOf(invocation, patch);
-    const deeds = writeOptionsOf(invocation);
+    const writeOptions = writeOptionsOf(invocation);
     const { client } = await invocation.session();
     const all = await askedByName(invocation);
     await eachOf(invocation, all, async (asked) => {
@@ -82,16 +82,16 @@ export const patchCommand: Command = {
       const [before] = await objectsOf(client, asked);
       const path = pathOf(resource, namespace, name, invocation.args.text('subresource'));
       // Only the server can compute the result of a patch, so a dry run of the client also uses the server's dry run.
-      const dryRun = deeds.dryRun === 'none' ? undefined : 'All';
+      const dryRun = writeOptions.dryRun === 'none' ? undefined : 'All';
       const object = await client.json<ApiObject>({
         method: 'PATCH',
-        path: withQuery(path, { ...deeds.query, dryRun }),
+        path: withQuery(path, { ...writeOptions.query, dryRun }),
         body: patch,
         contentType,
       });
       const version = before?.object.metadata?.resourceVersion;
       const isSame = version !== undefined && version === object.metadata?.resourceVersion;
-      deeds.tell(
+      writeOptions.tell(
         { resource, object },
         isSame && dryRun === undefined ? 'patched (no change)' : 'patched',
       );

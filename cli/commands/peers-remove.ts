@@ -34,13 +34,13 @@ export const peersRemoveCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [name, ...more] = args.positionals;
     if (name === undefined || more.length > 0) {
-      throw wrongUsage('Name one peer: `skein peers` lists them.', 'peers remove');
+      throw wrongUsage('Specify one peer: `skein peers` lists them.', 'peers remove');
     }
     const { client } = await session();
     await client.json({ method: 'DELETE', path: `${PEERS_PATH}/${encodeURIComponent(name)}` });
     terminal.out(`${name} removed\n`);
     terminal.err(
-      'It is a member no more, its pods run elsewhere, and only a token made from now on lets it in again.\n',
+      'The peer is no longer a member, and its pods are rescheduled. It can rejoin only with a new token.\n',
     );
     terminal.err(await lostClaimsText(client, name));
     return EXIT.done;

@@ -102,7 +102,10 @@ export const peersCommand: Command = {
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length > 0) {
-      throw wrongUsage('`skein peers` shows all; `skein get peer NAME` shows one.', 'peers');
+      throw wrongUsage(
+        '`skein peers` takes no arguments; `skein get peer NAME` shows one peer.',
+        'peers',
+      );
     }
     const format = outputFormat(args.text('output'), 'peers');
     const { client } = await session();

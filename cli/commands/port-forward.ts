@@ -59,12 +59,12 @@ async function serviceOf({ session }: Invocation, target: string): Promise<ApiOb
 /** Finds the pod's port by the number or name of the Service's port, or of its own. */
 function portOf(pod: ApiObject, service: ApiObject | undefined, remote: string): number {
   const offered = (service?.spec?.['ports'] ?? []) as readonly ServicePort[];
-  const front = offered.find(({ name, port }) => name === remote || String(port) === remote);
-  if (service !== undefined && front === undefined) {
+  const servicePort = offered.find(({ name, port }) => name === remote || String(port) === remote);
+  if (service !== undefined && servicePort === undefined) {
     const known = offered.map(({ port }) => port).join(', ');
     throw refused(`The Service ${service.metadata?.name} has no port ${remote}. It has: ${known}.`);
   }
-  const wanted = String(front?.targetPort ?? front?.port ?? remote);
+  const wanted = String(servicePort?.targetPort ?? servicePort?.port ?? remote);
   if (/^\d+$/.test(wanted)) return Number(wanted);
   const containers = (pod.spec?.['containers'] ?? []) as readonly {
     readonly ports?: readonly ContainerPort[];
@@ -73,7 +73,7 @@ function portOf(pod: ApiObject, service: ApiObject | undefined, remote: string):
   const found = ports.find(({ name }) => name === wanted);
   if (found !== undefined) return found.containerPort;
   const known = ports.map(({ name, containerPort }) => name ?? containerPort).join(', ') || 'none';
-  throw refused(`The pod ${pod.metadata?.name} has no port named ${wanted}. It names: ${known}.`);
+  throw refused(`The pod ${pod.metadata?.name} has no port named ${wanted}. It has: ${known}.`);
 }
 
 /** Resolves with the port once the server listens. */
@@ -81,7 +81,7 @@ function listen(server: Server, port: number, host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
       const isTaken = error.code === 'EADDRINUSE';
-      const why = isTaken ? 'something else listens there' : error.message;
+      const why = isTaken ? 'the port is in use' : error.message;
       const hint = isTaken
         ? ` Choose another port: ${port + 1}:PORT, or :PORT for a free one.`
         : '';
@@ -96,7 +96,7 @@ const shownHost = (host: string): string => (host.includes(':') ? `[${host}]` : 
 /** `localhost` has an IPv4 and an IPv6 address, and a machine may lack one of them. */
 async function listenAll(
   { args, terminal }: Invocation,
-  wish: PortMapping,
+  mapping: PortMapping,
   port: number,
   accept: (local: Socket) => void,
 ): Promise<readonly Server[]> {
@@ -105,7 +105,7 @@ async function listenAll(
     host === 'localhost' ? LOCALHOST : [host],
   );
   const servers: Server[] = [];
-  let local = wish.local ?? port;
+  let local = mapping.local ?? port;
   let failure: unknown;
   for (const host of hosts) {
     const server = createServer(accept);
@@ -128,7 +128,7 @@ async function listenAll(
 async function forward(
   invocation: Invocation,
   pod: ApiObject,
-  wishes: readonly (readonly [PortMapping, number])[],
+  mappings: readonly (readonly [PortMapping, number])[],
 ): Promise<void> {
   const { terminal, session } = invocation;
   const { client, resources } = await session();
@@ -143,15 +143,15 @@ async function forward(
         open.add(local);
         local.on('close', () => open.delete(local));
         joinPort(client.peer(), withQuery(base, { ports: port }), local).then(
-          (trouble) => trouble !== undefined && terminal.err(`${trouble}\n`),
+          (problem) => problem !== undefined && terminal.err(`${problem}\n`),
           reject,
         );
       };
       if (terminal.interrupted.aborted) resolve();
       terminal.interrupted.addEventListener('abort', () => resolve(), { once: true });
       const listening = async (): Promise<void> => {
-        for (const [wish, port] of wishes) {
-          servers.push(...(await listenAll(invocation, wish, port, join(port))));
+        for (const [mapping, port] of mappings) {
+          servers.push(...(await listenAll(invocation, mapping, port, join(port))));
         }
       };
       listening().catch(reject);
@@ -179,13 +179,15 @@ export const portForwardCommand: Command = {
   run: async (invocation) => {
     const [target, ...ports] = invocation.args.positionals;
     if (target === undefined || ports.length === 0) {
-      throw wrongUsage('Say which pod and which ports: POD 8080:80.', NAME);
+      throw wrongUsage('Specify a pod and ports: POD 8080:80.', NAME);
     }
-    const wishes = ports.map(parseForward);
+    const mappings = ports.map(parseForward);
     const session = await invocation.session();
     const [pod] = await findPods(session, target, undefined);
     const service = await serviceOf(invocation, target);
-    const paired = wishes.map((wish) => [wish, portOf(pod!, service, wish.remote)] as const);
+    const paired = mappings.map(
+      (mapping) => [mapping, portOf(pod!, service, mapping.remote)] as const,
+    );
     await forward(invocation, pod!, paired);
   },
 };

@@ -50,17 +50,15 @@ async function ask({ session }: Invocation, text: string, span: Span | undefined
           end: span.start + span.step * (span.steps - 1),
           step: span.step,
         });
-  const answer = await client.answer({ path });
-  const said = (await json(answer)) as Said;
-  if (answer.statusCode === 404) {
-    throw refused(
-      'This peer keeps no metrics that can be asked for: it may be of an older release.',
-    );
+  const response = await client.answer({ path });
+  const body = (await json(response)) as Said;
+  if (response.statusCode === 404) {
+    throw refused('This peer does not serve metric queries: it may run an older release.');
   }
-  if (said.data === undefined) {
-    throw refused(said.error ?? said.message ?? `The peer answered ${answer.statusCode}.`);
+  if (body.data === undefined) {
+    throw refused(body.error ?? body.message ?? `The peer answered ${response.statusCode}.`);
   }
-  return said;
+  return body;
 }
 
 const isSeries = (
@@ -85,7 +83,7 @@ export const queryCommand: Command = {
     const { args, terminal } = invocation;
     const [text = '', ...more] = args.positionals;
     if (text === '' || more.length > 0) {
-      throw wrongUsage("Ask one question, in quotes: skein query 'up == 0'.", NAME);
+      throw wrongUsage("Specify one query, in quotes: skein query 'up == 0'.", NAME);
     }
     const format = args.text('output');
     if (format !== undefined && !FORMATS.includes(format)) {
@@ -97,7 +95,7 @@ export const queryCommand: Command = {
     const { result } = data!;
     if (format === 'json') terminal.out(`${JSON.stringify(data, null, 2)}\n`);
     else if (!isSeries(result)) terminal.out(`${result[1]}\n`);
-    else if (result.length === 0) terminal.err('No series was found.\n');
+    else if (result.length === 0) terminal.err('No matching series.\n');
     else {
       const rows = seriesRows(result, format === 'wide', span);
       terminal.out(formatTable(args.isSet('no-headers') === true ? rows.slice(1) : rows));

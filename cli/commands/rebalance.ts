@@ -37,7 +37,9 @@ const rowOf = ({ namespace, pod, from, to, why }: Move): readonly string[] => [
 
 function planText({ planned, complete }: Rebalance['status']): string {
   if (planned.length === 0) {
-    return complete ? 'No pod would gain by a move.\n' : 'No pod found yet that would gain.\n';
+    return complete
+      ? 'No pod would benefit from a move.\n'
+      : 'No pod that would benefit from a move has been found yet.\n';
   }
   const table = formatTable([['POD', 'FROM', 'TO', 'WHY'], ...planned.map(rowOf)]);
   return complete ? table : `${table}There may be more.\n`;
@@ -48,7 +50,7 @@ function stateText({ spec, status }: Rebalance, nowMs: number): string {
   const some = `${complete ? '' : 'at least '}${planned.length}`;
   const lines = [
     spec.enabled ? 'Pods are moved to better nodes, one at a time.' : 'Pods stay where they are.',
-    `${some} would gain by a move${planned.length > 0 ? ': see --plan' : ''}.`,
+    `${some} would benefit from a move${planned.length > 0 ? ': see --plan' : ''}.`,
   ];
   const rows = done.map((move) => [`${agoText(move.time, nowMs)} ago`, ...rowOf(move)]);
   const table = formatTable([['WHEN', 'POD', 'FROM', 'FOR', 'WHY'], ...rows]);
@@ -71,7 +73,7 @@ export const rebalanceCommand: Command = {
     const format = outputFormat(args.text('output'), NAME);
     const [isPlan, isOn, isOff] = ['plan', 'on', 'off'].map((flag) => args.isSet(flag) === true);
     if ([isPlan, isOn, isOff].filter(Boolean).length > 1 || args.positionals.length > 0) {
-      throw wrongUsage('Say one of --plan, --on and --off, or nothing.', NAME);
+      throw wrongUsage('Specify at most one of --plan, --on and --off, and no arguments.', NAME);
     }
     const { client } = await session();
     const body = { apiVersion: 'skein.dev/v1', kind: 'Rebalance', spec: { enabled: isOn } };

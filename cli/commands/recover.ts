@@ -10,8 +10,8 @@ import { dataDirectory, dataFlag, recoverStopped, surveyStopped } from '../recov
 import { surveyText } from '../recover/survey-text.ts';
 
 const question =
-  'The other members of this zone will be shut out for ever, and come back with blank logs.\n' +
-  'Go on from what this peer has? Type yes: ';
+  'The other members of this zone will be fenced permanently, and rejoin with empty Raft logs.\n' +
+  'Recover the zone from this peer? Type yes: ';
 
 async function isAgreed({ terminal }: Invocation): Promise<boolean> {
   const { input, outStream: output, interrupted: signal } = terminal;
@@ -26,7 +26,7 @@ async function isAgreed({ terminal }: Invocation): Promise<boolean> {
 async function recover(invocation: Invocation): Promise<number> {
   const { args, terminal } = invocation;
   if (args.positionals.length > 0) {
-    throw wrongUsage('Name the data directory with --data DIR.', 'recover');
+    throw wrongUsage('Specify the data directory with --data DIR.', 'recover');
   }
   const data = dataDirectory(args, terminal);
   terminal.out(surveyText(await surveyStopped(data)));
@@ -34,14 +34,14 @@ async function recover(invocation: Invocation): Promise<number> {
   terminal.out('\n');
   if (args.isSet('yes') !== true) {
     if (!terminal.isInteractive) {
-      throw wrongUsage('Nobody is here to agree: say so with --yes.', 'recover');
+      throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.', 'recover');
     }
     if (!(await isAgreed(invocation))) throw refused('Nothing was changed.');
   }
   const epoch = await recoverStopped(data);
   terminal.out(
-    `The zone goes on in epoch ${epoch}, from this peer alone. Start it with \`skein up\`; peers that have\n` +
-      'their membership join again by themselves, others with a token.\n',
+    `The zone was recovered in epoch ${epoch}, with this peer as its only voter. Start it with \`skein up\`.\n` +
+      'Peers that still have their membership rejoin automatically; others need a token.\n',
   );
   return EXIT.done;
 }

@@ -16,12 +16,12 @@ export const rejoinCommand: Command = {
   examples: ['skein rejoin', 'skein rejoin --data ./data'],
   run: async ({ args, terminal }) => {
     if (args.positionals.length > 0) {
-      throw wrongUsage('Name the data directory with --data DIR.', 'rejoin');
+      throw wrongUsage('Specify the data directory with --data DIR.', 'rejoin');
     }
     const data = dataDirectory(args, terminal);
     await rejoinStopped(data, args.isSet('force') === true);
     terminal.out(
-      `The log in ${data} is given up. \`skein up\` sets it aside there and joins the zone as a new replica.\n`,
+      `The Raft log in ${data} is marked as discarded. \`skein up\` sets it aside and joins the zone as a new replica.\n`,
     );
   },
 };

@@ -20,7 +20,7 @@ import { podsWith } from '../storage/claim-holder.ts';
 import { fillPendingClaims } from '../storage/pending-claims.ts';
 import type { ApiObject } from '../client/watch.ts';
 
-const LEFT = 'is there, and is left as it is';
+const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
 
 interface Settings {
@@ -35,7 +35,7 @@ async function restoreVolumes(invocation: Invocation): Promise<number> {
   const isNarrowed = args.text('namespace') !== undefined || more.length > 0;
   if (file === undefined || isNarrowed || args.isSet('overwrite') || args.isSet('dry-run')) {
     throw wrongUsage(
-      '--volumes fills all claims that wait for their data: name only the file. Claims that are restored by name or namespace get their data without it.',
+      '--volumes fills all claims that wait for their data: specify only the file. Claims that are restored by name or namespace get their data without it.',
       'restore',
     );
   }
@@ -84,7 +84,7 @@ async function restore(invocation: Invocation): Promise<number> {
       const remove = () => client.json({ method: 'DELETE', path });
       throw await withoutData(name, fileOf(file, claim), error, isNew ? remove : undefined);
     });
-    terminal.out(`${name} has its data of ${createdAt}\n`);
+    terminal.out(`${name} has its data as of ${createdAt}\n`);
   }
   terminal.err(emptyClaims(objects.filter((object) => claimWithData(file, object) === undefined)));
   return failures[0]?.exitCode ?? EXIT.done;
@@ -100,9 +100,9 @@ async function withoutData(
   const { message, exitCode } = asFailure(error);
   const what = await remove?.().then(
     () => 'It was deleted again.',
-    () => 'Delete it before you ask again.',
+    () => 'Delete it before you retry.',
   );
-  const rest = `Nothing after it was restored. ${what ?? 'It may have a part of its data.'}`;
+  const rest = `Nothing after it was restored. ${what ?? 'It may hold partial data.'}`;
   const remedy = `To restore without this data, move ${file} away.`;
   return new CommandFailure(
     exitCode,
@@ -116,17 +116,17 @@ async function chosenObjects({ args, terminal, session }: Invocation): Promise<{
   readonly file: string;
   readonly passphrase: string;
 }> {
-  const [file, ...words] = args.positionals;
-  if (file === undefined) throw wrongUsage('Name the file of a backup.', 'restore');
-  if (words.length === 0 && args.text('namespace') === undefined) {
+  const [file, ...targetArgs] = args.positionals;
+  if (file === undefined) throw wrongUsage('Specify a backup file.', 'restore');
+  if (targetArgs.length === 0 && args.text('namespace') === undefined) {
     throw wrongUsage(
-      'Say what to bring back: --namespace NAME, KIND/NAME or --volumes.',
+      'Specify what to restore: --namespace NAME, KIND/NAME or --volumes.',
       'restore',
     );
   }
   const passphrase = await neededPassphrase(args, terminal);
   const { resources, namespace } = await session();
-  const named = words.length === 0 ? undefined : namedIn(await resources(), words);
+  const named = targetArgs.length === 0 ? undefined : namedIn(await resources(), targetArgs);
   const { objectsIn } = await import('../../actors/index.ts');
   const path = resolve(terminal.directory, file);
   const objects: readonly ApiObject[] = await objectsIn(path, passphrase, { namespace, named });
@@ -155,10 +155,10 @@ interface Named {
   readonly name: string;
 }
 
-const namedIn = (resources: Resources, words: readonly string[]): readonly Named[] =>
-  targetsOf(resources, words, 'restore').map(({ resource, name }) => {
+const namedIn = (resources: Resources, targetArgs: readonly string[]): readonly Named[] =>
+  targetsOf(resources, targetArgs, 'restore').map(({ resource, name }) => {
     if (name !== '') return { kind: resource.kind, name };
-    throw wrongUsage(`Name which of the ${resource.plural}: KIND/NAME.`, 'restore');
+    throw wrongUsage(`Specify ${resource.plural} by name: KIND/NAME.`, 'restore');
   });
 
 async function restoreObject(
@@ -175,14 +175,14 @@ async function restoreObject(
     throw error;
   });
   if (found?.metadata?.deletionTimestamp !== undefined) {
-    throw refused('it is still being deleted. Ask again once it is gone.');
+    throw refused('it is still being deleted. Retry once it is gone.');
   }
   if (found !== undefined && !overwrites) return LEFT;
   // The claim itself stays, since its volume cannot change.
   if (found !== undefined && hasFiles) {
     const { isRestorePending } = await import('../../actors/index.ts');
     if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
-    return 'is there, and gets its data';
+    return 'already exists, restoring its data';
   }
   if (!isDryRun && found === undefined) {
     await writeBack(client, 'POST', pathOf(resource, namespace), object);
@@ -218,14 +218,14 @@ async function refuseUsed(client: Client, namespace: string, claim: string): Pro
   const users = await podsWith(client, { namespace, name: claim });
   if (users.length === 0) return;
   const names = users.map(({ metadata }) => metadata?.name).join(', ');
-  throw refused(`pods use it: ${names}. Scale them down first, then ask again.`);
+  throw refused(`pods use it: ${names}. Scale them down, then retry.`);
 }
 
 function emptyClaims(objects: readonly ApiObject[]): string {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
   if (claims.length === 0) return '';
   const names = claims.map(({ metadata }) => metadata?.name).join(', ');
-  return `The backup has no data of these claims. Those that were gone begin empty: ${names}.\n`;
+  return `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
 }
 
 export const restoreCommand: Command = {

@@ -34,12 +34,12 @@ async function workloadOf({ args, command, session }: Invocation): Promise<Workl
   const targets = targetsOf(known, args.positionals, command.name);
   const [target] = targets;
   if (target === undefined || target.name === '' || targets.length > 1) {
-    throw wrongUsage('Name one workload: deploy/NAME, ds/NAME or sts/NAME.', command.name);
+    throw wrongUsage('Specify one workload: deploy/NAME, ds/NAME or sts/NAME.', command.name);
   }
   const { resource, name } = target;
   const kind = ROLLED_KINDS.find((one) => one === resource.kind);
   if (kind === undefined) {
-    const known = 'only deployments, daemon sets and stateful sets have';
+    const known = 'only Deployments, DaemonSets and StatefulSets do';
     throw refused(`${fullName(resource, name)} has no rollouts: ${known}.`);
   }
   const path = pathOf(resource, namespace, name);
@@ -66,13 +66,13 @@ const statusCommand: Command = {
     const { client, label, path, kind } = workload;
     const seconds = parseSeconds(args.text('timeout') ?? `${DEFAULT_WAIT_SECONDS}s`);
     if (seconds === undefined)
-      throw wrongUsage('--timeout is a time such as 2m.', 'rollout status');
-    let told = '';
+      throw wrongUsage('--timeout must be a time such as 2m.', 'rollout status');
+    let printed = '';
     const isDone = (object: ApiObject | undefined): boolean => {
       if (object === undefined) throw refused(`${label} not found: it was deleted.`);
       const progress = rolloutProgress(kind, object, label);
-      if (progress !== undefined && progress !== told) terminal.out(`${label}: ${progress}\n`);
-      told = progress ?? told;
+      if (progress !== undefined && progress !== printed) terminal.out(`${label}: ${progress}\n`);
+      printed = progress ?? printed;
       return progress === undefined;
     };
     if (!isDone(await client.json<ApiObject>({ path }))) {
@@ -144,7 +144,7 @@ const undoCommand: Command = {
       throw refused(
         wanted === 0
           ? `${label} has no earlier revision.`
-          : `${label} has no revision ${wanted}. Kept revisions: ${known}.`,
+          : `${label} has no revision ${wanted}. Available revisions: ${known}.`,
       );
     }
     await client.json({

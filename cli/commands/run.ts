@@ -38,15 +38,15 @@ function containerOf(args: Arguments, name: string): Fields {
     return { name: key, value };
   });
   const wantsInput = args.isSet('stdin') === true;
-  const words = args.rest.length === 0 ? undefined : args.rest;
+  const argv = args.rest.length === 0 ? undefined : args.rest;
   const isCommand = args.isSet('command') === true;
   return {
     name,
     image: neededText({ args, command: NAME }, 'image'),
     ...givenFields({
       imagePullPolicy: args.text('image-pull-policy'),
-      command: isCommand ? words : undefined,
-      args: isCommand ? undefined : words,
+      command: isCommand ? argv : undefined,
+      args: isCommand ? undefined : argv,
       env: env.length === 0 ? undefined : env,
       ports: port === undefined ? undefined : [{ containerPort: portOf(port, 'port', NAME) }],
       stdin: wantsInput ? true : undefined,
@@ -152,7 +152,7 @@ export const runCommand: Command = {
   run: async (invocation) => {
     const { args } = invocation;
     const [name, ...more] = args.positionals;
-    if (name === undefined) throw wrongUsage('Give the pod a NAME.', NAME);
+    if (name === undefined) throw wrongUsage('Specify a NAME for the pod.', NAME);
     if (more.length > 0) {
       throw wrongUsage(`Put -- before its arguments: -- ${more.join(' ')}`, NAME);
     }
@@ -161,19 +161,19 @@ export const runCommand: Command = {
       throw wrongUsage('A terminal (-t) needs standard input: -it.', NAME);
     }
     if (args.isSet('rm') === true && !stays) {
-      throw wrongUsage('--rm deletes the pod when you leave it: give -i or --attach too.', NAME);
+      throw wrongUsage('--rm deletes the pod when you detach, so it needs -i or --attach.', NAME);
     }
     const pod = podOf(args, name);
     const isExposed = args.isSet('expose') === true;
     const built = isExposed ? [serviceOf(args, pod), pod] : [pod];
-    const deeds = writeOptionsOf(invocation);
+    const writeOptions = writeOptionsOf(invocation);
     const startMs = startMsOf(args);
-    if (!stays || deeds.dryRun !== 'none') {
-      await makeBuilt(invocation, built, deeds);
+    if (!stays || writeOptions.dryRun !== 'none') {
+      await makeBuilt(invocation, built, writeOptions);
       return EXIT.done;
     }
     // Only the output of the pod is printed, without a message about its creation.
-    await makeBuilt(invocation, built, { ...deeds, tell: () => undefined });
+    await makeBuilt(invocation, built, { ...writeOptions, tell: () => undefined });
     return attend(invocation, name, startMs);
   },
 };

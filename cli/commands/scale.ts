@@ -22,13 +22,13 @@ export const scaleCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const replicas = args.count('replicas');
     if (replicas === undefined || replicas > REPLICAS_LIMIT) {
-      throw wrongUsage('Say how many with --replicas N.', 'scale');
+      throw wrongUsage('Specify the number of replicas with --replicas N.', 'scale');
     }
     const current = args.count('current-replicas');
     const { client, resources, namespace } = await session();
     const targets = targetsOf(await resources(), args.positionals, 'scale');
     for (const { resource, name } of targets) {
-      if (name === '') throw wrongUsage(`Name which of the ${resource.plural}.`, 'scale');
+      if (name === '') throw wrongUsage(`Specify ${resource.plural} by name.`, 'scale');
       const path = pathOf(resource, namespace, name, 'scale');
       const before = await client.json<ApiObject>({ path });
       const has = Number(before.spec?.['replicas'] ?? 0);

@@ -22,8 +22,8 @@ interface Placement {
 
 const WISHES: Readonly<Record<string, string>> = {
   cheapest: 'cheapest first',
-  even: 'even shares',
-  order: 'the first zones first',
+  even: 'evenly distributed',
+  order: 'in the order of the zones',
 };
 
 const placementsIn = (namespace: string): string =>
@@ -99,8 +99,8 @@ export function spreadText(namespace: string, { spec, status }: Placement): stri
     return `${namespace}: ${ready.message}\n`;
   }
   const { prefer = 'cheapest', atLeast = 2 } = spec;
-  const copies = atLeast > 1 ? `, a copy in at least ${atLeast} zones` : '';
-  return `${namespace}: ${ready.message}; ${WISHES[prefer] ?? prefer}${copies}\n`;
+  const minimum = atLeast > 1 ? `, a replica in at least ${atLeast} zones` : '';
+  return `${namespace}: ${ready.message}; ${WISHES[prefer] ?? prefer}${minimum}\n`;
 }
 
 export const spreadCommand: Command = {
@@ -124,7 +124,7 @@ export const spreadCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [namespace, ...more] = args.positionals;
     if (namespace === undefined || more.length > 0) {
-      throw wrongUsage('Name one namespace.', NAME);
+      throw wrongUsage('Specify one namespace.', NAME);
     }
     const { client } = await session();
     const { items } = await client.json<{ readonly items: readonly ZoneObject[] }>({
@@ -137,7 +137,9 @@ export const spreadCommand: Command = {
       .map((zone) => zone.trim());
     const stranger = zones?.find((zone) => !known.includes(zone));
     if (stranger !== undefined) {
-      throw refused(`There is no zone ${JSON.stringify(stranger)}: there is ${known.join(', ')}.`);
+      throw refused(
+        `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
+      );
     }
     const isHome = ({ status }: ZoneObject): boolean =>
       status?.homeOf?.includes(namespace) === true;
@@ -163,7 +165,9 @@ export const spreadCommand: Command = {
       );
     }
     if (known.length < 2) {
-      terminal.out(`${namespace}: there is one zone; others have it as soon as they are tied\n`);
+      terminal.out(
+        `${namespace}: there is only one zone; other zones get the namespace as soon as they are federated\n`,
+      );
       return EXIT.done;
     }
     const placement = await answered(client, path, placed);

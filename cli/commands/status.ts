@@ -51,7 +51,7 @@ const FRESH_MS = 2_000;
 const freshness = (staleMs: number): string =>
   staleMs <= FRESH_MS
     ? 'in contact with its zone'
-    : `no contact with a quorum for ${Math.round(staleMs / 1_000)} s: reads are old, writes fail`;
+    : `no contact with a quorum for ${Math.round(staleMs / 1_000)} s: reads are stale, writes fail`;
 
 /** Only a leader knows all full disks; nothing is printed when there are none. */
 const fullDisksLine = (names: readonly string[]): readonly (readonly [string, string])[] =>
@@ -83,15 +83,15 @@ export function statusText({ status }: PeerStatus): string {
   if (isWitness) return `${facts}\nA witness runs no pods and serves no services.\n`;
   if (status.fronts.length === 0) return `${facts}\nNo services are served here.\n`;
   const isShared = status.fronts.some(({ elsewhere }) => elsewhere !== undefined);
-  const rows = status.fronts.map((front) => [
-    front.namespace,
-    front.service,
-    front.portName === undefined || front.portName === ''
-      ? String(front.port)
-      : `${front.port} (${front.portName})`,
-    front.address,
-    String(front.endpoints),
-    ...(isShared ? [String(front.elsewhere ?? 0)] : []),
+  const rows = status.fronts.map((frontend) => [
+    frontend.namespace,
+    frontend.service,
+    frontend.portName === undefined || frontend.portName === ''
+      ? String(frontend.port)
+      : `${frontend.port} (${frontend.portName})`,
+    frontend.address,
+    String(frontend.endpoints),
+    ...(isShared ? [String(frontend.elsewhere ?? 0)] : []),
   ]);
   const header = ['NAMESPACE', 'SERVICE', 'PORT', 'ADDRESS', 'ENDPOINTS'];
   if (isShared) header.push('ELSEWHERE');
@@ -107,7 +107,7 @@ export const statusCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), 'status');
     if (args.positionals.length > 0) {
-      throw wrongUsage('Name the peer with --peer: `skein status --peer NAME`.', 'status');
+      throw wrongUsage('Specify the peer with --peer: `skein status --peer NAME`.', 'status');
     }
     const { client } = await session();
     const status = await client.json<PeerStatus>({ path: STATUS_PATH });

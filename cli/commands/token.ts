@@ -73,8 +73,8 @@ export const tokenCreateCommand: Command = {
       path: `/apis/skein.dev/v1/${plural}`,
       body,
     });
-    if (status?.token === undefined) throw refused(`${client.peer().server} answered no token.`);
+    if (status?.token === undefined) throw refused(`${client.peer().server} returned no token.`);
     terminal.out(`${status.token}\n`);
-    if (status.expiresAt !== undefined) terminal.err(`Good until ${status.expiresAt}.\n`);
+    if (status.expiresAt !== undefined) terminal.err(`Valid until ${status.expiresAt}.\n`);
   },
 };

@@ -80,10 +80,10 @@ export const tokenRevokeCommand: Command = {
   examples: ['skein token list', 'skein token revoke abcd2345'],
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length === 0) {
-      throw wrongUsage('Say which: `skein token list` shows ids.', 'token revoke');
+      throw wrongUsage('Specify the id of a token: `skein token list` shows them.', 'token revoke');
     }
     // The full text of a token is accepted as well: its first part is the id, and only that is sent.
-    const ids = args.positionals.map((word) => word.split('.')[0]!);
+    const ids = args.positionals.map((arg) => arg.split('.')[0]!);
     const { client } = await session();
     for (const id of ids) {
       const path = `${TOKENS_PATH}/${encodeURIComponent(id)}`;

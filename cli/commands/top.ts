@@ -82,7 +82,7 @@ async function nodeRows(invocation: Invocation, name: string | undefined): Promi
     path: pathOf((await resources()).named('nodes'), ''),
   });
   const field = args.isSet('show-capacity') === true ? 'capacity' : 'allocatable';
-  const roomOf = (node: string): Usage => {
+  const capacityOf = (node: string): Usage => {
     const found = nodes.items.find(({ metadata }) => metadata?.name === node);
     return usageOf(found?.status?.[field] as Amounts | undefined);
   };
@@ -93,12 +93,12 @@ async function nodeRows(invocation: Invocation, name: string | undefined): Promi
   return [
     ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'],
     ...ordered(takers, invocation).map(({ names: [node = ''], usage }) => {
-      const room = roomOf(node);
-      const shares = [
-        shareText(usage.cpu, room.cpu),
-        shareText(usage.memory, room.memory),
+      const capacity = capacityOf(node);
+      const percentages = [
+        shareText(usage.cpu, capacity.cpu),
+        shareText(usage.memory, capacity.memory),
       ] as const;
-      return [node, cpuText(usage), shares[0], memoryText(usage), shares[1]];
+      return [node, cpuText(usage), percentages[0], memoryText(usage), percentages[1]];
     }),
   ];
 }
@@ -108,11 +108,11 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
   const { namespace } = await session();
   const isEverywhere = args.isSet('all-namespaces') === true;
   if (isEverywhere && name !== undefined) {
-    throw wrongUsage('A name is unique in one namespace only: leave out -A or the name.', NAME);
+    throw wrongUsage('A name cannot be combined with -A: omit one of them.', NAME);
   }
-  const place = isEverywhere ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`;
+  const scope = isEverywhere ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`;
   const withContainers = args.isSet('containers') === true;
-  const metrics = await readMetrics(invocation, place, name);
+  const metrics = await readMetrics(invocation, scope, name);
   const takers = metrics.flatMap(({ metadata, containers = [] }): readonly UsageRow[] => {
     const names = [...(isEverywhere ? [metadata?.namespace ?? ''] : []), metadata?.name ?? ''];
     if (!withContainers) {
@@ -170,16 +170,16 @@ export const topCommand: Command = {
     if (rowsOf === undefined || more.length > 0) {
       const given = args.positionals.join(' ');
       throw wrongUsage(
-        `Say nodes or pods, and one NAME at most, not ${JSON.stringify(given)}.`,
+        `Specify nodes or pods, and at most one NAME, not ${JSON.stringify(given)}.`,
         NAME,
       );
     }
     if (name !== undefined && args.text('selector') !== undefined) {
-      throw wrongUsage('Choose by NAME or with -l, not both.', NAME);
+      throw wrongUsage('Select by NAME or with -l, not both.', NAME);
     }
     const [header, ...rows] = await rowsOf(invocation, name);
     if (rows.length === 0) {
-      terminal.err('No resources found: nothing was measured there.\n');
+      terminal.err('No resources found: no metrics are available.\n');
       return;
     }
     terminal.out(formatTable(args.isSet('no-headers') === true ? rows : [header!, ...rows]));

@@ -20,7 +20,8 @@ export const uninstallCommand: Command = {
   examples: ['skein uninstall', 'skein uninstall --purge'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    if (args.positionals.length > 0) throw wrongUsage('It takes no argument.', 'uninstall');
+    if (args.positionals.length > 0)
+      throw wrongUsage('This command takes no arguments.', 'uninstall');
     assertServices('uninstall', terminal);
     const unit = readUnit();
     const named = parseArguments(installCommand, unitFlags(unit ?? '')).text('data');
@@ -30,12 +31,12 @@ export const uninstallCommand: Command = {
     }
     if (unit === undefined) {
       throw refused(
-        'Skein is no service here. `skein uninstall --purge` removes its pods and data.',
+        'Skein is not installed as a service on this machine. `skein uninstall --purge` removes its pods and data.',
       );
     }
     await removeUnit(UNIT);
-    terminal.out(`Skein is no service any more. What stays:
-  ${named ?? defaultDataDirectory(terminal)}, with its membership: \`skein install\` goes on with it
+    terminal.out(`The Skein service was removed. These remain:
+  ${named ?? defaultDataDirectory(terminal)}, with its membership: \`skein install\` reuses it
   its pods, its Ingress proxy and its network, unsupervised; other machines replace the pods after 30 s
 \`skein uninstall --purge\` removes all of that.
 `);

@@ -104,7 +104,7 @@ async function hostOnce({ args, terminal }: Invocation, options: HostOptions): P
   await hosted.stop();
   if (end === undefined) return EXIT.done;
   if (isFenced(end) || isSafeModeOver(end)) throw end;
-  throw refused(`This peer had to end: ${end.message}`);
+  throw refused(`This peer stopped with an error: ${end.message}`);
 }
 
 const joinFlag: FlagDefinitions = {
@@ -127,9 +127,9 @@ export const upCommand: Command = {
     'skein up --restore cluster.backup',
   ],
   run: (invocation) => {
-    const [stray] = invocation.args.positionals;
-    if (stray !== undefined) {
-      throw wrongUsage(`\`skein up\` takes no argument ${JSON.stringify(stray)}.`, 'up');
+    const [extra] = invocation.args.positionals;
+    if (extra !== undefined) {
+      throw wrongUsage(`\`skein up\` takes no argument ${JSON.stringify(extra)}.`, 'up');
     }
     return host(invocation, invocation.args.text('join'));
   },
@@ -145,7 +145,10 @@ export const joinCommand: Command = {
   run: (invocation) => {
     const [address, ...more] = invocation.args.positionals;
     if (address === undefined || more.length > 0) {
-      throw wrongUsage('Give the address of one member: HOST, HOST:PORT or a multiaddr.', 'join');
+      throw wrongUsage(
+        'Specify the address of one member: HOST, HOST:PORT or a multiaddr.',
+        'join',
+      );
     }
     return host(invocation, address);
   },

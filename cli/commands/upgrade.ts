@@ -30,7 +30,7 @@ const UPGRADES_PATH = '/apis/skein.dev/v1/upgrades';
 function nextStep({ level, newest, missing }: Upgrade['status']): string {
   if (level >= newest) return 'Nothing to do.';
   if (missing !== undefined) return `Next: ${missing}.`;
-  return 'Next: skein upgrade finish. After that no peer can go back to its old version.';
+  return 'Next: skein upgrade finish. After that, peers cannot be downgraded.';
 }
 
 /** Formats the state of an upgrade for people. */
@@ -44,8 +44,8 @@ export function upgradeText({ status }: Upgrade): string {
   const table = formatTable([['PEER', 'STATE', 'VERSION', 'LEVEL'], ...rows]);
   const levels =
     level >= newest
-      ? `The cluster is at level ${level}.`
-      : `The cluster is at level ${level} and can rise to ${newest}, which brings:`;
+      ? `The cluster is at format level ${level}.`
+      : `The cluster is at format level ${level} and can be raised to ${newest}, which adds:`;
   const gains = brings.map((gain) => `- ${gain}\n`).join('');
   return `${table}\n${levels}\n${gains}${nextStep(status)}\n`;
 }
@@ -60,7 +60,7 @@ export const upgradeCommand: Command = {
     const format = outputFormat(args.text('output'), 'upgrade');
     if (args.positionals.length > 0) {
       throw wrongUsage(
-        '`skein upgrade` shows all peers, `skein upgrade finish` ends it.',
+        '`skein upgrade` takes no arguments; `skein upgrade finish` completes an upgrade.',
         'upgrade',
       );
     }
@@ -81,7 +81,7 @@ export const upgradeFinishCommand: Command = {
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length > 0) {
       throw wrongUsage(
-        '`skein upgrade finish` is for the whole cluster: name nothing.',
+        '`skein upgrade finish` takes no arguments: it applies to the whole cluster.',
         'upgrade finish',
       );
     }
@@ -91,7 +91,7 @@ export const upgradeFinishCommand: Command = {
       path: UPGRADES_PATH,
       body: { apiVersion: 'skein.dev/v1', kind: 'Upgrade' },
     });
-    terminal.out(`The cluster is at level ${status.level}.\n`);
+    terminal.out(`The cluster is at format level ${status.level}.\n`);
     return EXIT.done;
   },
 };

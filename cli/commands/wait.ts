@@ -54,7 +54,8 @@ function pathGoal(text: string): Goal {
   const isReached = (object: ApiObject): boolean => {
     const values = evaluatePath(steps, object);
     if (wanted === undefined) return values.length > 0;
-    if (values.length > 1) throw refused(`${path} leads to ${values.length} values, not to one.`);
+    if (values.length > 1)
+      throw refused(`${path} matches ${values.length} values; it must match one.`);
     return values.length === 1 && valueText(values[0]) === wanted;
   };
   return { type: 'state', isReached };
@@ -67,8 +68,8 @@ function goalOf(text: string | undefined): Goal {
   if (kind === 'create' && value === '') return { type: 'create', isReached: () => true };
   if (kind === 'delete' && value === '') return { type: 'delete', isReached: () => false };
   const known = `condition=NAME, jsonpath='{PATH}'=VALUE, create or delete`;
-  if (text === undefined) throw wrongUsage(`Say what to wait for: --for ${known}.`, NAME);
-  throw wrongUsage(`--for ${text} is not known: take ${known}.`, NAME);
+  if (text === undefined) throw wrongUsage(`Specify what to wait for: --for ${known}.`, NAME);
+  throw wrongUsage(`--for ${text} is invalid: use ${known}.`, NAME);
 }
 
 function timeoutMsOf({ args }: Invocation): number {
@@ -103,7 +104,9 @@ async function reach(
   if (first === undefined && goal.type === 'delete') return undefined;
   let last = first;
   if (first === undefined && goal.type === 'state') {
-    throw refused(`${fullName(resource, name)} not found: --for create waits for what will come.`);
+    throw refused(
+      `${fullName(resource, name)} not found: use --for create to wait until it exists.`,
+    );
   }
   const isDone = (object: ApiObject | undefined): boolean => {
     // A new object with the same name does not count as the old one.
@@ -144,7 +147,7 @@ async function namedObjects(invocation: Invocation): Promise<readonly Asked[]> {
     if (asked.name !== '') named.push(asked);
     else if (!isChosen) {
       const { plural } = asked.resource;
-      throw wrongUsage(`Name which ${plural}, or choose with -l SELECTOR or --all.`, NAME);
+      throw wrongUsage(`Specify ${plural} by name, with -l SELECTOR, or with --all.`, NAME);
     } else {
       for (const { object } of await objectsOf(client, asked, selection)) {
         const { name = '', namespace = '' } = object.metadata ?? {};

@@ -40,7 +40,7 @@ interface Explanation {
 
 function explanationText({ status }: Explanation, nowMs: number): string {
   const { summary, nodes, events, zones = [] } = status;
-  const ofNodes = nodes.map(({ node, reason = 'it can be here', remedy = '' }) => [
+  const ofNodes = nodes.map(({ node, reason = 'the pod fits', remedy = '' }) => [
     node,
     reason,
     remedy,
@@ -91,18 +91,18 @@ export const whyCommand: Command = {
     const { client, resources, namespace } = await session();
     const [target, ...more] = targetsOf(await resources(), args.positionals, NAME);
     if (target === undefined || target.name === '' || more.length > 0) {
-      throw wrongUsage('Name one object: for example pod/web.', NAME);
+      throw wrongUsage('Specify one object, such as pod/web.', NAME);
     }
     const name = encodeURIComponent(`${target.resource.plural}.${target.name}`);
-    const question = new URLSearchParams();
+    const query = new URLSearchParams();
     for (const flag of ['from', 'port'] as const) {
       const value = args.text(flag);
-      if (value !== undefined) question.set(flag, value);
+      if (value !== undefined) query.set(flag, value);
     }
-    if (question.has('port') && !question.has('from')) {
+    if (query.has('port') && !query.has('from')) {
       throw wrongUsage('--port needs --from, the pod that connects.', NAME);
     }
-    const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${question.toString()}`;
+    const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
     const explanation = await client.json<Explanation>({ path });
     const isValue = format === 'json' || format === 'yaml';
     terminal.out(

@@ -14,7 +14,7 @@ export const zonesAcceptCommand: Command = {
     const [name, ...more] = args.positionals;
     if (name === undefined || more.length > 0) {
       throw wrongUsage(
-        'Name one namespace, at a peer of the zone that keeps copies.',
+        'Specify one namespace, and run the command against a zone that mirrors it.',
         'zones accept',
       );
     }
@@ -25,7 +25,7 @@ export const zonesAcceptCommand: Command = {
       body: { apiVersion: 'skein.dev/v1', kind: 'Acceptance', metadata: { name } },
     });
     terminal.out(
-      `${name}: this zone takes the state of the home zone; what that does not have is deleted in this zone, too\n`,
+      `${name}: this zone accepts the state of the home zone; mirrored objects that no longer exist there are deleted\n`,
     );
     return EXIT.done;
   },

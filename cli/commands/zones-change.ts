@@ -32,11 +32,13 @@ export const zonesRemoveCommand: Command = {
     const { args, terminal } = invocation;
     const [zone, ...more] = args.positionals;
     if (zone === undefined || more.length > 0) {
-      throw wrongUsage('Name one zone: `skein zones` lists them.', 'zones remove');
+      throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
     }
     const { zones } = await ask(invocation, { remove: zone });
     terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
-    terminal.err('If it comes back it keeps what runs there, and joins again with a new token.\n');
+    terminal.err(
+      'If the zone returns, its pods keep running, and it needs a new token to rejoin.\n',
+    );
     return EXIT.done;
   },
 };
@@ -52,16 +54,16 @@ export const zonesRecoverCommand: Command = {
     const { args, terminal } = invocation;
     if (args.positionals.length > 0 || args.isSet('yes') !== true) {
       const sentence =
-        'This zone then decides alone. Zones that live and were only cut off go another way from then on. ' +
-        'If most voting zones are lost for good, say so with --yes.';
+        'This makes this zone the only voting zone. Zones that were only partitioned will diverge from it. ' +
+        'If most voting zones are permanently lost, confirm with --yes.';
       throw wrongUsage(sentence, 'zones recover');
     }
     const { voters, zones } = await ask(invocation, { recover: true });
     const lost = zones.filter((zone) => !voters.includes(zone));
-    terminal.out(`${voters.join()} decides alone now\n`);
+    terminal.out(`${voters.join()} is now the only voting zone\n`);
     if (lost.length > 0) {
       terminal.err(
-        `Still listed: ${lost.join(', ')}. Take out what is lost: skein zones remove ZONE\n`,
+        `Still listed: ${lost.join(', ')}. Remove lost zones with: skein zones remove ZONE\n`,
       );
     }
     return EXIT.done;

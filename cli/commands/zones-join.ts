@@ -24,11 +24,12 @@ export const zonesJoinCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [address, ...more] = args.positionals;
     if (address === undefined || more.length > 0) {
-      throw wrongUsage('Give the address of one peer of the other zone.', 'zones join');
+      throw wrongUsage('Specify the address of one peer of the other zone.', 'zones join');
     }
     const token = await readToken(args, terminal);
     if (token === undefined) {
-      const sentence = 'Give a token: there, `skein token create --new-zone NAME` prints one.';
+      const sentence =
+        'Specify a token: `skein token create --new-zone NAME` in the other zone prints one.';
       throw wrongUsage(sentence, 'zones join');
     }
     const name = args.text('as');
@@ -42,8 +43,8 @@ export const zonesJoinCommand: Command = {
         spec: { address, token, ...(name !== undefined && { name }) },
       },
     });
-    if (status?.zones === undefined) throw refused(`${client.peer().server} named no zones.`);
-    terminal.out(`tied to ${status.zones.join(', ')}\n`);
+    if (status?.zones === undefined) throw refused(`${client.peer().server} returned no zones.`);
+    terminal.out(`federated with ${status.zones.join(', ')}\n`);
     return EXIT.done;
   },
 };

@@ -33,8 +33,8 @@ function manifestOf({ spec: { after } }: UnreplicatedWrite): readonly unknown[] 
   const { status: _status, metadata = {}, ...rest } = after;
   const { name, namespace, labels, annotations } = metadata;
   const named = { name, namespace, labels, annotations };
-  const kept = Object.entries(named).filter(([, value]) => value !== undefined);
-  return [{ ...rest, metadata: Object.fromEntries(kept) }];
+  const present = Object.entries(named).filter(([, value]) => value !== undefined);
+  return [{ ...rest, metadata: Object.fromEntries(present) }];
 }
 
 export const zonesLateCommand: Command = {
@@ -47,7 +47,7 @@ export const zonesLateCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const output = args.text('output');
     if (args.positionals.length > 0 || (output !== undefined && output !== 'yaml')) {
-      throw wrongUsage('It takes no names, and -o yaml only.', 'zones late');
+      throw wrongUsage('This command takes no arguments, and supports only -o yaml.', 'zones late');
     }
     const { client } = await session();
     const path = '/apis/skein.dev/v1/lateedits';
@@ -56,12 +56,12 @@ export const zonesLateCommand: Command = {
       const manifests = items.flatMap(manifestOf);
       terminal.out(writeYaml({ apiVersion: 'v1', kind: 'List', items: manifests }));
     } else if (items.length === 0) {
-      terminal.err('Nothing: other zones have all that was written here.\n');
+      terminal.err('No unreplicated writes.\n');
     } else {
       const rows = items.map((edit) => {
         const { kind, namespace, name } = edit.spec;
         const object = `${kind.toLowerCase()}/${name}`;
-        const { foundAt, why = 'made here after the home had moved' } = edit.status;
+        const { foundAt, why = 'written here after the home zone had changed' } = edit.status;
         return [namespace, object, whatOf(edit), ageText(foundAt, Date.now()), why];
       });
       terminal.out(

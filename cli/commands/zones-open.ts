@@ -13,10 +13,12 @@ export const zonesOpenCommand: Command = {
   examples: ['skein zones open paris'],
   run: async ({ args, terminal, session }) => {
     const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0) throw wrongUsage('Name one zone.', 'zones open');
+    if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', 'zones open');
     const { client } = await session();
     await client.json({ method: 'DELETE', path: `${EVACUATIONS}/${encodeURIComponent(zone)}` });
-    terminal.out(`${zone} is open: others give its copies up when they are ready there.\n`);
+    terminal.out(
+      `${zone} is open: replicas move back, and stop in the other zones once they are ready in ${zone}.\n`,
+    );
     return EXIT.done;
   },
 };

@@ -65,7 +65,7 @@ export const zonesTable = (zones: readonly ZoneObject[], nowMs = Date.now()): st
 export function zonesAdvice(zones: readonly ZoneObject[]): string {
   const voters = zones.filter(({ status }) => status?.votes === true).length;
   if (zones.length === 1) {
-    return 'One zone. To tie another to it: skein token create --new-zone NAME, then there skein join ADDRESS --token TOKEN\n';
+    return 'One zone. To federate another: run skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
   }
   const lost = zones.find(
     ({ spec, status }) =>
@@ -76,9 +76,9 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
     return `No address of zone ${lost.metadata?.name} is known. If it is running, create a new token with skein token create --new-zone NAME, and in the zone that joined run skein zones join ADDRESS --token TOKEN\n`;
   }
   if (zones.length === 2) {
-    return 'Two zones: if one is lost the other runs everything. For homes to move too, add a witness: skein token create --new-zone NAME --witness\n';
+    return 'Two zones: if one is lost, the other runs everything. For home zones to fail over too, add a witness: skein token create --new-zone NAME --witness\n';
   }
-  return voters < 3 ? 'Homes of namespaces move by themselves once three zones vote.\n' : '';
+  return voters < 3 ? 'Home zones fail over automatically once three zones vote.\n' : '';
 }
 
 export const zonesCommand: Command = {
@@ -89,7 +89,10 @@ export const zonesCommand: Command = {
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length > 0) {
-      throw wrongUsage('`skein zones` shows all; `skein get zone NAME` shows one.', 'zones');
+      throw wrongUsage(
+        '`skein zones` takes no arguments; `skein get zone NAME` shows one zone.',
+        'zones',
+      );
     }
     const format = outputFormat(args.text('output'), 'zones');
     const { client } = await session();

@@ -118,7 +118,7 @@ const roleBinding: Maker = {
   make: (order) => {
     const [own, shared] = [order.args.text('role'), order.args.text('clusterrole')];
     if ((own === undefined) === (shared === undefined)) {
-      throw wrongUsage('Give --role or --clusterrole, one of them.', order.command);
+      throw wrongUsage('Specify either --role or --clusterrole.', order.command);
     }
     const kind = own === undefined ? 'ClusterRole' : 'Role';
     return {

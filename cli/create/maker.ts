@@ -88,12 +88,12 @@ function unservedKind({ apiVersion = '', kind = '' }: ApiObject): Resource {
 export async function makeBuilt(
   invocation: Invocation,
   built: readonly ApiObject[],
-  deeds: WriteOptions = writeOptionsOf(invocation),
+  writeOptions: WriteOptions = writeOptionsOf(invocation),
   done?: string,
 ): Promise<void> {
   for (const object of built) {
-    if (deeds.dryRun === 'client') {
-      await makeObject(invocation, deeds, { resource: unservedKind(object), object }, done);
+    if (writeOptions.dryRun === 'client') {
+      await makeObject(invocation, writeOptions, { resource: unservedKind(object), object }, done);
       continue;
     }
     const resources = await (await invocation.session()).resources();
@@ -101,10 +101,10 @@ export async function makeBuilt(
     if (resource === undefined) {
       const name = fullName(unservedKind(object), object.metadata?.name ?? '');
       throw refused(
-        `${name} cannot be made: this peer serves no ${object.apiVersion} ${object.kind}.`,
+        `Cannot create ${name}: this peer does not serve ${object.apiVersion} ${object.kind}.`,
       );
     }
-    await makeObject(invocation, deeds, { resource, object }, done);
+    await makeObject(invocation, writeOptions, { resource, object }, done);
   }
 }
 
@@ -113,18 +113,19 @@ export const namespaceOf = ({ args }: Pick<Order, 'args'>): Fields =>
   givenFields({ namespace: args.text('namespace') });
 
 function wordsOf({ args, command }: Invocation, { types }: Maker): readonly [string, string] {
-  const words = args.positionals;
+  const positionals = args.positionals;
   if (types === undefined) {
-    if (words.length === 1) return ['', words[0]!];
-    throw wrongUsage(`Give one NAME, not ${words.length}.`, command.name);
+    if (positionals.length === 1) return ['', positionals[0]!];
+    throw wrongUsage(`Specify one NAME, not ${positionals.length}.`, command.name);
   }
-  const [type = '', name] = words;
+  const [type = '', name] = positionals;
   if (!types.includes(type)) {
-    const what = type === '' ? 'Say which' : `${JSON.stringify(type)} is not known: take one of`;
+    const what =
+      type === '' ? 'Specify a type' : `Unknown type ${JSON.stringify(type)}. Use one of`;
     throw wrongUsage(`${what}: ${types.join(', ')}.`.replace('of:', 'of'), command.name);
   }
-  if (name !== undefined && words.length === 2) return [type, name];
-  throw wrongUsage(`Give one NAME after ${type}, not ${words.length - 1}.`, command.name);
+  if (name !== undefined && positionals.length === 2) return [type, name];
+  throw wrongUsage(`Specify one NAME after ${type}, not ${positionals.length - 1}.`, command.name);
 }
 
 /** Makes the `create` command for one kind. */

@@ -53,10 +53,13 @@ const disruptionBudget: Maker = {
     const amounts = ['min-available', 'max-unavailable'].map((flag) => {
       const text = args.text(flag);
       if (text === undefined || /^\d+%?$/.test(text)) return text;
-      throw wrongUsage(`--${flag} ${JSON.stringify(text)} is neither 2 nor 50%.`, command);
+      throw wrongUsage(
+        `--${flag} ${JSON.stringify(text)} is not a number or a percentage, such as 2 or 50%.`,
+        command,
+      );
     });
     if (amounts.filter((one) => one !== undefined).length !== 1) {
-      throw wrongUsage('Give --min-available or --max-unavailable, one of them.', command);
+      throw wrongUsage('Specify either --min-available or --max-unavailable.', command);
     }
     const [minAvailable, maxUnavailable] = amounts.map((text) => text && numberOrText(text));
     return {

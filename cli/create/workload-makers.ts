@@ -115,7 +115,10 @@ const job: Maker = {
     if (order.args.text('image') === undefined && order.args.rest.length === 0) {
       return { ...typed, ...(await jobOfCronJob(order, from)) };
     }
-    throw wrongUsage('With --from, image and command are those of the CronJob.', order.command);
+    throw wrongUsage(
+      '--from takes the image and the command from the CronJob: omit them.',
+      order.command,
+    );
   },
 };
 

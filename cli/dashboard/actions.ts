@@ -88,7 +88,7 @@ export function restartAction(workload: Workload, now: string): Action {
   return {
     name: 'Restart',
     doing: `Restarting ${workload.name}`,
-    done: `${workload.name} restarts, one pod after another`,
+    done: `${workload.name} is restarting, one pod at a time`,
     command: `skein rollout restart ${targetText(workload)}`,
     method: 'PATCH',
     path: pathOf(workload),
@@ -101,8 +101,8 @@ export function restartAction(workload: Workload, now: string): Action {
 export function undoAction(workload: Workload, revision: number, template: unknown): Action {
   return {
     name: 'Undo last change',
-    doing: `Taking ${workload.name} back to revision ${revision}`,
-    done: `${workload.name} goes back to revision ${revision}`,
+    doing: `Rolling ${workload.name} back to revision ${revision}`,
+    done: `${workload.name} is rolling back to revision ${revision}`,
     command: `skein rollout undo ${targetText(workload)} --to-revision ${revision}`,
     method: 'PATCH',
     path: pathOf(workload),

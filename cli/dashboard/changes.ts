@@ -37,8 +37,8 @@ const TOLD = new Set([
   'TaintManagerEviction',
 ]);
 
-const change = (time: string | undefined, who: string, one: string, many = one): Change[] =>
-  time === undefined ? [] : [{ time, who: [who], did: [one, many] }];
+const change = (time: string | undefined, subject: string, one: string, many = one): Change[] =>
+  time === undefined ? [] : [{ time, who: [subject], did: [one, many] }];
 
 const rolledOut = (controller: Controller): string | undefined => {
   const moved = conditionOf(controller, 'Progressing');
@@ -53,7 +53,7 @@ function restarts(workload: Workload): Change[] {
     .sort((a, b) => ((a.finishedAt ?? '') < (b.finishedAt ?? '') ? 1 : -1));
   const [last] = ended;
   if (last === undefined) return [];
-  const times = workload.restarts > 1 ? `, ${plural(workload.restarts, 'time')} by now` : '';
+  const times = workload.restarts > 1 ? `, ${plural(workload.restarts, 'time')} so far` : '';
   return change(last.finishedAt, nameOf(workload), `restarted${times}: ${endText(last)}`);
 }
 
@@ -77,7 +77,9 @@ function ofNode(node: Node): Change[] {
   const isTurn = (timeOf(turned) ?? 0) - (timeOf(creationTimestamp) ?? 0) > TOGETHER_MS;
   return [
     ...change(creationTimestamp, name, 'joined'),
-    ...(isTurn ? change(turned, name, ready?.status === 'True' ? 'came back' : 'went away') : []),
+    ...(isTurn
+      ? change(turned, name, ready?.status === 'True' ? 'became ready' : 'became unavailable')
+      : []),
   ];
 }
 

@@ -23,7 +23,7 @@ export function eventsAbout(
     for (const owner of pod.metadata?.ownerReferences ?? [])
       names.add(`${owner.kind}/${owner.name}`);
   }
-  const told = new Map<string, ShownEvent>();
+  const shown = new Map<string, ShownEvent>();
   const sorted = events
     .filter(({ involvedObject: of = {} }) => {
       return of.namespace === namespace && names.has(`${of.kind}/${of.name}`);
@@ -32,9 +32,9 @@ export function eventsAbout(
   for (const event of sorted) {
     const { reason = '', message = '', series } = event;
     const key = `${reason} ${message}`;
-    const before = told.get(key);
+    const before = shown.get(key);
     const count = (before?.count ?? 0) + (series?.count ?? event.count ?? 1);
-    told.set(key, { time: before?.time ?? lastTimeOf(event), reason, message, count });
+    shown.set(key, { time: before?.time ?? lastTimeOf(event), reason, message, count });
   }
-  return [...told.values()].slice(0, EVENTS_LIMIT);
+  return [...shown.values()].slice(0, EVENTS_LIMIT);
 }

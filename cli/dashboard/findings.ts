@@ -55,44 +55,49 @@ function adviceFor(workload: Workload): Advice {
   const podName = pod?.replace('pod/', '') ?? '';
   switch (cause) {
     case 'room':
-      return { remedy: 'Make room, or let it ask for less.', command: `skein why ${pod ?? whole}` };
+      return {
+        remedy: 'Add capacity, or lower its resource requests.',
+        command: `skein why ${pod ?? whole}`,
+      };
     case 'image':
       return {
-        remedy: 'Correct the name of the image, or give its registry a password.',
+        remedy: 'Correct the image name, or add credentials for its registry.',
         command: `skein describe ${pod ?? whole}`,
       };
     case 'settings':
       return {
-        remedy: 'Create what it refers to, or correct its command.',
+        remedy: 'Create the objects that it refers to, or correct its command.',
         command: `skein describe ${pod ?? whole}`,
       };
     case 'memory':
       return {
-        remedy: 'Raise its memory limit, or find out what takes so much.',
+        remedy: 'Raise its memory limit, or find out why it uses so much.',
         command: `skein top pods${namespace === 'default' ? '' : ` -n ${namespace}`}`,
       };
     case 'crash':
       return {
-        remedy: 'Read what it said before it ended.',
+        remedy: 'Read the logs of the crashed container.',
         command: `skein logs ${podName} --previous`,
       };
     case 'failed':
-      return { remedy: 'Read what it said.', command: `skein logs ${podName || whole}` };
+      return { remedy: 'Read its logs.', command: `skein logs ${podName || whole}` };
     case 'probe':
-      return { remedy: 'Read what it says.', command: `skein logs ${podName}` };
+      return { remedy: 'Read its logs.', command: `skein logs ${podName}` };
     case 'rollout':
       return {
-        remedy: 'Go back to the version before, or mend this one.',
+        remedy: 'Roll back to the previous revision, or fix this one.',
         command: `skein rollout undo ${whole}`,
       };
     case 'refused':
       return {
-        remedy: 'A quota or a policy refuses its pods: change that, or the workload.',
+        remedy:
+          'A quota or a policy rejects its pods: change the quota, the policy or the workload.',
         command: `skein describe ${whole}`,
       };
     case 'ending':
       return {
-        remedy: 'See whether its machine is there; a pod that must not run twice waits for that.',
+        remedy:
+          'Check whether its machine is reachable; a single-writer pod is not replaced until it has stopped.',
         command: 'skein doctor',
       };
     default:
@@ -126,10 +131,10 @@ const ofMachine = ({ name, health, word, why, since }: Machine): Finding[] =>
           title: `The machine ${name} is ${word}`,
           ...(why !== undefined && { why: asSentence(why) }),
           remedy:
-            word === 'away'
-              ? 'Start it, or its peer: its pods run elsewhere meanwhile.'
-              : 'Look at what takes its room.',
-          command: word === 'away' ? 'skein peers' : `skein describe node ${name}`,
+            word === 'unavailable'
+              ? 'Start the machine or its peer. Meanwhile its pods run on other machines.'
+              : 'Check its conditions and its resource usage.',
+          command: word === 'unavailable' ? 'skein peers' : `skein describe node ${name}`,
           ...(since !== undefined && { since }),
         },
       ]
@@ -166,12 +171,14 @@ const silencesOf = (alerts: readonly SilencedAlert[]): ReadonlyMap<string, strin
 export function findingsOf(
   machines: readonly Machine[],
   workloads: readonly Workload[],
-  told: readonly DoctorFinding[],
+  doctorFindings: readonly DoctorFinding[],
   alerts: readonly SilencedAlert[] = [],
 ): readonly Finding[] {
   const silences = silencesOf(alerts);
-  const away = new Set(machines.filter(({ word }) => word === 'away').map(({ name }) => name));
-  const others = told.filter(({ peers = [] }) => !peers.some((name) => away.has(name)));
+  const away = new Set(
+    machines.filter(({ word }) => word === 'unavailable').map(({ name }) => name),
+  );
+  const others = doctorFindings.filter(({ peers = [] }) => !peers.some((name) => away.has(name)));
   return [
     ...machines.flatMap(ofMachine),
     ...[...workloads].sort((a, b) => byHealth(a.health, b.health)).flatMap(ofWorkload),
@@ -203,20 +210,22 @@ export function verdictOf(
   if (worst !== undefined) {
     const more = urgent.length - 1;
     const rest =
-      more === 0 ? '' : `, and ${plural(more, 'more thing needs', 'more things need')} you`;
+      more === 0
+        ? ''
+        : `, and ${plural(more, 'more problem needs', 'more problems need')} attention`;
     return { health: worst.health as Health, sentence: `${worst.title}${rest}.` };
   }
   const present = workloads.filter(({ isOver }) => isOver !== true);
   const changing = present.filter(({ health }) => health === 'busy');
   if (changing.length > 0) {
     const [first] = changing;
-    const who = changing.length === 1 ? first!.name : plural(changing.length, 'workload');
+    const subject = changing.length === 1 ? first!.name : plural(changing.length, 'workload');
     const verb = changing.length === 1 ? 'is' : 'are';
-    return { health: 'busy', sentence: `All is well, and ${who} ${verb} on the way.` };
+    return { health: 'busy', sentence: `No problems; ${subject} ${verb} rolling out.` };
   }
   if (machines.length > 1 && present.length > 1) {
     const what = `${machines.length} machines and ${present.length} workloads`;
-    return { health: 'well', sentence: `All ${what} are well.` };
+    return { health: 'well', sentence: `All ${what} are healthy.` };
   }
   const parts = [
     ...(machines.length > 0 ? [allOf(machines.length, 'machine')] : []),
@@ -227,6 +236,6 @@ export function verdictOf(
   const idle = present.length === 0 ? ', and nothing runs yet' : '';
   return {
     health: 'well',
-    sentence: asSentence(`${parts.join(' and ')} ${isOne ? 'is' : 'are'} well${idle}`),
+    sentence: asSentence(`${parts.join(' and ')} ${isOne ? 'is' : 'are'} healthy${idle}`),
   };
 }

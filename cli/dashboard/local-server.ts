@@ -92,8 +92,8 @@ async function requestOf(message: IncomingMessage): Promise<Request> {
 async function listen(server: Server, port: number): Promise<number> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error: NodeJS.ErrnoException) => {
-      const why = error.code === 'EADDRINUSE' ? 'something else listens there' : error.message;
-      reject(refused(`Cannot listen on ${HOST}:${port}: ${why}. Leave --port out for a free one.`));
+      const why = error.code === 'EADDRINUSE' ? 'the port is in use' : error.message;
+      reject(refused(`Cannot listen on ${HOST}:${port}: ${why}. Omit --port to use a free one.`));
     });
     server.listen(port, HOST, resolve);
   });
@@ -107,15 +107,15 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
   socket.on('error', () => socket.terminate());
   try {
     const path = message.url ?? '/';
-    const answer = await client.answer({ path, accept: '*/*' }, ended.signal);
-    const status = answer.statusCode ?? 0;
+    const upstream = await client.answer({ path, accept: '*/*' }, ended.signal);
+    const status = upstream.statusCode ?? 0;
     if (status !== 200) {
-      answer.resume();
+      upstream.resume();
       socket.close(REFUSED_BASE + status);
       return;
     }
-    answer.setEncoding('utf8');
-    for await (const text of answer as AsyncIterable<string>) {
+    upstream.setEncoding('utf8');
+    for await (const text of upstream as AsyncIterable<string>) {
       await new Promise((sent) => socket.send(text, sent));
     }
     socket.close();
@@ -128,7 +128,7 @@ async function tell(socket: WebSocket, client: Client, message: IncomingMessage)
 /** Starts the server. With port 0 the system chooses one. */
 export async function startLocalServer(client: Client, wantedPort: number): Promise<LocalServer> {
   const token = newNonce();
-  const words = new Set<string>();
+  const nonces = new Set<string>();
   const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => SPOKEN });
   const server = createServer();
   const port = await listen(server, wantedPort);
@@ -141,8 +141,9 @@ export async function startLocalServer(client: Client, wantedPort: number): Prom
     const { url = '/', method = 'GET' } = message;
     if (url === '/') return void response.writeHead(307, { location: ROOT }).end();
     if (url === `${ROOT}session` && method === 'POST') {
-      const isGood = words.delete(await readBody(message));
-      if (!isGood) return say(response, 403, 'this link was used: press Enter in the terminal');
+      const isGood = nonces.delete(await readBody(message));
+      if (!isGood)
+        return say(response, 403, 'this link was already used: press Enter in the terminal');
       response.writeHead(200, { 'content-type': 'text/plain', 'cache-control': 'no-store' });
       return void response.end(token);
     }
@@ -153,14 +154,14 @@ export async function startLocalServer(client: Client, wantedPort: number): Prom
     }
     const gone = new AbortController();
     response.once('close', () => gone.abort());
-    const answer = await client.answer(await requestOf(message), gone.signal);
-    const kept = PASSED_HEADERS.flatMap((name) => {
-      const value = single(answer.headers[name]);
+    const upstream = await client.answer(await requestOf(message), gone.signal);
+    const passed = PASSED_HEADERS.flatMap((name) => {
+      const value = single(upstream.headers[name]);
       return value === undefined ? [] : [[name, value] as const];
     });
-    response.writeHead(answer.statusCode ?? 502, Object.fromEntries(kept));
+    response.writeHead(upstream.statusCode ?? 502, Object.fromEntries(passed));
     // Either side may end first.
-    await pipeline(answer, response).catch(() => response.destroy());
+    await pipeline(upstream, response).catch(() => response.destroy());
   };
 
   server.on('request', (message, response) => {
@@ -182,9 +183,9 @@ export async function startLocalServer(client: Client, wantedPort: number): Prom
 
   return {
     link: () => {
-      const word = newNonce();
-      words.add(word);
-      return `http://${HOST}:${port}${ROOT}#word=${word}`;
+      const nonce = newNonce();
+      nonces.add(nonce);
+      return `http://${HOST}:${port}${ROOT}#word=${nonce}`;
     },
     close: async () => {
       for (const socket of sockets.clients) socket.terminate();

@@ -37,21 +37,21 @@ const nameIn = <T>(table: Readonly<Record<string, T>>, key = ''): T | undefined 
 
 /** The parameters of GET /apis/skein.dev/v1/logs. */
 export function logSearchQuery({ typed, since }: LogSearch): URLSearchParams {
-  const question = new URLSearchParams({ since });
+  const query = new URLSearchParams({ since });
   for (const token of typed.match(TOKENS) ?? []) {
-    const [, place, value = ''] = /^(\w+):(.+)$/.exec(token) ?? [];
+    const [, field, value = ''] = /^(\w+):(.+)$/.exec(token) ?? [];
     const [, kind, name = ''] = /^(\w+)\/([\w.-]+)$/.exec(token) ?? [];
-    const parameter = nameIn(PLACES, place);
+    const parameter = nameIn(PLACES, field);
     const kindName = nameIn(KINDS, kind);
-    if (parameter !== undefined) question.set(parameter, value);
+    if (parameter !== undefined) query.set(parameter, value);
     else if (kindName !== undefined) {
-      question.set('kind', kindName);
-      question.set('name', name);
-    } else if (/^\/.+\/$/.test(token)) question.append('regexp', token.slice(1, -1));
-    else if (/^-./.test(token)) question.append('not', unquoted(token.slice(1)));
-    else if (unquoted(token) !== '') question.append('contains', unquoted(token));
+      query.set('kind', kindName);
+      query.set('name', name);
+    } else if (/^\/.+\/$/.test(token)) query.append('regexp', token.slice(1, -1));
+    else if (/^-./.test(token)) query.append('not', unquoted(token.slice(1)));
+    else if (unquoted(token) !== '') query.append('contains', unquoted(token));
   }
-  return question;
+  return query;
 }
 
 /** Parameters of the API as flags of `skein logs`. */
@@ -70,10 +70,10 @@ const quoted = (text: string): string =>
   /^[\w.,:/=@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
 /** The equivalent `skein logs` command. */
-export function searchLine(question: URLSearchParams): string {
-  const [namespace, kind, pod] = ['namespace', 'kind', 'pod'].map((name) => question.get(name));
-  const workload = kind && `${kind.toLowerCase()}/${question.get('name')}`;
-  const flags = [...question].flatMap(([name, value]) => {
+export function searchLine(query: URLSearchParams): string {
+  const [namespace, kind, pod] = ['namespace', 'kind', 'pod'].map((name) => query.get(name));
+  const workload = kind && `${kind.toLowerCase()}/${query.get('name')}`;
+  const flags = [...query].flatMap(([name, value]) => {
     const flag = nameIn(FLAGS, name);
     if (flag === undefined) return [];
     return [`${flag}${value.startsWith('-') ? '=' : ' '}${quoted(value)}`];

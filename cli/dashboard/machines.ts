@@ -20,9 +20,9 @@ export interface Machine {
 }
 
 const PRESSURES: readonly (readonly [string, string])[] = [
-  ['DiskPressure', 'short of disk'],
-  ['MemoryPressure', 'short of memory'],
-  ['PIDPressure', 'short of process numbers'],
+  ['DiskPressure', 'low on disk space'],
+  ['MemoryPressure', 'low on memory'],
+  ['PIDPressure', 'low on process IDs'],
 ];
 
 type State = Pick<Machine, 'health' | 'word' | 'why' | 'since'>;
@@ -30,7 +30,7 @@ type State = Pick<Machine, 'health' | 'word' | 'why' | 'since'>;
 function stateOf(node: Node | undefined, peer: Peer | undefined): State {
   const state = peer?.status?.state;
   if (node === undefined) {
-    if (state !== undefined && state !== 'alive') return { health: 'fault', word: 'away' };
+    if (state !== undefined && state !== 'alive') return { health: 'fault', word: 'unavailable' };
     const isWitness = peer?.spec?.witness === true;
     return isWitness ? { health: 'well', word: 'witness' } : { health: 'busy', word: 'joining' };
   }
@@ -40,16 +40,16 @@ function stateOf(node: Node | undefined, peer: Peer | undefined): State {
     const why = ready?.message;
     return {
       health: 'fault',
-      word: 'away',
+      word: 'unavailable',
       ...(why !== undefined && { why }),
       ...(since !== undefined && { since }),
     };
   }
-  if (state === 'suspect' || state === 'dead') return { health: 'attention', word: 'silent' };
+  if (state === 'suspect' || state === 'dead') return { health: 'attention', word: 'unreachable' };
   const short = PRESSURES.find(([type]) => conditionOf(node, type)?.status === 'True');
   if (short !== undefined) return { health: 'attention', word: short[1] };
   return node.spec?.unschedulable === true
-    ? { health: 'well', word: 'takes no new pods' }
+    ? { health: 'well', word: 'cordoned' }
     : { health: 'well', word: 'ready' };
 }
 
@@ -72,7 +72,7 @@ export function machinesOf(
       const limit = Number(node?.status?.allocatable?.['pods']);
       const state = stateOf(node, peer);
       // The last values of an unreachable machine are stale.
-      const isThere = state.word !== 'away';
+      const isThere = state.word !== 'unavailable';
       return {
         name,
         ...state,

@@ -52,9 +52,9 @@ const short = (text: string): string =>
 
 /** Why a container ended: `it ended with code 1: no such file`. */
 export function endText({ reason, exitCode = 0, message = '' }: EndedContainer): string {
-  if (reason === 'OOMKilled') return 'it used more memory than it may';
-  const said = message.trim() === '' ? '' : `: ${short(message.trim())}`;
-  return `it ended with code ${exitCode}${said}`;
+  if (reason === 'OOMKilled') return 'it exceeded its memory limit';
+  const detail = message.trim() === '' ? '' : `: ${short(message.trim())}`;
+  return `it exited with code ${exitCode}${detail}`;
 }
 
 const endedBefore = ({ lastState, state }: ContainerStatus): EndedContainer | undefined =>
@@ -63,7 +63,7 @@ const endedBefore = ({ lastState, state }: ContainerStatus): EndedContainer | un
 function crashed(container: ContainerStatus, health: Health): PodState {
   const ended = endedBefore(container);
   const times = plural(container.restartCount ?? 0, 'restart');
-  const why = ended === undefined ? 'its program ends' : endText(ended);
+  const why = ended === undefined ? 'its process exits' : endText(ended);
   const cause = ended?.reason === 'OOMKilled' ? 'memory' : 'crash';
   return { health, word: 'crashing', why: `${why} (${times})`, cause };
 }
@@ -71,13 +71,13 @@ function crashed(container: ContainerStatus, health: Health): PodState {
 /** Undefined for a container that is starting normally. */
 function troubleOf(container: ContainerStatus, image: string, nowMs: number): PodState | undefined {
   const { reason = '', message = '' } = container.state?.waiting ?? {};
-  const said = message === '' ? reason : short(message);
+  const detail = message === '' ? reason : short(message);
   if (OF_IMAGES.has(reason)) {
-    const why = `it cannot get the image ${image}: ${said}`;
+    const why = `it cannot pull the image ${image}: ${detail}`;
     return { health: 'fault', word: 'no image', why, cause: 'image' };
   }
   if (OF_SETTINGS.has(reason)) {
-    return { health: 'fault', word: 'cannot start', why: said, cause: 'settings' };
+    return { health: 'fault', word: 'cannot start', why: detail, cause: 'settings' };
   }
   if (reason === 'CrashLoopBackOff') return crashed(container, 'fault');
   const endedMs = timeOf(container.lastState?.terminated?.finishedAt) ?? 0;
@@ -91,8 +91,8 @@ function endedState({ status = {} }: Pod): PodState | undefined {
   const ended = status.containerStatuses
     ?.map(({ state }) => state?.terminated)
     .find((one) => one !== undefined && one.exitCode !== 0);
-  const told = [status.reason, status.message].filter(Boolean).join(': ');
-  const why = told === '' && ended !== undefined ? endText(ended) : short(told);
+  const statusText = [status.reason, status.message].filter(Boolean).join(': ');
+  const why = statusText === '' && ended !== undefined ? endText(ended) : short(statusText);
   return { health: 'fault', word: 'failed', cause: 'failed', ...(why !== '' && { why }) };
 }
 
@@ -104,35 +104,35 @@ export function podState(pod: Pod, nowMs: number): PodState {
   if (leavingMs !== undefined) {
     // The deletion timestamp already includes the grace period.
     const isLate = nowMs - leavingMs > SLOW_MS;
-    const why = 'its time is over, and its machine does not say that it has ended';
+    const why = 'its grace period is over, and its machine has not confirmed that it stopped';
     return isLate
-      ? { health: 'attention', word: 'does not end', why, cause: 'ending' }
-      : { health: 'busy', word: 'ending' };
+      ? { health: 'attention', word: 'stuck terminating', why, cause: 'ending' }
+      : { health: 'busy', word: 'terminating' };
   }
   const placed = conditionOf(pod, 'PodScheduled');
   if ((spec.nodeName ?? '') === '') {
     const isRefused = placed?.status === 'False';
     const why = short(placed?.message ?? '');
     return isRefused
-      ? { health: 'fault', word: 'waits for room', why, cause: 'room' }
+      ? { health: 'fault', word: 'unschedulable', why, cause: 'room' }
       : { health: 'busy', word: 'waiting' };
   }
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const imageOf = (name: string): string =>
     spec.containers?.find((container) => container.name === name)?.image ?? '';
-  const troubles = containers.flatMap((one) => troubleOf(one, imageOf(one.name), nowMs) ?? []);
-  const trouble = troubles.find(({ health }) => health === 'fault') ?? troubles[0];
-  if (trouble !== undefined) return trouble;
+  const problems = containers.flatMap((one) => troubleOf(one, imageOf(one.name), nowMs) ?? []);
+  const problem = problems.find(({ health }) => health === 'fault') ?? problems[0];
+  if (problem !== undefined) return problem;
   if (conditionOf(pod, 'Ready')?.status === 'True') return { health: 'well', word: 'ready' };
   const beganMs = timeOf(status.startTime ?? metadata.creationTimestamp) ?? nowMs;
   if (nowMs - beganMs < SLOW_MS) return { health: 'busy', word: 'starting' };
   if (status.phase === 'Running') {
-    const why = 'it runs, but does not answer its readiness probe';
+    const why = 'it is running, but fails its readiness probe';
     return { health: 'attention', word: 'not ready', why, cause: 'probe' };
   }
   const waiting = containers.find(({ state }) => state?.waiting !== undefined)?.state?.waiting;
   const why = short(waiting?.message ?? waiting?.reason ?? 'its machine has not started it yet');
-  return { health: 'attention', word: 'starts slowly', why, cause: 'slow' };
+  return { health: 'attention', word: 'slow to start', why, cause: 'slow' };
 }
 
 export const restartsOf = ({ status = {} }: Pod): number =>

@@ -37,13 +37,13 @@ export function parseRoute(hash: string): Route {
   // The link of `skein dashboard` leads to the first page.
   const path = hash.replace(/^#(word=.*)?/, '');
   if (path === '' || path === '/') return { page: 'now' };
-  const [place = '', query] = path.split('?', 2);
+  const [pathname = '', query] = path.split('?', 2);
   const asked = new URLSearchParams(query);
-  if (place === '/workloads') return { page: 'workloads', find: asked.get('find') ?? '' };
-  if (place === '/logs') {
+  if (pathname === '/workloads') return { page: 'workloads', find: asked.get('find') ?? '' };
+  if (pathname === '/logs') {
     return { page: 'logs', typed: asked.get('find') ?? '', since: asked.get('since') ?? SINCE };
   }
-  const id = /^\/workloads\/([\w.-]+\/[A-Z]\w*\/[\w.:-]+)$/.exec(place)?.[1];
+  const id = /^\/workloads\/([\w.-]+\/[A-Z]\w*\/[\w.:-]+)$/.exec(pathname)?.[1];
   if (id !== undefined) return { page: 'workload', id };
   const object = /^\/object(\/apis?\/[\w./%:-]+)$/.exec(path)?.[1];
   return object === undefined ? { page: 'nowhere' } : { page: 'object', path: object };

@@ -73,7 +73,7 @@ export const podValues = ({ data }: RangeAnswer): PodValues =>
 function lineOf(
   { namespace, pods }: Workload,
   known: PodValues,
-  words: (value: number) => string,
+  format: (value: number) => string,
 ): UsageLine | undefined {
   const sums = new Map<number, number>();
   for (const { name } of pods) {
@@ -83,7 +83,7 @@ function lineOf(
   }
   const points = [...sums].sort(([a], [b]) => a - b).map(([, value]) => value);
   const last = points.at(-1);
-  return last === undefined ? undefined : { points, now: words(last) };
+  return last === undefined ? undefined : { points, now: format(last) };
 }
 
 export const usageOf = (workload: Workload, cpu: PodValues, memory: PodValues): Usage => ({
@@ -97,8 +97,8 @@ export function pathOf(points: readonly number[], width: number, height: number)
   if (points.length === 1) return pathOf([...points, ...points], width, height);
   const most = Math.max(...points) || 1;
   const step = width / (points.length - 1);
-  const places = points.map(
+  const coordinates = points.map(
     (value, at) => `${(at * step).toFixed(1)} ${(height * (1 - value / most)).toFixed(1)}`,
   );
-  return `M${places.join('L')}`;
+  return `M${coordinates.join('L')}`;
 }

@@ -125,7 +125,7 @@ function judge(
   const living = pods.filter(({ state }) => state.cause !== 'failed');
   const present = kind !== 'Job' && living.length >= wanted ? living : pods;
   const worst = present.find(({ state }) => state.why !== undefined)?.state;
-  const told = worst && {
+  const diagnosis = worst && {
     ...(worst.why !== undefined && { why: worst.why }),
     ...(worst.cause !== undefined && { cause: worst.cause }),
   };
@@ -138,25 +138,26 @@ function judge(
     return { health: 'well', word: 'done', isOver: true };
   }
   if (wanted === 0) return { health: 'well', word: 'off' };
-  const partly = ready === 0 ? 'does not run' : 'runs in part';
+  const partly = ready === 0 ? 'does not run' : 'partly ready';
   const refused = controller && conditionOf(controller, 'ReplicaFailure');
   if (refused?.status === 'True' && ready < wanted) {
     const health = ready === 0 ? 'fault' : 'attention';
-    const why = refused.message ?? 'its pods are refused';
+    const why = refused.message ?? 'its pods are rejected';
     return { health, word: partly, why, cause: 'refused' };
   }
   const stuck = controller && conditionOf(controller, 'Progressing');
   if (stuck?.reason === 'ProgressDeadlineExceeded' && (!isNew || ready < wanted)) {
     const health = ready === 0 ? 'fault' : 'attention';
-    return { health, word: 'change is stuck', ...told, cause: 'rollout' };
+    return { health, word: 'rollout is stuck', ...diagnosis, cause: 'rollout' };
   }
   const isTroubled = worst !== undefined && worst.health !== 'busy';
   if (ready < wanted) {
     const health = ready === 0 ? 'fault' : 'attention';
-    if (isTroubled) return { health, word: partly, ...told };
+    if (isTroubled) return { health, word: partly, ...diagnosis };
     return { health: 'busy', word: isNew ? 'starting' : 'changing' };
   }
-  if (isTroubled) return { health: 'attention', word: isNew ? 'unsteady' : 'changing', ...told };
+  if (isTroubled)
+    return { health: 'attention', word: isNew ? 'unstable' : 'changing', ...diagnosis };
   return isNew ? { health: 'well', word: 'ready' } : { health: 'busy', word: 'changing' };
 }
 
@@ -219,7 +220,7 @@ export function stateText(workload: Workload): string {
   if (kind === 'Pod' || word === 'does not run') {
     return ready === 0 ? `${name} does not run` : `${name} is ${word}`;
   }
-  if (word === 'change is stuck') return `The change of ${name} is stuck`;
+  if (word === 'rollout is stuck') return `The rollout of ${name} is stuck`;
   return ready < wanted
     ? `${name} runs ${ready} of ${plural(wanted, 'pod')}`
     : `${name} runs, but is ${word}`;

@@ -4,10 +4,10 @@ const FIELD = /^ {2}[^\s-]/;
 
 export function withoutManagedFields(yaml: string): string {
   let isInside = false;
-  const kept = yaml.split('\n').filter((line) => {
+  const retained = yaml.split('\n').filter((line) => {
     if (line === '  managedFields:') isInside = true;
     else if (FIELD.test(line) || /^\S/.test(line)) isInside = false;
     return !isInside;
   });
-  return kept.join('\n');
+  return retained.join('\n');
 }

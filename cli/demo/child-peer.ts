@@ -68,11 +68,11 @@ function lastError(logFile: string): string {
   const at = text.lastIndexOf('\nskein: ');
   if (at >= 0) return text.slice(at + '\nskein: '.length).trim();
   if (text.startsWith('skein: ')) return text.slice('skein: '.length).trim();
-  return `its log says more: ${logFile}`;
+  return `see its log: ${logFile}`;
 }
 
 export const exitText = ({ code, signal }: Exit): string =>
-  signal === null ? `ended with code ${code ?? 0}` : `was ended by ${signal}`;
+  signal === null ? `exited with code ${code ?? 0}` : `was killed by ${signal}`;
 
 /**
  * The child runs in a session of its own, so that Ctrl-C reaches only this program, which then stops its peers in
@@ -81,8 +81,8 @@ export const exitText = ({ code, signal }: Exit): string =>
 export function startChild(options: ChildOptions): ChildPeer {
   const log = openSync(options.logFile, 'w', 0o600);
   const { inside = [], program } = options;
-  const [command, ...words] = [...inside, process.execPath, program, ...options.words];
-  const child: ChildProcess = spawn(command!, words, {
+  const [command, ...argv] = [...inside, process.execPath, program, ...options.words];
+  const child: ChildProcess = spawn(command!, argv, {
     stdio: ['pipe', 'pipe', log, 'ipc'],
     detached: true,
   });
@@ -95,8 +95,8 @@ export function startChild(options: ChildOptions): ChildPeer {
   });
   const ready = new Promise<Ready>((resolve, reject) => {
     createInterface({ input: child.stdout! }).on('line', (line) => {
-      const said = parseReady(line);
-      if (said !== undefined) resolve(said);
+      const readyInfo = parseReady(line);
+      if (readyInfo !== undefined) resolve(readyInfo);
     });
     void exited.then((exit) =>
       reject(refused(`${options.name} ${exitText(exit)}: ${lastError(options.logFile)}`)),

@@ -59,7 +59,7 @@ function readPlan(path: string): PortPlan | undefined {
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as PortPlan;
   } catch {
-    throw refused(`${path} is damaged. Remove .skein to begin anew.`);
+    throw refused(`${path} is damaged. Remove .skein to start over.`);
   }
 }
 
@@ -102,7 +102,7 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
 
   const isMember = (name: string): boolean => existsSync(join(directory, name, MEMBERSHIP_FILE));
 
-  const wordsOf = (name: string, address: string | undefined): readonly string[] => {
+  const argsOf = (name: string, address: string | undefined): readonly string[] => {
     const index = PEER_NAMES.findIndex((one) => one === name);
     const flags: readonly (readonly [string, string])[] = [
       ['name', name],
@@ -125,14 +125,14 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
     const child = startChild({
       name,
       program: options.program,
-      words: wordsOf(name, address),
+      words: argsOf(name, address),
       logFile: join(directory, `${name}.log`),
       ...(input === undefined ? {} : { input }),
     });
     children.set(name, child);
-    const said = await untilReady(child, interrupted);
-    ready.set(name, said);
-    tell(`${name} is ready: API ${said.api}, pid ${child.pid}`);
+    const readyInfo = await untilReady(child, interrupted);
+    ready.set(name, readyInfo);
+    tell(`${name} is ready: API ${readyInfo.api}, pid ${child.pid}`);
     void child.exited.then(() => {
       if (!isEnding && children.get(name) === child) options.died(child);
     });
@@ -190,13 +190,13 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
     const child = startChild({
       name,
       program: options.program,
-      words: wordsOf(name, undefined),
+      words: argsOf(name, undefined),
       logFile: join(directory, `${name}.log`),
     });
     children.set(name, child);
     return untilReady(child, timeout).then(
       () => undefined,
-      (error: Error) => `${name} could not be started to end its pods: ${error.message}`,
+      (error: Error) => `${name} could not be started to stop its pods: ${error.message}`,
     );
   };
 
@@ -212,13 +212,15 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
     },
     end: async () => {
       isEnding = true;
-      const troubles = await Promise.all(dead().map(revive));
+      const failures = await Promise.all(dead().map(revive));
       const stops = await Promise.all(
         [...children.values()].map(async (child) =>
-          (await child.stop()) ? undefined : `${child.name} had to be killed; its pods may go on.`,
+          (await child.stop())
+            ? undefined
+            : `${child.name} had to be killed; its pods may still be running.`,
         ),
       );
-      return [...troubles, ...stops].filter((sentence) => sentence !== undefined);
+      return [...failures, ...stops].filter((sentence) => sentence !== undefined);
     },
   };
 }

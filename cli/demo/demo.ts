@@ -49,10 +49,10 @@ export interface DemoOptions {
 
 /** Spreads a namespace over all zones. */
 async function spread(client: Client, name: string): Promise<void> {
-  const place = `/apis/skein.dev/v1/namespaces/${name}/placements`;
+  const target = `/apis/skein.dev/v1/namespaces/${name}/placements`;
   for (const [path, body] of [
     ['/api/v1/namespaces', { metadata: { name } }],
-    [place, { metadata: { name: 'placement' }, spec: { prefer: 'even' } }],
+    [target, { metadata: { name: 'placement' }, spec: { prefer: 'even' } }],
   ] as const) {
     try {
       await client.json({ method: 'POST', path, body });
@@ -63,13 +63,13 @@ async function spread(client: Client, name: string): Promise<void> {
   }
 }
 
-async function applyExample(client: Client, namespace: string, tell: (words: string) => void) {
+async function applyExample(client: Client, namespace: string, report: (message: string) => void) {
   const resources = await discoverResources(client);
   const manifests = parseManifests(packageText(EXAMPLE), EXAMPLE);
-  const place = { resources, namespace, isNamespaceGiven: false };
-  for (const placed of placeManifests(manifests, place)) {
+  const target = { resources, namespace, isNamespaceGiven: false };
+  for (const placed of placeManifests(manifests, target)) {
     const outcome = await applyManifest(client, placed, { isDryRun: false });
-    tell(`${fullName(placed.resource, placed.manifest.name)} ${outcome}`);
+    report(`${fullName(placed.resource, placed.manifest.name)} ${outcome}`);
   }
   return resources.named('deployments');
 }
@@ -78,7 +78,7 @@ async function applyExample(client: Client, namespace: string, tell: (words: str
 function reportProblems(
   clients: readonly Client[],
   namespace: string,
-  tell: (words: string) => void,
+  tell: (message: string) => void,
 ): () => void {
   const reported = new Set<string>();
   const report = async (client: Client): Promise<void> => {
@@ -106,41 +106,41 @@ function reportProblems(
 
 /** Applies the example and returns its address at each peer. */
 async function bringUp(
-  flock: DemoCluster,
+  cluster: DemoCluster,
   options: DemoOptions,
-  tell: (words: string) => void,
+  report: (message: string) => void,
 ): Promise<readonly (readonly [string, string])[]> {
   const { interrupted } = options.terminal;
-  const accesses = flock.accesses();
-  const client = createClient({ peers: accesses, mayMoveOn: true, note: tell });
+  const accesses = cluster.accesses();
+  const client = createClient({ peers: accesses, mayMoveOn: true, note: report });
   const clients = accesses.map(clientOf);
   const namespace = options.hasZones ? SHARED_NAMESPACE : 'default';
-  const stopReporting = reportProblems(clients, namespace, tell);
+  const stopReporting = reportProblems(clients, namespace, report);
   try {
     if (options.hasZones) await spread(client, namespace);
-    const resource = await applyExample(client, namespace, tell);
-    const place = { resource, namespace, name: 'hello' };
-    let told = -1;
+    const resource = await applyExample(client, namespace, report);
+    const target = { resource, namespace, name: 'hello' };
+    let reportedReady = -1;
     await waitUntil(
       client,
-      { ...place, timeoutMs: READY_MS, interrupted },
+      { ...target, timeoutMs: READY_MS, interrupted },
       (deployment) => {
         const ready = Number(deployment?.status?.['readyReplicas'] ?? 0);
         const wanted = Number(deployment?.spec?.['replicas'] ?? REPLICAS);
-        if (ready !== told) tell(`${ready} of ${wanted} replicas are ready`);
-        told = ready;
+        if (ready !== reportedReady) report(`${ready} of ${wanted} replicas are ready`);
+        reportedReady = ready;
         return ready >= wanted;
       },
       'the replicas of deployment.apps/hello to be ready',
     );
     const check = { timeoutMs: RESPONSE_TIMEOUT_MS, interrupted };
     // A zone with a pod of its own answers by itself.
-    const fronts = await Promise.all(clients.map((one) => frontOf(one, 'hello', 1, check)));
-    const answers = options.hasZones
-      ? (await Promise.all(fronts.map(({ address }) => answersOf(address, 1, check)))).flat()
-      : await answersOf(fronts[0]!.address, REPLICAS, check);
-    tell(`the service answers from ${new Set(answers).size} different pods`);
-    return fronts.map(({ address }, index) => [accesses[index]!.name, address]);
+    const frontends = await Promise.all(clients.map((one) => frontOf(one, 'hello', 1, check)));
+    const responses = options.hasZones
+      ? (await Promise.all(frontends.map(({ address }) => answersOf(address, 1, check)))).flat()
+      : await answersOf(frontends[0]!.address, REPLICAS, check);
+    report(`the service answers from ${new Set(responses).size} different pods`);
+    return frontends.map(({ address }, index) => [accesses[index]!.name, address]);
   } finally {
     stopReporting();
     for (const one of [client, ...clients]) one.close();
@@ -149,16 +149,16 @@ async function bringUp(
 
 /** Enter restarts dead peers. Resolves at Ctrl-C, or when no peer is left. */
 async function stay(
-  flock: DemoCluster,
+  cluster: DemoCluster,
   { terminal }: DemoOptions,
-  tell: (words: string) => void,
+  report: (message: string) => void,
   allDead: Promise<void>,
 ): Promise<number> {
   const lines = createInterface({ input: terminal.input });
   lines.on('line', () => {
-    if (flock.dead().length === 0) return;
-    tell(`starting ${flock.dead().join(', ')} again`);
-    flock.restartDead().catch((error: unknown) => tell(asFailure(error).message));
+    if (cluster.dead().length === 0) return;
+    report(`starting ${cluster.dead().join(', ')} again`);
+    cluster.restartDead().catch((error: unknown) => report(asFailure(error).message));
   });
   const stopped = once(terminal.interrupted, 'abort').then(() => EXIT.done);
   const left = allDead.then(() => EXIT.refused);
@@ -171,7 +171,7 @@ async function stay(
 export async function runDemo(options: DemoOptions): Promise<number> {
   const { terminal } = options;
   const began = performance.now();
-  const tell = (sentence: string): void => {
+  const report = (sentence: string): void => {
     const seconds = ((performance.now() - began) / 1_000).toFixed(1);
     terminal.out(`${seconds.padStart(6)} s  ${sentence}\n`);
   };
@@ -179,35 +179,37 @@ export async function runDemo(options: DemoOptions): Promise<number> {
   const allDead = new Promise<void>((resolve) => (onAllDead = resolve));
   const died = (peer: ChildPeer): void => {
     void peer.exited.then((exit) => {
-      const isLast = flock.dead().length === PEER_NAMES.length;
-      const hint = isLast ? 'No peer is left.' : 'The others go on; press Enter to start it again.';
-      tell(`${peer.name} (pid ${peer.pid}) ${exitText(exit)}. ${hint}`);
+      const isLast = cluster.dead().length === PEER_NAMES.length;
+      const hint = isLast
+        ? 'No peer is left.'
+        : 'The others keep running; press Enter to restart it.';
+      report(`${peer.name} (pid ${peer.pid}) ${exitText(exit)}. ${hint}`);
       if (isLast) onAllDead();
     });
   };
   const { directory, kubeconfig, program, pinned, hasZones } = options;
   const { interrupted } = terminal;
-  const flock = createDemoCluster({
+  const cluster = createDemoCluster({
     directory,
     kubeconfig,
     program,
     pinned,
     hasZones,
-    tell,
+    tell: report,
     died,
     interrupted,
   });
   let code: number = EXIT.done;
   try {
-    tell(hasZones ? 'starting three zones of one peer each' : 'starting three peers');
-    await flock.start();
-    const addresses = await bringUp(flock, options, tell);
+    report(hasZones ? 'starting three zones of one peer each' : 'starting three peers');
+    await cluster.start();
+    const addresses = await bringUp(cluster, options, report);
     const name = PEER_NAMES[2];
     const shown = relative(terminal.directory, directory) || directory;
-    const victim = { name, pid: flock.pidOf(name) };
+    const victim = { name, pid: cluster.pidOf(name) };
     const facts = { addresses, victim, directory: shown, skein: options.skein };
     terminal.out(hasZones ? zonesSummary(facts) : demoSummary(facts));
-    code = await stay(flock, options, tell, allDead);
+    code = await stay(cluster, options, report, allDead);
   } catch (error) {
     if (!interrupted.aborted) {
       const failure = asFailure(error);
@@ -216,11 +218,11 @@ export async function runDemo(options: DemoOptions): Promise<number> {
       code = failure.exitCode;
     }
   }
-  tell('ending peers and pods');
-  for (const sentence of await flock.end()) {
+  report('stopping peers and pods');
+  for (const sentence of await cluster.end()) {
     terminal.err(`skein: ${sentence}\n`);
     code = EXIT.refused;
   }
-  tell('ended');
+  report('ended');
   return code;
 }

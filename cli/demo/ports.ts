@@ -61,7 +61,7 @@ export async function freePorts(first: number, count: number): Promise<readonly 
     if ((await firstTrouble(ports)) === undefined) return ports;
   }
   throw refused(
-    `No ${count} free ports in a row were found from ${first} on. ` +
+    `No ${count} consecutive free ports were found from ${first} up. ` +
       'Pin others with --mesh-port N and --api-port N.',
   );
 }
@@ -96,14 +96,14 @@ export async function keepPorts(plan: PortPlan, pinned: PinnedPorts): Promise<Po
   if (moved) {
     throw new CommandFailure(
       EXIT.refused,
-      `The peers in .skein were made with the ports ${mesh} (mesh) and ${api} (API) and keep them. ` +
-        'Leave the pinned ports out, or remove .skein to begin anew.',
+      `The peers in .skein were created with the ports ${mesh} (mesh) and ${api} (API) and keep them. ` +
+        'Omit the pinned ports, or remove .skein to start over.',
     );
   }
   const why = await firstTrouble([...plan.mesh, ...plan.api]);
   if (why === undefined) return plan;
   throw refused(
-    `The peers in .skein keep their ports, and ${why}. Perhaps another \`npm start\` runs here. ` +
-      'Stop that program, or remove .skein to begin anew.',
+    `The peers in .skein keep their ports, and ${why}. Another \`npm start\` may be running here. ` +
+      'Stop that program, or remove .skein to start over.',
   );
 }

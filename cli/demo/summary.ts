@@ -25,7 +25,7 @@ function summary(
     'Try, in another terminal:',
     ...tries.map(([command, what]) => `  ${command.padEnd(width)}${what}`),
     '',
-    `Ctrl-C here ends the peers and their pods; the data stays in ${directory} for the next start.`,
+    `Ctrl-C here stops the peers and their pods; the data stays in ${directory} for the next start.`,
     '',
   ].join('\n');
 }
@@ -38,9 +38,9 @@ export const demoSummary = (facts: DemoFacts): string => {
     [`${skein} get pods -o wide`, 'where they run'],
     [`${skein} get pods --peer peer-2`, 'the same, from another peer'],
     [`${skein} scale deploy/hello --replicas 6`, 'more of them'],
-    [`${skein} logs deploy/hello --tail 5`, 'what one of them wrote'],
-    [`kill -9 ${victim.pid}`, `kill ${victim.name}; the others go on`],
-    [`${skein} peers`, 'who is here, and who leads'],
+    [`${skein} logs deploy/hello --tail 5`, 'the logs of one of them'],
+    [`kill -9 ${victim.pid}`, `kill ${victim.name}; the others keep running`],
+    [`${skein} peers`, 'the members and the leader'],
   ]);
 };
 
@@ -50,8 +50,11 @@ export const zonesSummary = (facts: DemoFacts): string => {
   return summary(facts, 'in every zone', [
     [`curl http://${addresses[1]?.[1] ?? ''}`, 'from the second zone'],
     [`${skein} zones`, 'all of them, as this one sees them'],
-    [`${skein} why -n shop deploy/hello`, 'where its copies run, and what each loss would do'],
+    [
+      `${skein} why -n shop deploy/hello`,
+      'where its replicas run, and the effect of losing each zone',
+    ],
     [`${skein} scale -n shop deploy/hello --replicas 6`, 'more of them, in all zones'],
-    [`kill -9 ${victim.pid}`, 'lose the third zone; after 30 s the others run its copies'],
+    [`kill -9 ${victim.pid}`, 'lose the third zone; after 30 s the others run its replicas'],
   ]);
 };

@@ -47,8 +47,8 @@ function stateText(state: State | undefined): string {
     exitCode === undefined ? undefined : `exit code ${orNone(exitCode)}`,
     message,
   ];
-  const told = words.filter((word) => word !== undefined && word !== '').map(orNone);
-  return told.length === 0 ? title : `${title} (${told.join(', ')})`;
+  const shown = words.filter((word) => word !== undefined && word !== '').map(orNone);
+  return shown.length === 0 ? title : `${title} (${shown.join(', ')})`;
 }
 
 /** Longer arguments, such as scripts, are cut. */

@@ -38,7 +38,7 @@ export function accessTo({ spec }: KnownZone, through: PeerAccess): PeerAccess |
 /** The failure for a zone that is unreachable now. */
 export function silence({ metadata, status }: KnownZone): CommandFailure | undefined {
   if (status?.silentSince === undefined) return undefined;
-  return unreachablePeer(`Zone ${metadata.name} is silent since ${status.silentSince}.`);
+  return unreachablePeer(`Zone ${metadata.name} has been unreachable since ${status.silentSince}.`);
 }
 
 export async function zoneNamed(client: Client, name: string): Promise<KnownZone> {

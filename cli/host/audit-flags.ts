@@ -39,7 +39,10 @@ export function auditOf(
   const given = Object.keys(auditFlags).filter((flag) => args.text(flag) !== undefined);
   if (policy === undefined) {
     if (given.length === 0) return undefined;
-    throw wrongUsage(`--${given[0]} needs --audit-policy FILE, which says what is recorded.`, 'up');
+    throw wrongUsage(
+      `--${given[0]} needs --audit-policy FILE, which defines what is recorded.`,
+      'up',
+    );
   }
   const [path, webhook] = [args.text('audit-log'), args.text('audit-webhook')];
   const file = {

@@ -12,8 +12,8 @@ export function budgetOf(args: Arguments, flag: string): number | undefined {
   if (size === '0') return 0;
   const [, amount, unit] = /^(\d{1,6})([MGT]i?)$/.exec(size) ?? [];
   if (unit === undefined) {
-    const wrong = `--${flag} ${JSON.stringify(size)} is not a size such as 500Mi or 20Gi, or 0.`;
-    throw wrongUsage(wrong, 'up');
+    const message = `--${flag} ${JSON.stringify(size)} is not a size such as 500Mi or 20Gi, or 0.`;
+    throw wrongUsage(message, 'up');
   }
   return Number(amount) * UNITS[unit as keyof typeof UNITS];
 }

@@ -160,16 +160,16 @@ function readTokenFile(path: string): string {
 function driversOf(args: Arguments): HostOptions['drivers'] {
   const given = args.texts('driver');
   const isKnown = (text: string): boolean => DRIVERS.some((one) => one === text);
-  const stray = given.find((text) => !isKnown(text));
-  if (stray !== undefined) {
+  const unknown = given.find((text) => !isKnown(text));
+  if (unknown !== undefined) {
     throw wrongUsage(
-      `--driver ${JSON.stringify(stray)} is not one of ${DRIVERS.join(', ')}.`,
+      `--driver ${JSON.stringify(unknown)} is not one of ${DRIVERS.join(', ')}.`,
       'up',
     );
   }
   if (given.length > 0 && !given.includes('cri') && args.isSet('cri-socket') === true) {
     throw wrongUsage(
-      '--cri-socket is for the driver cri: say --driver cri too, or leave it out.',
+      '--cri-socket applies to the driver cri: add --driver cri, or omit --cri-socket.',
       'up',
     );
   }
@@ -181,8 +181,8 @@ function networkOf(args: Arguments): HostOptions['network'] {
   const known = NETWORKS.find((one) => one === network);
   if (network === undefined || known !== undefined) return known;
   throw wrongUsage(
-    `--network ${JSON.stringify(network)} is not one of ${NETWORKS.join(', ')}: lan where peers answer ` +
-      'within some ten milliseconds, wan where it takes longer.',
+    `--network ${JSON.stringify(network)} is not one of ${NETWORKS.join(', ')}: use wan if round trips ` +
+      'between peers take tens of milliseconds, otherwise lan.',
     'up',
   );
 }
@@ -198,7 +198,7 @@ function witnessOf(args: Arguments): true | undefined {
   if (args.isSet('witness') !== true) return undefined;
   for (const flag of ['taint', 'driver', 'cri-socket', 'price', 'price-file', 'device-drivers']) {
     if (args.texts(flag).length > 0) {
-      throw wrongUsage(`A witness has no node: leave out --${flag}, or --witness.`, 'up');
+      throw wrongUsage(`A witness has no node: omit --${flag} or --witness.`, 'up');
     }
   }
   return true;
@@ -219,7 +219,7 @@ function announceOf(args: Arguments): readonly ListenAddress[] | undefined {
   }
   if (texts.length === 1) return [];
   throw wrongUsage(
-    '--announce none says that nobody can dial this peer: leave the others out.',
+    '--announce none means that this peer cannot be dialled: omit the other addresses.',
     'up',
   );
 }
@@ -231,8 +231,8 @@ function lifetimesOf(args: Arguments): HostOptions['lifetimes'] {
   if (seconds === undefined || seconds === 0) {
     throw wrongUsage(`--membership-life ${JSON.stringify(text)} is not a time such as 400d.`, 'up');
   }
-  const lifeMs = seconds * 1_000;
-  return { membershipMs: lifeMs, servingMs: lifeMs, clientMs: lifeMs };
+  const lifetimeMs = seconds * 1_000;
+  return { membershipMs: lifetimeMs, servingMs: lifetimeMs, clientMs: lifetimeMs };
 }
 
 function pathOf(flag: string, args: Arguments, terminal: Terminal): string | undefined {
@@ -285,7 +285,7 @@ export async function hostOptions(
   };
   const token = await readToken(args, terminal);
   if (address === undefined && token !== undefined) {
-    throw wrongUsage('A token is for joining: say whom with --join ADDRESS.', 'up');
+    throw wrongUsage('A token is for joining: specify a member with --join ADDRESS.', 'up');
   }
   // An existing member uses the address to find the others, and needs no token.
   const isMember = existsSync(join(checked.dataDirectory, 'membership.json'));

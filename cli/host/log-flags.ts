@@ -32,22 +32,28 @@ export function logsOf(
 ): Pick<HostOptions, 'logBudgetBytes' | 'logKeptMs' | 'hasLogCopies'> {
   const bytes = budgetOf(args, 'log-budget');
   const days = args.text('log-days');
-  const copies = args.text('log-copies');
+  const replicas = args.text('log-copies');
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days)) {
-    throw wrongUsage(`--log-days ${JSON.stringify(days)} is not a number of days from 1 on.`, 'up');
-  }
-  if (copies !== undefined && !['0', '1'].includes(copies)) {
     throw wrongUsage(
-      `--log-copies ${JSON.stringify(copies)} is neither 0 nor 1: there is one copy or none.`,
+      `--log-days ${JSON.stringify(days)} is not a whole number of days, 1 or more.`,
+      'up',
+    );
+  }
+  if (replicas !== undefined && !['0', '1'].includes(replicas)) {
+    throw wrongUsage(
+      `--log-copies ${JSON.stringify(replicas)} is neither 0 nor 1: logs have at most one replica.`,
       'up',
     );
   }
   if (bytes === 0 && args.text('log-export') !== undefined) {
-    throw wrongUsage('--log-export sends what is kept: leave --log-budget 0 out.', 'up');
+    throw wrongUsage(
+      '--log-export sends retained logs, so it cannot be combined with --log-budget 0.',
+      'up',
+    );
   }
   return {
     ...(bytes !== undefined && { logBudgetBytes: bytes }),
     ...(days !== undefined && { logKeptMs: Number(days) * DAY_MS }),
-    ...(copies !== undefined && { hasLogCopies: copies === '1' }),
+    ...(replicas !== undefined && { hasLogCopies: replicas === '1' }),
   };
 }

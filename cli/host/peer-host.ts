@@ -7,7 +7,7 @@ import type { Logger } from '../../runtime/index.ts';
 export async function outliveStrayErrors(log: Logger): Promise<void> {
   const actors = await import('../../actors/index.ts');
   actors.outliveStrayErrors(({ message, stack }) =>
-    log.error('an error that nobody caught: what it was about is lost', { why: message, stack }),
+    log.error('uncaught error; the operation that caused it is abandoned', { why: message, stack }),
   );
 }
 

@@ -22,23 +22,23 @@ export const rangeFlags: FlagDefinitions = {
 const FAMILIES = ['IPv4', 'IPv6'] as const;
 
 const listOf = (text: string | undefined): readonly string[] | undefined =>
-  text?.split(',').map((word) => word.trim());
+  text?.split(',').map((item) => item.trim());
 
 /** Undefined if no range is given, so that the first peer chooses them. */
 export function rangesOf(args: Arguments): HostOptions['ranges'] {
   const text = args.text('ip-families');
-  const families = listOf(text)?.map((word) => {
-    const known = FAMILIES.find((family) => family.toLowerCase() === word.toLowerCase());
+  const families = listOf(text)?.map((item) => {
+    const known = FAMILIES.find((family) => family.toLowerCase() === item.toLowerCase());
     if (known !== undefined) return known;
     throw wrongUsage(
       `--ip-families ${JSON.stringify(text)} is not IPv4, IPv6, IPv4,IPv6 or IPv6,IPv4.`,
       'up',
     );
   });
-  const wish = {
+  const requested = {
     services: listOf(args.text('service-range')),
     pods: listOf(args.text('pod-range')),
     families,
   };
-  return Object.values(wish).every((one) => one === undefined) ? undefined : wish;
+  return Object.values(requested).every((one) => one === undefined) ? undefined : requested;
 }

@@ -59,7 +59,7 @@ function fileIn(directory: string, name: string): string {
   if (!existsSync(path)) throw refused(`the archive lacks ${name}`);
   const real = realpathSync(path);
   if (real.startsWith(realpathSync(directory) + sep)) return real;
-  throw refused(`${name} in the archive leads out of it`);
+  throw refused(`${name} in the archive points outside the archive`);
 }
 
 /** All images of the archive. Throws a CommandFailure that says what is missing. */
@@ -70,7 +70,7 @@ export async function readArchive(directory: string): Promise<readonly ArchivedI
   if (isNamed || (laidOut.length > 0 && !existsSync(saved!))) return laidOut;
   if (!existsSync(saved!)) {
     throw refused(
-      'this is no archive of images: write one with docker save, skopeo copy or ctr images export',
+      'this is not an image archive: create one with docker save, skopeo copy or ctr images export',
     );
   }
   const images: ArchivedImage[] = [];
@@ -99,11 +99,11 @@ function blobsBelow(directory: string, digest: string): readonly ArchivedBlob[] 
   const content = fileIn(directory, name);
   const own = { digest, content, sizeBytes: statSync(content).size };
   const { manifests = [], config, layers = [] } = jsonOf(content) as Manifest;
-  const parts = [...(config === undefined ? [] : [config]), ...layers];
+  const blobs = [...(config === undefined ? [] : [config]), ...layers];
   return [
     own,
     ...manifests.flatMap((one) => blobsBelow(directory, one.digest)),
-    ...parts.map(({ digest: part, size }) => ({
+    ...blobs.map(({ digest: part, size }) => ({
       digest: part,
       sizeBytes: size,
       content: fileIn(directory, join('blobs', part.replace(':', '/'))),

@@ -41,7 +41,7 @@ function run(program: CredentialProgram, terminal: Surroundings): Promise<string
   return new Promise((resolve, reject) => {
     const fail = (why: string): void => {
       const hint = installHint === '' ? '' : ` ${installHint}`;
-      reject(refused(`${command}, which the kubeconfig asks for credentials, ${why}.${hint}`));
+      reject(refused(`The kubeconfig's credential program ${command} ${why}.${hint}`));
     };
     let text = '';
     child.stdout.setEncoding('utf8').on('data', (more: string) => {
@@ -53,7 +53,7 @@ function run(program: CredentialProgram, terminal: Surroundings): Promise<string
     );
     child.on('close', (code) => {
       if (code === 0) resolve(text);
-      else fail(`ended with ${code === null ? 'a signal' : `code ${code}`}`);
+      else fail(`exited with ${code === null ? 'a signal' : `code ${code}`}`);
     });
   });
 }
@@ -63,15 +63,15 @@ async function credentialsOf(
   terminal: Surroundings,
 ): Promise<Pick<PeerAccess, 'token' | 'certificate' | 'key'>> {
   const text = await run(program, terminal);
-  let answer: Answer = {};
+  let credential: Answer = {};
   try {
-    answer = JSON.parse(text) as Answer;
+    credential = JSON.parse(text) as Answer;
   } catch {
     // Invalid JSON is reported below, together with JSON of another kind.
   }
-  const { token, clientCertificateData, clientKeyData } = answer.status ?? {};
+  const { token, clientCertificateData, clientKeyData } = credential.status ?? {};
   if (token === undefined && clientCertificateData === undefined) {
-    throw refused(`${program.command} gave no credentials: it must print an ExecCredential.`);
+    throw refused(`${program.command} returned no credentials: it must print an ExecCredential.`);
   }
   return {
     ...(token === undefined ? {} : { token }),

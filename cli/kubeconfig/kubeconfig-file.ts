@@ -183,11 +183,11 @@ export function readKubeconfigs(paths: readonly string[]): Kubeconfig {
       }
     }
   }
-  const [trouble] = dead.values();
+  const [failure] = dead.values();
   if (peers.size === 0) {
     throw (
-      trouble ??
-      refused(`${path} holds no contexts. \`skein kubeconfig\` at a peer prints a good one.`)
+      failure ??
+      refused(`${path} has no contexts. \`skein kubeconfig\` on a peer prints a valid kubeconfig.`)
     );
   }
   const current = documents.map(({ entries }) => textOf(entries, 'current-context'));

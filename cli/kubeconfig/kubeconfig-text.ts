@@ -10,13 +10,13 @@ const data = (key: string, text: string | undefined): Record<string, string> =>
 type KubeconfigContext = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
 /** The text of the file. All contexts have the credentials of `own`. */
-export function kubeconfigText(own: PeerAccess, places: readonly KubeconfigContext[]): string {
+export function kubeconfigText(own: PeerAccess, contexts: readonly KubeconfigContext[]): string {
   const user = 'skein-admin';
   return writeYaml({
     apiVersion: 'v1',
     kind: 'Config',
     'current-context': own.name,
-    clusters: places.map(({ name, server, authority, serverName }) => ({
+    clusters: contexts.map(({ name, server, authority, serverName }) => ({
       name,
       cluster: {
         server,
@@ -25,7 +25,7 @@ export function kubeconfigText(own: PeerAccess, places: readonly KubeconfigConte
         ...(own.skipVerification ? { 'insecure-skip-tls-verify': true } : {}),
       },
     })),
-    contexts: places.map(({ name }) => ({
+    contexts: contexts.map(({ name }) => ({
       name,
       context: {
         cluster: name,

@@ -43,13 +43,13 @@ export function chooseKubeconfig(flag: string | undefined, surroundings: Surroun
     const path = resolve(directory, named);
     if (existsSync(path)) return path;
     const by = flag === undefined ? 'SKEIN_KUBECONFIG' : '--kubeconfig';
-    throw refused(`${by} names ${path}, and there is no such file. Name one that exists.`);
+    throw refused(`${by} is set to ${path}, which does not exist.`);
   }
   const found = kubeconfigPaths(surroundings).find((path) => existsSync(path));
   if (found !== undefined) return found;
   throw new CommandFailure(
     EXIT.unreachable,
-    'No kubeconfig was found, so no peer is known. Start a peer here with `skein up`, or name the ' +
+    'No kubeconfig was found, so no peer is known. Start a peer here with `skein up`, or specify the ' +
       'file that a peer wrote with --kubeconfig FILE or SKEIN_KUBECONFIG.',
   );
 }
@@ -80,7 +80,7 @@ const DEFAULT_API_PORT = 6443;
 export function serverOf(peer: string): string | undefined {
   if (/^https?:\/\//.test(peer)) {
     if (peer.startsWith('http://')) {
-      throw refused(`--peer ${peer}: peers speak https only. Write https://… or HOST:PORT.`);
+      throw refused(`--peer ${peer}: peers serve only HTTPS. Use https://… or HOST:PORT.`);
     }
     if (!URL.canParse(peer)) throw refused(`--peer ${peer} is not a URL.`);
     return new URL(peer).origin;
@@ -91,9 +91,7 @@ export function serverOf(peer: string): string | undefined {
   const host = isBareIpv6 ? `[${peer}]` : peer;
   const server = `https://${host}${hasPort ? '' : `:${DEFAULT_API_PORT}`}`;
   if (!URL.canParse(server)) {
-    throw refused(
-      `--peer ${peer} is not an address. Write HOST:PORT, https://HOST:PORT or a name.`,
-    );
+    throw refused(`--peer ${peer} is not an address. Use HOST:PORT, https://HOST:PORT or a name.`);
   }
   return server;
 }
@@ -102,11 +100,11 @@ function contextOf(file: Kubeconfig, context: string | undefined): PeerAccess {
   const wanted = context ?? file.currentContext;
   const found = file.peers.find(({ name }) => name === wanted);
   if (found !== undefined) return found;
-  const trouble = file.dead?.get(wanted);
-  if (trouble !== undefined) throw trouble;
+  const failure = file.dead?.get(wanted);
+  if (failure !== undefined) throw failure;
   const names = file.peers.map(({ name }) => name).join(', ');
   if (wanted === '') {
-    throw refused(`${file.path} has no current context. Name one with --context: ${names}.`);
+    throw refused(`${file.path} has no current context. Specify one with --context: ${names}.`);
   }
   throw refused(`${file.path} has no context ${JSON.stringify(wanted)}. It has: ${names}.`);
 }

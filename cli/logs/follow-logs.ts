@@ -39,7 +39,7 @@ async function chosen(
     const object = await session.client.json<ApiObject>({ path });
     const own = podSelectorOf({ kind: resource.kind, ...object });
     if (own === undefined) {
-      throw wrongUsage(`${target} has no selector, so it has no pods to choose.`, 'logs');
+      throw wrongUsage(`${target} has no pod selector.`, 'logs');
     }
     selectors.push(own);
   }
@@ -55,7 +55,10 @@ export async function followAsked(
   const { args, terminal } = invocation;
   const past = PAST_ONLY.find((flag) => args.texts(flag).length > 0);
   if (past !== undefined) {
-    throw wrongUsage(`--${past} is for what was written before: leave it out, or -f.`, 'logs');
+    throw wrongUsage(
+      `--${past} applies only to past lines and cannot be combined with -f.`,
+      'logs',
+    );
   }
   const isAll = args.isSet('all') === true;
   const hasTime = args.isSet('timestamps') === true;

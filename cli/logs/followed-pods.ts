@@ -76,7 +76,9 @@ export async function followPods(following: Following): Promise<void> {
       for await (const line of linesIn(stream)) print(pod, name, line);
     } catch (error) {
       if (interrupted.aborted) return;
-      note(`The log of ${metadata.name}/${name} broke off: ${asFailure(error).message}`);
+      note(
+        `The log stream of ${metadata.name}/${name} was interrupted: ${asFailure(error).message}`,
+      );
     } finally {
       open--;
     }
@@ -88,7 +90,9 @@ export async function followPods(following: Following): Promise<void> {
       if (known.has(key) || (following.container ?? name) !== name) continue;
       known.add(key);
       if (open >= LOGS_LIMIT) {
-        throw refused(`More than ${LOGS_LIMIT} containers write at once: choose fewer with -l.`);
+        throw refused(
+          `Cannot follow more than ${LOGS_LIMIT} containers at once: select fewer with -l.`,
+        );
       }
       void follow(pod, name, isNew);
     }

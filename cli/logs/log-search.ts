@@ -60,7 +60,7 @@ async function onePage(
     if ('end' in part) return { lines, end: part };
     lines.push(part);
   }
-  throw unreachablePeer('The answer broke off: ask again.');
+  throw unreachablePeer('The response was interrupted: try again.');
 }
 
 /** The newest `limit` lines, or all without one. */
@@ -79,12 +79,14 @@ export async function searchLogs(
     const rest = query.filter(([name]) => name !== 'until');
     const page = [...rest, ...until, ['limit', String(Math.min(left, most))] as const];
     const { lines, end } = await onePage(client, page);
-    for (const { node, why } of end.silent) notes.add(`${node} did not answer: ${why}.`);
+    for (const { node, why } of end.silent) notes.add(`${node} did not respond: ${why}.`);
     for (const { node, from, until: to } of end.copies ?? []) {
-      notes.add(`What ${node} wrote until ${to.replace(/\.\d+/, '')} comes from ${from}.`);
+      notes.add(
+        `Logs of ${node} until ${to.replace(/\.\d+/, '')} come from the replica on ${from}.`,
+      );
     }
     for (const { node, since } of end.late) {
-      notes.add(`${node} had not enough time: it searched what is newer than ${since}.`);
+      notes.add(`The search on ${node} timed out: it covered only lines newer than ${since}.`);
     }
     pages.unshift(lines);
     left -= lines.filter(({ context, gap }) => context !== true && gap !== true).length;

@@ -43,7 +43,7 @@ export function momentOf({ args, command }: Invocation, flag: string): LogQuery 
   const isTime = /^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text));
   if (isTime || parseSeconds(text) !== undefined) return [[flag, text]];
   throw wrongUsage(
-    `--${flag} ${JSON.stringify(text)} is neither a time ago such as 30s, 5m or 2h nor one like ` +
+    `--${flag} ${JSON.stringify(text)} is neither a duration such as 30s, 5m or 2h nor a timestamp such as ` +
       '2026-01-31T14:00:00Z.',
     command.name,
   );
@@ -67,7 +67,7 @@ async function chosenPods(target: string, session: Session): Promise<LogQuery> {
   const object = await session.client.json<ApiObject>({ path });
   const selector = podSelectorOf({ kind: resource.kind, ...object });
   if (selector !== undefined) return [['selector', selector]];
-  throw wrongUsage(`${target} has no selector, so it has no pods to choose.`, 'logs');
+  throw wrongUsage(`${target} has no pod selector.`, 'logs');
 }
 
 export async function logQuery(invocation: Invocation, session: Session): Promise<LogQuery> {

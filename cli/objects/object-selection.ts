@@ -92,10 +92,7 @@ export async function askedObjects(invocation: Invocation): Promise<readonly Ask
   const session = await invocation.session();
   const targets = targetsOf(await session.resources(), args.positionals, command.name);
   if (isEverywhere && targets.some(({ name, resource }) => name !== '' && resource.namespaced)) {
-    throw wrongUsage(
-      'A name is unique in one namespace only: leave out -A or the name.',
-      command.name,
-    );
+    throw wrongUsage('A name cannot be combined with -A: omit one of them.', command.name);
   }
   const namespace = isEverywhere ? '' : session.namespace;
   return targets.map((target) => ({ ...target, namespace }));
@@ -107,5 +104,5 @@ export async function askedByName(invocation: Invocation): Promise<readonly Aske
   const unnamed = all.find(({ name }) => name === '');
   if (unnamed === undefined) return all;
   const { plural, singular } = unnamed.resource;
-  throw wrongUsage(`Name which of the ${plural}: ${singular}/NAME.`, invocation.command.name);
+  throw wrongUsage(`Specify ${plural} by name: ${singular}/NAME.`, invocation.command.name);
 }

@@ -80,7 +80,7 @@ export async function findPods(
   const object = await client.json<ApiObject>({ path: pathOf(resource, namespace, name) });
   if (resource === pods) return [object];
   const found = podSelectorOf({ kind: resource.kind, ...object });
-  if (found === undefined) throw refused(`${target} has no selector, so it has no pods to choose.`);
+  if (found === undefined) throw refused(`${target} has no pod selector.`);
   const chosen = await select(found);
   if (chosen.length === 0) throw refused(`${target} has no pods now.`);
   return chosen;

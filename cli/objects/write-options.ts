@@ -41,19 +41,19 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
   const dryRun = DRY_RUNS.find((one) => one === given);
   if (dryRun === undefined) {
     const known = DRY_RUNS.join(', ');
-    throw wrongUsage(`--dry-run=${given} is not known: take one of ${known}.`, command.name);
+    throw wrongUsage(`--dry-run=${given} is invalid: use one of ${known}.`, command.name);
   }
   const format = args.text('output') ?? '';
   const options = { command: command.name, directory: terminal.directory };
   const printer = format === '' ? undefined : objectPrinter(format, options);
-  let told = 0;
+  let printed = 0;
   return {
     dryRun,
     query: { dryRun: dryRun === 'server' ? 'All' : undefined, fieldValidation: 'Strict' },
     tell: (found, done) => {
       const name = fullName(found.resource, found.object.metadata?.name ?? '');
       const text = printer?.print([found], true) ?? `${name} ${done}${NOTES[dryRun]}\n`;
-      terminal.out(format === 'yaml' && told++ > 0 ? `---\n${text}` : text);
+      terminal.out(format === 'yaml' && printed++ > 0 ? `---\n${text}` : text);
     },
   };
 }
@@ -61,17 +61,17 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
 /** Creates the object, unless this is a dry run of the client, and prints the result. Throws the API's error. */
 export async function makeObject(
   invocation: Invocation,
-  deeds: WriteOptions,
+  options: WriteOptions,
   { resource, object }: Found,
   done = 'created',
 ): Promise<void> {
-  if (deeds.dryRun === 'client') {
-    deeds.tell({ resource, object }, done);
+  if (options.dryRun === 'client') {
+    options.tell({ resource, object }, done);
     return;
   }
   const { client, namespace } = await invocation.session();
   const within = object.metadata?.namespace ?? namespace;
-  const path = withQuery(pathOf(resource, within), deeds.query);
+  const path = withQuery(pathOf(resource, within), options.query);
   const made = await client.json<ApiObject>({ method: 'POST', path, body: object });
-  deeds.tell({ resource, object: made }, done);
+  options.tell({ resource, object: made }, done);
 }

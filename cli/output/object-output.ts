@@ -14,7 +14,7 @@ const FORMATS: readonly string[] = ['wide', 'json', 'yaml', 'name'];
 export function outputFormat(given: string | undefined, command: string): OutputFormat {
   if (given === undefined || given === '') return 'table';
   if (FORMATS.includes(given)) return given as OutputFormat;
-  throw wrongUsage(`-o ${given} is not a format: take ${FORMATS.join(', ')}.`, command);
+  throw wrongUsage(`-o ${given} is not a format: use ${FORMATS.join(', ')}.`, command);
 }
 
 /** Formats any value as a document. */

@@ -57,14 +57,15 @@ function asking<T>(text: string, ask: () => T): T {
 function templatePrinter(text: string, { command }: PrinterOptions): ObjectPrinter {
   if (!text.includes('{')) {
     throw wrongUsage(
-      `-o jsonpath=${text} asks for nothing: expressions stand in braces, ` +
+      `-o jsonpath=${text} has no expression: put it in braces, as in ` +
         `jsonpath='{${text.startsWith('.') ? '' : '.'}${text}}'.`,
       command,
     );
   }
-  const pieces = readingPath(`-o jsonpath=${text}`, command, () => parseTemplate(text));
+  const segments = readingPath(`-o jsonpath=${text}`, command, () => parseTemplate(text));
   return {
-    print: (objects, isOne) => asking(text, () => fillTemplate(pieces, documentOf(objects, isOne))),
+    print: (objects, isOne) =>
+      asking(text, () => fillTemplate(segments, documentOf(objects, isOne))),
   };
 }
 
@@ -132,7 +133,7 @@ function readColumnFile(text: string, command: string): readonly Column[] {
       command,
     );
   }
-  throw refused(`The file has ${names.length} names of columns and ${paths.length} paths.`);
+  throw refused(`The file has ${names.length} column names and ${paths.length} paths.`);
 }
 
 function fileText(path: string, directory: string): string {
@@ -150,7 +151,7 @@ export function objectPrinter(given: string, options: PrinterOptions): ObjectPri
   if (value === '' && /^(jsonpath|custom-columns)/.test(format)) {
     const example = format.startsWith('jsonpath') ? "'{.metadata.name}'" : 'NAME:.metadata.name';
     const needed = format.endsWith('-file') ? 'FILE' : example;
-    throw wrongUsage(`-o ${format} needs more: ${format}=${needed}.`, command);
+    throw wrongUsage(`-o ${format} needs a value: ${format}=${needed}.`, command);
   }
   switch (format) {
     case 'json':
@@ -167,7 +168,7 @@ export function objectPrinter(given: string, options: PrinterOptions): ObjectPri
       return columnPrinter(readColumnFile(fileText(value, directory), command), withHeader);
     default:
       throw wrongUsage(
-        `-o ${given} is not a format: take ${options.hasTables === true ? 'wide, ' : ''}${OBJECT_FORMATS}.`,
+        `-o ${given} is not a format: use ${options.hasTables === true ? 'wide, ' : ''}${OBJECT_FORMATS}.`,
         command,
       );
   }

@@ -17,7 +17,7 @@ function keyOf(path: Path, object: unknown, text: string): Key {
   const [value] = evaluatePath(path, object);
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'object') {
-    throw refused(`--sort-by ${text} leads to ${JSON.stringify(value)}, which has no order.`);
+    throw refused(`--sort-by ${text} selects ${JSON.stringify(value)}, which cannot be sorted.`);
   }
   return typeof value === 'string' ? value : Number(value);
 }

@@ -71,7 +71,7 @@ async function withData<T>(data: string, work: () => Promise<T>): Promise<T> {
     await access(data);
   } catch {
     throw refused(
-      `There is no data directory ${data}: say with --data where the peer keeps its data.`,
+      `There is no data directory ${data}: specify the peer's data directory with --data.`,
     );
   }
   const { consensus } = await load();

@@ -21,7 +21,7 @@ export function surveyText({ survey, state, changedAt, epoch }: StoppedPeer): st
     ['Epoch', epoch],
     ['Term', String(term)],
     ['Last entry', `term ${lastEntry.term}, index ${lastEntry.index}`],
-    ['Committed', `up to index ${commit}, as far as it knows`],
+    ['Committed', `up to index ${commit}, as far as this replica knows`],
     ['Revision', String(revision)],
     ['Objects', `${state.objects} (${state.keys} keys)`],
     ['Voters', list(voters)],
@@ -31,7 +31,7 @@ export function surveyText({ survey, state, changedAt, epoch }: StoppedPeer): st
     ['Secrets', secretsText(survey, state)],
     [
       'Last write',
-      changedAt === undefined ? 'unknown' : `${changedAt.toISOString()}, by its files`,
+      changedAt === undefined ? 'unknown' : `${changedAt.toISOString()}, from file timestamps`,
     ],
   ];
   const facts = lines.map(([label, value]) => `${`${label}:`.padEnd(15)}${value}\n`).join('');
@@ -43,7 +43,7 @@ function authorityText(survey: Survey, state: StoppedPeer['state']): string {
   const self = selfIn(survey);
   return self?.peer !== undefined && state.holdsAuthority(self.peer)
     ? 'here'
-    : 'not here: a zone that goes on from this peer can let nobody new in and renew no certificate; recover where it is here, if such a peer is left';
+    : 'not here: a zone recovered from this peer cannot admit members or renew certificates; recover on a peer that has the certificate authority, if one is left';
 }
 
 const selfIn = ({ voters, votersOutgoing, learners }: Survey): Member | undefined =>
@@ -52,17 +52,17 @@ const selfIn = ({ voters, votersOutgoing, learners }: Survey): Member | undefine
 function secretsText(survey: Survey, state: StoppedPeer['state']): string {
   const self = selfIn(survey);
   return self?.peer !== undefined && state.opensSecrets(self.peer)
-    ? 'can be opened here'
-    : 'closed here: they open only once a voter or an administrator’s machine of before is back; recover there, if one is left';
+    ? 'can be decrypted here'
+    : 'cannot be decrypted here until a former voter or an administrator’s machine is back; recover on one of those, if one is left';
 }
 
 function keptText({ lastEntry, commit }: Survey): string {
   const unsure = lastEntry.index - commit;
-  if (unsure === 0) return 'Kept: all it has; it knows every entry to be committed.';
+  if (unsure === 0) return 'Kept: all entries of this replica; all are known to be committed.';
   const entries = unsure === 1 ? '1 entry' : `${unsure} entries`;
   return (
-    `Kept: all it has. Of that, ${entries} it does not know to be committed: they may have been\n` +
-    'acknowledged, so they are kept.'
+    `Kept: all entries of this replica, including ${entries} not known to be committed, which may\n` +
+    'have been acknowledged.'
   );
 }
 
@@ -76,13 +76,13 @@ function lostText(survey: Survey, list: (members: readonly Member[]) => string):
     (others.length < quorum && others.length < voters.length) ||
     (isOutgoing && votersOutgoing.length === 1);
   if (isNeeded) return 'Lost: nothing. No write was acknowledged without this replica.';
-  const who = quorum === others.length ? list(others) : `any ${quorum} of ${list(others)}`;
+  const quorumText = quorum === others.length ? list(others) : `any ${quorum} of ${list(others)}`;
   return (
-    `Lost: whatever the others acknowledged after this replica was last in touch. ${who}\n` +
-    'could do so without it.'
+    `Lost: any writes that the others acknowledged after their last contact with this replica. ${quorumText}\n` +
+    'formed a quorum without it.'
   );
 }
 
 const adviceText =
-  'Run this at every survivor, and recover at one only: the one whose last entry has the greatest\n' +
-  'term and, of equal terms, the greatest index.';
+  'Run this on every surviving peer, and recover on only one: the peer whose last entry has the highest\n' +
+  'term and, among equal terms, the highest index.';

@@ -33,14 +33,14 @@ function templateOfSet({ spec }: Kept): unknown {
   return { ...template, metadata: { ...template.metadata, labels } };
 }
 
-function readRevision(kept: Kept): Revision {
-  const { annotations } = kept.metadata ?? {};
+function readRevision(stored: Kept): Revision {
+  const { annotations } = stored.metadata ?? {};
   const cause = annotations?.[CHANGE_CAUSE];
-  if (kept.data === undefined) {
-    return { number: Number(annotations?.[REVISION] ?? 0), cause, template: templateOfSet(kept) };
+  if (stored.data === undefined) {
+    return { number: Number(annotations?.[REVISION] ?? 0), cause, template: templateOfSet(stored) };
   }
-  const { $patch: _, ...template } = kept.data.spec.template;
-  return { number: kept.revision ?? 0, cause, template };
+  const { $patch: _, ...template } = stored.data.spec.template;
+  return { number: stored.revision ?? 0, cause, template };
 }
 
 /** The revisions of the workload with this uid, the oldest first. */

@@ -13,8 +13,8 @@ const deploymentProgress: Progress = ({ spec = {}, status = {} }, name) => {
   const conditions = (status['conditions'] ?? []) as readonly { type: string; reason?: string }[];
   if (conditions.some((c) => c.type === 'Progressing' && c.reason === 'ProgressDeadlineExceeded')) {
     throw refused(
-      `${name} exceeded its progress deadline. \`skein describe ${name}\` says why; ` +
-        `\`skein rollout undo ${name}\` takes the change back.`,
+      `${name} exceeded its progress deadline. \`skein describe ${name}\` shows why; ` +
+        `\`skein rollout undo ${name}\` rolls it back.`,
     );
   }
   const wanted = Number(spec['replicas'] ?? 1);
@@ -22,7 +22,7 @@ const deploymentProgress: Progress = ({ spec = {}, status = {} }, name) => {
   const updated = Number(status['updatedReplicas'] ?? 0);
   const available = Number(status['availableReplicas'] ?? 0);
   if (updated < wanted) return `${updated} of ${wanted} replicas are new…`;
-  if (total > updated) return `${total - updated} old replicas are still to end…`;
+  if (total > updated) return `${total - updated} old replicas are pending termination…`;
   if (available < updated) return `${available} of ${updated} new replicas are available…`;
   return undefined;
 };
@@ -73,6 +73,6 @@ export function rolloutProgress(
     );
   }
   return (metadata?.generation ?? 0) > Number(status['observedGeneration'] ?? 0)
-    ? 'Waiting for the change to be seen…'
+    ? 'Waiting for the controller to observe the change…'
     : PROGRESS[kind](workload, name);
 }

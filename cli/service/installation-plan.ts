@@ -28,15 +28,15 @@ export function planData({ options, args, previous, stored }: InstallationReques
   const token = options.join?.token;
   if (args.text('restore') !== undefined && previous !== undefined && state !== 'new') {
     throw refused(
-      `Skein is a service here already, with data of its own. To restore a cluster on this machine: ${START_OVER}.`,
+      `Skein is already installed here, with its own data. To restore a cluster on this machine: ${START_OVER}.`,
     );
   }
   if (state === 'left' || state === 'ended') {
     if (token !== undefined)
       return membership?.isForeignToken(token) === false ? 'keep' : 'replace';
     throw refused(
-      `The peer of ${options.dataDirectory} ${state === 'left' ? 'has left its cluster' : 'is no member any more'}. ` +
-        `To join a cluster, run \`skein install ADDRESS --token TOKEN\`. To found a new one: ${START_OVER}.`,
+      `The peer of ${options.dataDirectory} ${state === 'left' ? 'has left its cluster' : 'is no longer a member'}. ` +
+        `To join a cluster, run \`skein install ADDRESS --token TOKEN\`. To create a new one: ${START_OVER}.`,
     );
   }
   if (membership === undefined) return 'keep';
@@ -61,7 +61,7 @@ export function planData({ options, args, previous, stored }: InstallationReques
   );
   if (changed !== undefined) {
     throw refused(
-      `--${changed} applies only when a cluster is founded. \`skein network\` shows the ranges of this one, and \`skein network set\` adds pod ranges.`,
+      `--${changed} applies only when a cluster is created. \`skein network\` shows the ranges of this one, and \`skein network set\` adds pod ranges.`,
     );
   }
   return 'keep';

@@ -94,7 +94,7 @@ async function confirmMissingData(
     `The data of this machine's peer is missing from ${dataDirectory}. If it is on a disk that is not mounted, ` +
     'mount that and run this again. Otherwise a new peer starts, and the pods of the previous one are stopped';
   if (!terminal.isInteractive) throw refused(`${situation}: add --yes to confirm that.`);
-  await confirm(terminal, `${situation}.\nType yes to go on: `);
+  await confirm(terminal, `${situation}.\nType yes to continue: `);
   return peer.id;
 }
 
@@ -132,14 +132,14 @@ export async function install(invocation: Invocation): Promise<void> {
   if (aside !== undefined) terminal.out(`The data of the previous peer is now in ${aside}\n`);
   if (ready === undefined || membership === undefined) {
     terminal.out(
-      `Skein is a service now. It is not ready yet, and goes on trying.\n${HOW_TO_LOOK}`,
+      `Skein is installed as a service. It is not ready yet, and keeps retrying.\n${HOW_TO_LOOK}`,
     );
     return;
   }
   terminal.out(
     isService && options.join === undefined
-      ? `Skein was a service here already, and runs this version now: skein up ${commandText(flags)}\n`
-      : `Skein is a service now, and starts with this machine: ${ready}\n`,
+      ? `Skein was already installed, and now runs this version: skein up ${commandText(flags)}\n`
+      : `Skein is installed as a service, and starts at boot: ${ready}\n`,
   );
   if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, invocation);
   const { file, passphrase } = options.restore ?? {};

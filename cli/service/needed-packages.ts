@@ -51,7 +51,7 @@ export const CONTAINER_PACKAGES: readonly NeededPackage[] = [
   {
     name: 'wireguard-tools',
     provides: ['wg'],
-    consequence: 'peers encrypt pod traffic themselves, which takes much more processor time',
+    consequence: 'peers encrypt pod traffic in user space, which takes much more CPU',
   },
 ];
 

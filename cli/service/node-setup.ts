@@ -76,8 +76,8 @@ export async function setUpNode(
   );
 }
 
-const trySystemctl = (...words: readonly string[]): Promise<boolean> =>
-  systemctl(...words).then(
+const trySystemctl = (...args: readonly string[]): Promise<boolean> =>
+  systemctl(...args).then(
     () => true,
     () => false,
   );

@@ -43,7 +43,7 @@ export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<str
       if ((await client.json<ApiList>({ path })).items.length > own) return reason;
     }
     return undefined;
-  }).catch((error: unknown) => `it cannot be asked what it runs (${asFailure(error).message})`);
+  }).catch((error: unknown) => `its contents cannot be checked (${asFailure(error).message})`);
 
 export const createJoinToken = (dataDirectory: string, terminal: Terminal): Promise<string> =>
   withSession(dataDirectory, terminal, async ({ client }) => {

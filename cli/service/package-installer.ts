@@ -52,9 +52,9 @@ interface Outcome {
 }
 
 /** It has no timeout and a session of its own, because an interrupted package manager leaves packages broken. */
-const runOnce = (name: PackageManagerName, words: readonly string[]): Promise<Outcome> =>
+const runOnce = (name: PackageManagerName, args: readonly string[]): Promise<Outcome> =>
   new Promise((resolve) => {
-    const child = spawn(name, words, {
+    const child = spawn(name, args, {
       env: { ...process.env, ...ENVIRONMENT },
       detached: true,
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -67,12 +67,12 @@ const runOnce = (name: PackageManagerName, words: readonly string[]): Promise<Ou
 
 async function run(
   name: PackageManagerName,
-  words: readonly string[],
+  args: readonly string[],
   { out, interrupted }: Terminal,
 ): Promise<Outcome> {
   for (let waitedMs = 0; ; waitedMs += LOCK_RETRY_MS) {
     interrupted.throwIfAborted();
-    const outcome = await runOnce(name, words);
+    const outcome = await runOnce(name, args);
     const lock = outcome.isDone ? undefined : MANAGERS[name].locked?.exec(outcome.errors)?.[0];
     if (lock === undefined || waitedMs >= LOCK_TIMEOUT_MS) return outcome;
     if (waitedMs === 0)

@@ -81,16 +81,16 @@ export async function purge(
   if (args.isSet('yes') !== true) {
     if (!terminal.isInteractive) {
       throw wrongUsage(
-        'Nobody is here to confirm that all pods and data are deleted: add --yes.',
+        'Cannot ask for confirmation without a terminal: add --yes to delete all pods and data.',
         'uninstall',
       );
     }
     const leave =
-      member && `If its cluster goes on, run \`skein leave --peer ${member.name}\` first.\n`;
+      member && `If its cluster keeps running, run \`skein leave --peer ${member.name}\` first.\n`;
     await confirm(
       terminal,
       `This deletes all pods of Skein on this machine, the data of their volumes, ${dataDirectory} and ${CONFIGURATION_DIRECTORY}.\n` +
-        `${leave ?? ''}Type yes to go on: `,
+        `${leave ?? ''}Type yes to continue: `,
     );
   }
 
@@ -131,7 +131,7 @@ export async function purge(
   }
   if (member !== undefined) {
     terminal.out(
-      `If its cluster goes on, run \`skein peers remove ${member.name}\` on another machine.\n`,
+      `If its cluster keeps running, run \`skein peers remove ${member.name}\` on another machine.\n`,
     );
   }
 }

@@ -82,7 +82,7 @@ export async function changeService(change: ServiceChange): Promise<ChangedServi
 
 /** Resolves with a sentence about the state that the machine is in afterwards. */
 async function resume(previous: string | undefined, wasActive: boolean): Promise<string> {
-  if (previous === undefined) return 'The service was taken away again.';
+  if (previous === undefined) return 'The service was removed again.';
   await writeUnit(previous);
   if (!wasActive) return 'The service is as it was before, and stopped.';
   const outcome = await startAndListen(READY_TIMEOUT_MS);

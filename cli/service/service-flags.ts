@@ -72,7 +72,7 @@ export function lastingFlags(args: Arguments, directory: string, data: string): 
     data,
     ...(hasNode && { 'static-pods': STATIC_PODS, 'device-drivers': DEVICE_DRIVERS }),
   };
-  const places = Object.entries(defaults).filter(([name]) => args.isSet(name) === undefined);
+  const unset = Object.entries(defaults).filter(([name]) => args.isSet(name) === undefined);
   const given = LASTING.flatMap((name) => {
     if (hostFlags[name]!.value === undefined) return args.isSet(name) === true ? [`--${name}`] : [];
     const isPath = (text: string): boolean => PATHS.includes(name) && text !== '-';
@@ -80,5 +80,5 @@ export function lastingFlags(args: Arguments, directory: string, data: string): 
       .texts(name)
       .map((text) => `--${name}=${isPath(text) ? resolve(directory, text) : text}`);
   });
-  return [...places.map(([name, path]) => `--${name}=${path}`), ...given];
+  return [...unset.map(([name, path]) => `--${name}=${path}`), ...given];
 }

@@ -9,8 +9,8 @@ export const SERVICE_VARIABLE = 'SKEIN_SERVICE';
 export const MEMBERSHIP_OVER_EXIT = 78;
 
 /** Escapes what systemd would expand: `%` specifiers and `$` variables. */
-const escaped = (word: string): string =>
-  word
+const escaped = (arg: string): string =>
+  arg
     .replaceAll('\\', String.raw`\\`)
     .replaceAll('\n', String.raw`\n`)
     .replaceAll('\r', String.raw`\r`)
@@ -19,14 +19,14 @@ const escaped = (word: string): string =>
 
 const LINE_BREAKS: Readonly<Record<string, string>> = { '\\n': '\n', '\\r': '\r' };
 
-const unescaped = (word: string): string =>
-  word.replace(/\\(.)|%(%)|\$(\$)/g, (match) => LINE_BREAKS[match] ?? match[1]!);
+const unescaped = (arg: string): string =>
+  arg.replace(/\\(.)|%(%)|\$(\$)/g, (match) => LINE_BREAKS[match] ?? match[1]!);
 
-const quoted = (word: string): string =>
-  /^[^\s'"\\;]+$/.test(word) ? escaped(word) : `"${escaped(word).replaceAll('"', String.raw`\"`)}"`;
+const quoted = (arg: string): string =>
+  /^[^\s'"\\;]+$/.test(arg) ? escaped(arg) : `"${escaped(arg).replaceAll('"', String.raw`\"`)}"`;
 
 /** The line as it stands in a unit. */
-export const commandText = (words: readonly string[]): string => words.map(quoted).join(' ');
+export const commandText = (args: readonly string[]): string => args.map(quoted).join(' ');
 
 /** `template` is any unit with one command. */
 export const unitText = (template: string, command: readonly string[]): string =>
@@ -35,6 +35,6 @@ export const unitText = (template: string, command: readonly string[]): string =
 /** The words after `skein up` in a unit. */
 export function unitFlags(unit: string): readonly string[] {
   const line = COMMAND.exec(unit.replaceAll('\\\n', ' '))?.[1] ?? '';
-  const words = [...line.matchAll(WORD)].map(([word, inner]) => unescaped(inner ?? word));
-  return words.includes('up') ? words.slice(words.indexOf('up') + 1) : [];
+  const args = [...line.matchAll(WORD)].map(([arg, inner]) => unescaped(inner ?? arg));
+  return args.includes('up') ? args.slice(args.indexOf('up') + 1) : [];
 }

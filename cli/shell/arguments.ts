@@ -26,25 +26,25 @@ const TRUE_OR_FALSE = /^--([a-z-]+)=(true|false)$/;
 
 /** Converts kubectl's notations `--wait=false` and `-o=json` to those that parseArgs knows. */
 function normalise(
-  words: readonly string[],
+  argv: readonly string[],
   flags: FlagDefinitions,
 ): { readonly words: string[]; readonly switches: Map<string, boolean> } {
   const switches = new Map<string, boolean>();
-  const kept: string[] = [];
+  const retained: string[] = [];
   const valueShorts = new Set(
     Object.values(flags).flatMap(({ short, value }) => (short && value ? [short] : [])),
   );
-  const end = words.indexOf('--');
-  for (const [index, word] of words.entries()) {
+  const end = argv.indexOf('--');
+  for (const [index, arg] of argv.entries()) {
     const isAfterEnd = end >= 0 && index >= end;
-    const [, name, state] = TRUE_OR_FALSE.exec(word) ?? [];
+    const [, name, state] = TRUE_OR_FALSE.exec(arg) ?? [];
     if (!isAfterEnd && name !== undefined && flags[name]?.value === undefined && flags[name]) {
       switches.set(name, state === 'true');
-    } else if (!isAfterEnd && /^-[a-zA-Z]=/.test(word) && valueShorts.has(word[1]!)) {
-      kept.push(word.slice(0, 2) + word.slice(3));
-    } else kept.push(word);
+    } else if (!isAfterEnd && /^-[a-zA-Z]=/.test(arg) && valueShorts.has(arg[1]!)) {
+      retained.push(arg.slice(0, 2) + arg.slice(3));
+    } else retained.push(arg);
   }
-  return { words: kept, switches };
+  return { words: retained, switches };
 }
 
 /** Throws a usage error for an unknown flag, a missing value, or a value where there must be none. */
@@ -66,7 +66,7 @@ function checkFlag(command: Command, flags: FlagDefinitions, token: OptionToken)
   throw wrongUsage(`The flag --${name} ${of} needs a value${remedy}.`, command.name);
 }
 
-function parse(command: Command, flags: FlagDefinitions, words: readonly string[]) {
+function parse(command: Command, flags: FlagDefinitions, argv: readonly string[]) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { short, value }]) => [
       name,
@@ -79,7 +79,7 @@ function parse(command: Command, flags: FlagDefinitions, words: readonly string[
   );
   // Not strict, because its errors could only be told apart by their texts.
   const parsed = parseArgs({
-    args: [...words],
+    args: [...argv],
     options,
     allowPositionals: true,
     tokens: true,

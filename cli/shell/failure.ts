@@ -34,7 +34,7 @@ export const refused = (message: string, status?: ApiStatus): CommandFailure =>
 /** An error in the command line; `command` is the one whose help explains it. */
 export const wrongUsage = (message: string, command = ''): CommandFailure => {
   const help = ['skein', command, '--help'].filter((word) => word !== '').join(' ');
-  return new CommandFailure(EXIT.usage, `${message}\nRun \`${help}\` to see what is possible.`);
+  return new CommandFailure(EXIT.usage, `${message}\nRun \`${help}\` for usage.`);
 };
 
 /** No peer could be reached. */

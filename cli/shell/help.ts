@@ -53,7 +53,7 @@ export function programHelp(groups: CommandGroups): string {
   const section = ([title, commands]: CommandGroups[number]): string =>
     `\n${title}\n${commands.map(({ name, summary }) => `  ${name.padEnd(width)}${summary}\n`).join('')}`;
   return [
-    'Skein runs containers on a flock of identical peers, without a control plane.\n',
+    'Skein runs containers on a cluster of identical peers, without a control plane.\n',
     '\nUsage:  skein COMMAND [ARGUMENTS]\n',
     ...groups.map(section),
     '\nEverywhere:  --peer URL, --kubeconfig FILE, --context NAME, --zone ZONE, --help, --version\n',

@@ -24,22 +24,22 @@ export const LEFT_OUT: readonly string[] = [
 ];
 
 /** Quotes a word for the shell. */
-const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
+const quoted = (arg: string): string =>
+  /^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", String.raw`'\''`)}'`;
 
 /** Translates the flags for the kubeconfig and the peer into those of kubectl. */
-function translated(words: readonly string[]): readonly string[] {
-  const end = words.indexOf('--');
-  const own = end < 0 ? words : words.slice(0, end);
-  const split = own.flatMap((word) => {
-    const [, value] = /^--peer=(.*)$/s.exec(word) ?? [];
+function translated(args: readonly string[]): readonly string[] {
+  const end = args.indexOf('--');
+  const own = end < 0 ? args : args.slice(0, end);
+  const split = own.flatMap((arg) => {
+    const [, value] = /^--peer=(.*)$/s.exec(arg) ?? [];
     if (value !== undefined) return ['--peer', value];
     // `skein kubeconfig` has a context for each zone.
-    return [word.replace(/^--zone(?==|$)/, '--context')];
+    return [arg.replace(/^--zone(?==|$)/, '--context')];
   });
   const at = split.indexOf('--peer');
   const peer = at < 0 ? undefined : split[at + 1];
-  const rest = end < 0 ? [] : words.slice(end);
+  const rest = end < 0 ? [] : args.slice(end);
   if (peer === undefined) return [...split, ...rest];
   const server = serverOf(peer);
   const access = server === undefined ? ['--context', peer] : ['--server', server];
@@ -50,7 +50,7 @@ function translated(words: readonly string[]): readonly string[] {
 export function kubectlLine(line: readonly string[], terminal: Terminal): string | undefined {
   const isLeftOut = LEFT_OUT.some((verb) => [line[0], line.slice(0, 2).join(' ')].includes(verb));
   if (!isLeftOut) return undefined;
-  const isNamed = line.some((word) => /^--kubeconfig(=|$)/.test(word));
+  const isNamed = line.some((arg) => /^--kubeconfig(=|$)/.test(arg));
   let file: readonly string[] = [];
   try {
     if (!isNamed) file = ['--kubeconfig', chooseKubeconfig(undefined, terminal)];

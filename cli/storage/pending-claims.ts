@@ -25,7 +25,7 @@ export async function fillPendingClaims(
   const { isRestorePending } = await import('../../actors/index.ts');
   const { items } = await client.json<ApiList>({ path: '/api/v1/persistentvolumeclaims' });
   const pending = items.filter((claim) => isRestorePending(claim as object));
-  if (pending.length === 0) terminal.out('No claim waits for its data.\n');
+  if (pending.length === 0) terminal.out('No claim is waiting for its data.\n');
   let exitCode: number = EXIT.done;
   for (const { metadata, spec } of pending) {
     const { namespace = '', name = '' } = metadata ?? {};
@@ -34,11 +34,11 @@ export async function fillPendingClaims(
       if (!hasData(backup, claim)) throw refused(`there is no file ${fileOf(backup, claim)}`);
       await awaitPlacement(invocation, claim);
       const createdAt = await fillClaim(invocation, backup, claim, passphrase);
-      terminal.out(`Claim ${namespace}/${name} has its data of ${createdAt}.\n`);
+      terminal.out(`Claim ${namespace}/${name} has its data as of ${createdAt}.\n`);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
       exitCode = EXIT.refused;
-      terminal.err(`Claim ${namespace}/${name} still waits: ${asFailure(error).message}\n`);
+      terminal.err(`Claim ${namespace}/${name} is still waiting: ${asFailure(error).message}\n`);
     }
   }
   if (exitCode !== EXIT.done) {

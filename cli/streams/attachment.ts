@@ -95,11 +95,11 @@ export async function attachPod(invocation: Invocation, pod: AttachedPod): Promi
   await attend(invocation, pod, started.running !== undefined);
   if ((args.text('restart') ?? 'Always') === 'Always') {
     if (args.isSet('rm') !== true) {
-      terminal.err(`pod/${pod.name} is started again when it ends: --restart Never prevents it.\n`);
+      terminal.err(`pod/${pod.name} is restarted when it exits: --restart Never prevents that.\n`);
     }
     return EXIT.done;
   }
   const isEnded = ({ terminated }: ContainerState): boolean => terminated !== undefined;
-  const ended = await awaitState(invocation, pod, END_MS, 'to end', isEnded);
+  const ended = await awaitState(invocation, pod, END_MS, 'to exit', isEnded);
   return ended.terminated?.exitCode ?? EXIT.done;
 }

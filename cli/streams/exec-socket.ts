@@ -20,7 +20,7 @@ export interface ExecStreams {
   readonly out: NodeJS.WritableStream;
   readonly err: NodeJS.WritableStream;
   /** Calls `tell` now and whenever the terminal's size changes. Returns a function that stops it. */
-  readonly onSize?: (tell: (columns: number, rows: number) => void) => () => void;
+  readonly onSize?: (onResize: (columns: number, rows: number) => void) => () => void;
   readonly interrupted: AbortSignal;
 }
 
@@ -60,7 +60,7 @@ function pumpInput(socket: WebSocket, input: NodeJS.ReadableStream): void {
 export async function refusalOf(
   response: AsyncIterable<Buffer>,
   code: number,
-  deed = 'exec',
+  action = 'exec',
 ): Promise<CommandFailure> {
   const chunks: Buffer[] = [];
   for await (const chunk of response) chunks.push(chunk);
@@ -70,7 +70,7 @@ export async function refusalOf(
   } catch {
     // The answer is not a Status, so only the code is known.
   }
-  return refused(`The peer answered ${code} to ${deed}.`, { code, reason: '' });
+  return refused(`The peer answered ${code} to ${action}.`, { code, reason: '' });
 }
 
 /** Writes output, and pauses the socket while the reader is slower. */
@@ -103,9 +103,9 @@ export function runExec(peer: PeerAccess, path: string, streams: ExecStreams): P
     streams.interrupted.addEventListener('abort', () => socket.close(), { once: true });
     socket.on('open', () => {
       if (streams.input !== undefined) pumpInput(socket, streams.input);
-      const tell = (Width: number, Height: number): void =>
+      const onResize = (Width: number, Height: number): void =>
         socket.send(frame(CHANNEL.resize, JSON.stringify({ Width, Height })));
-      stopSizes = streams.onSize?.(tell) ?? stopSizes;
+      stopSizes = streams.onSize?.(onResize) ?? stopSizes;
     });
     socket.on('message', (message: Buffer) => {
       const bytes = message.subarray(1);
@@ -132,7 +132,7 @@ export function runExec(peer: PeerAccess, path: string, streams: ExecStreams): P
     socket.on('close', () => {
       finish();
       const lost = (): void =>
-        reject(unreachablePeer(`The connection to ${peer.server} broke off.`));
+        reject(unreachablePeer(`The connection to ${peer.server} was lost.`));
       (outcome ?? lost)();
     });
   });

@@ -14,9 +14,9 @@ export interface Wants {
 }
 
 /** The API path of a session in a container. */
-export function pathTo(path: string, words: readonly string[], wants: Wants): string {
+export function pathTo(path: string, argv: readonly string[], wants: Wants): string {
   const query = new URLSearchParams();
-  for (const word of words) query.append('command', word);
+  for (const arg of argv) query.append('command', arg);
   if (wants.container !== undefined) query.set('container', wants.container);
   query.set('stdout', 'true');
   if (!wants.tty) query.set('stderr', 'true');
@@ -50,13 +50,13 @@ export async function joinTerminal(
   peer: PeerAccess,
   terminal: Terminal,
   path: string,
-  words: readonly string[],
+  argv: readonly string[],
   wants: Wants,
 ): Promise<number> {
   const onSize = wants.tty ? sizesOf(terminal) : undefined;
   const restore = wants.tty && wants.stdin ? rawInput(terminal) : () => undefined;
   try {
-    return await runExec(peer, pathTo(path, words, wants), {
+    return await runExec(peer, pathTo(path, argv, wants), {
       input: wants.stdin ? terminal.input : undefined,
       out: terminal.outStream,
       err: terminal.errStream,

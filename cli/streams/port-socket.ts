@@ -30,7 +30,7 @@ export function joinPort(
     perMessageDeflate: false,
   });
   const begun = new Set<number>();
-  let trouble = '';
+  let errorText = '';
   local.pause();
   local.on('data', (chunk: Buffer) => {
     if (socket.readyState !== WebSocket.OPEN) return;
@@ -46,7 +46,7 @@ export function joinPort(
     const channel = message[0]!;
     const bytes = message.subarray(begun.has(channel) ? 1 : 1 + PORT_BYTES);
     begun.add(channel);
-    if (channel === CHANNEL.error) trouble += bytes.toString('utf8');
+    if (channel === CHANNEL.error) errorText += bytes.toString('utf8');
     else if (bytes.length > 0 && !local.write(bytes)) {
       socket.pause();
       local.once('drain', () => socket.resume());
@@ -64,7 +64,7 @@ export function joinPort(
     });
     socket.on('close', () => {
       end();
-      resolve(trouble === '' ? undefined : trouble);
+      resolve(errorText === '' ? undefined : errorText);
     });
   });
 }

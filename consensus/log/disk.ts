@@ -50,7 +50,7 @@ export const diskFullReason = 'disk-full';
 export function diskFull(path: string, cause?: unknown): SkeinError {
   return new SkeinError(
     'overloaded',
-    `no room on the disk for ${path}: free some space`,
+    `no disk space for ${path}: free some space`,
     { reason: diskFullReason, path },
     cause,
   );

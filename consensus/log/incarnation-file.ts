@@ -9,12 +9,13 @@ import type { Random } from '../../runtime/index.ts';
 import type { Disk } from './disk.ts';
 
 const pattern = /^life-(\d{16})$/;
-const nameOf = (life: number): string => `life-${String(life).padStart(16, '0')}`;
+const nameOf = (incarnation: number): string => `life-${String(incarnation).padStart(16, '0')}`;
 /** The lower part of the number is random and below this. */
 const RANDOM_PART_LIMIT = 2 ** 20;
 
 /** How often the replica had started when it got this number. */
-export const startsOf = (life: number): number => Math.floor(life / RANDOM_PART_LIMIT);
+export const startsOf = (incarnation: number): number =>
+  Math.floor(incarnation / RANDOM_PART_LIMIT);
 
 /** Stores a new number in an open log's directory; it is durable when the promise resolves. */
 export async function beginIncarnation(
@@ -22,14 +23,15 @@ export async function beginIncarnation(
   directory: string,
   random: Random,
 ): Promise<number> {
-  const lives = (await disk.list(directory))
+  const incarnations = (await disk.list(directory))
     .map((name) => pattern.exec(name)?.[1])
     .filter((digits) => digits !== undefined)
     .map(Number);
-  const last = Math.max(0, ...lives);
-  const life = (startsOf(last) + 1) * RANDOM_PART_LIMIT + random.integer(RANDOM_PART_LIMIT);
-  if (lives.length === 0) await (await disk.open(`${directory}/${nameOf(last)}`, 'write')).close();
-  await disk.rename(`${directory}/${nameOf(last)}`, `${directory}/${nameOf(life)}`);
+  const last = Math.max(0, ...incarnations);
+  const incarnation = (startsOf(last) + 1) * RANDOM_PART_LIMIT + random.integer(RANDOM_PART_LIMIT);
+  if (incarnations.length === 0)
+    await (await disk.open(`${directory}/${nameOf(last)}`, 'write')).close();
+  await disk.rename(`${directory}/${nameOf(last)}`, `${directory}/${nameOf(incarnation)}`);
   await disk.syncDirectory(directory);
-  return life;
+  return incarnation;
 }

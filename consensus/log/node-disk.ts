@@ -85,8 +85,8 @@ async function preallocate(path: string, bytes: number): Promise<void> {
   const handle = await files.open(path, 'wx', 0o600).catch(rethrowFor(path));
   try {
     for (let at = 0; at < bytes; at += zeros.length) {
-      const piece = zeros.subarray(0, Math.min(zeros.length, bytes - at));
-      await writeFully(handle.fd, path, at, piece);
+      const chunk = zeros.subarray(0, Math.min(zeros.length, bytes - at));
+      await writeFully(handle.fd, path, at, chunk);
     }
     await settle((done) => fs.fsync(handle.fd, done)).catch(rethrowFor(path));
   } catch (error) {
@@ -124,7 +124,8 @@ async function writeFully(
     written += await new Promise<number>((done, reject) => {
       fs.write(fd, bytes, written, bytes.length - written, offset + written, (error, count) => {
         if (error) reject(isOutOfSpace(error) ? diskFull(path, error) : error);
-        else if (count === 0) reject(new SkeinError('unavailable', `${path} took no bytes`));
+        else if (count === 0)
+          reject(new SkeinError('unavailable', `a write to ${path} wrote no bytes`));
         else done(count);
       });
     });

@@ -128,8 +128,8 @@ function reconcile(
     if (broken !== undefined) {
       throw new SkeinError(
         'corrupt',
-        `${broken.message}, and the log begins only after entry ${base.index}: \`skein rejoin\` has the peer ` +
-          'set it aside and join again as a new replica',
+        `${broken.message}, and the log begins only after entry ${base.index}: run \`skein rejoin\` to ` +
+          'set the log aside and join again as a new replica',
         broken.details,
         broken,
       );
@@ -137,9 +137,9 @@ function reconcile(
     throw corruptLog(directory, 0, `the log begins after entry ${base.index} without its snapshot`);
   }
   const isContinued = snapshot === undefined || agrees(segments, snapshot);
-  const kept: readonly Entry[] = isContinued ? entries.slice(at - base.index) : [];
-  const hardState = fittedHardState(segments.hardState, snapshot, at + kept.length);
-  const recovered = { replicaId, hardState, entries: kept };
+  const retained: readonly Entry[] = isContinued ? entries.slice(at - base.index) : [];
+  const hardState = fittedHardState(segments.hardState, snapshot, at + retained.length);
+  const recovered = { replicaId, hardState, entries: retained };
   return snapshot === undefined
     ? { recovered, restartAt: undefined }
     : { recovered: { ...recovered, snapshot }, restartAt: isContinued ? undefined : snapshot };

@@ -64,7 +64,7 @@ export async function recoverSegments(
     if (scan.hasResidue) {
       const isLast = path === paths.at(-1);
       if (!isLast || !isTornTail(source, scan)) {
-        throw corruptLog(path, scan.end, 'a record fails its check, and it was acknowledged');
+        throw corruptLog(path, scan.end, 'an acknowledged record fails its checksum');
       }
       if (mayRepair) await cutTail(disk, path, source, scan.end);
     }
@@ -139,10 +139,10 @@ function checkContinuation(path: string, before: SegmentScan | undefined, scan: 
     throw corruptLog(path, 0, `segment ${before.header.sequence + 1} before it is missing`);
   }
   if (header.replicaId !== before.header.replicaId) {
-    throw corruptLog(path, 0, 'it belongs to another replica than the segment before it');
+    throw corruptLog(path, 0, 'it belongs to a different replica than the previous segment');
   }
   if (headerRecord.previousCrc !== before.lastCrc) {
-    throw corruptLog(path, 0, 'the end of the segment before it is missing');
+    throw corruptLog(path, 0, 'the end of the previous segment is missing');
   }
 }
 

@@ -109,7 +109,12 @@ async function orStop(path: string, work: () => Promise<void>): Promise<void> {
     await work();
   } catch (error) {
     if (!isDiskFull(error)) throw error;
-    throw new SkeinError('unavailable', `no room inside ${path}`, { path }, error);
+    throw new SkeinError(
+      'unavailable',
+      `the disk filled up during a write inside ${path}`,
+      { path },
+      error,
+    );
   }
 }
 
@@ -173,7 +178,10 @@ export async function openSegmentWriter(
       }
       if (buffer.length < bytes) buffer = Buffer.allocUnsafeSlow(2 ** Math.ceil(Math.log2(bytes)));
       const after = encodeGroup(buffer, batches, state);
-      assert(after.offset - state.offset === bytes, 'a group takes the room it was given');
+      assert(
+        after.offset - state.offset === bytes,
+        'a group fills exactly the space reserved for it',
+      );
       const { path } = newest(state);
       await orStop(path, () => file.write(state.offset, buffer.subarray(0, bytes)));
       state = after;

@@ -78,11 +78,11 @@ export function encodeHeader(header: SegmentHeader): Buffer {
 export function scanSegment(path: string, source: Buffer, fileBytes: number): SegmentScan {
   const { header, headerRecord } = readHeader(path, source);
   if (fileBytes < header.bytes) {
-    throw corruptLog(path, fileBytes, `it was cut short from ${header.bytes} bytes`);
+    throw corruptLog(path, fileBytes, `it was truncated from ${header.bytes} bytes`);
   }
   const scan = scanRecords(source, headerRecord);
   if (scan.records.length === 0) {
-    throw corruptLog(path, headerRecord.end, 'the hard state after its header fails its check');
+    throw corruptLog(path, headerRecord.end, 'the hard state after its header fails its checksum');
   }
   return { header, headerRecord, ...scan };
 }
@@ -95,7 +95,7 @@ export function readHeader(
   checkPreamble(path, source);
   const headerRecord = readRecord(source, PREAMBLE_BYTES);
   if (headerRecord === undefined || headerRecord.type !== recordTypes.segment) {
-    throw corruptLog(path, PREAMBLE_BYTES, 'its header fails its check');
+    throw corruptLog(path, PREAMBLE_BYTES, 'its header fails its checksum');
   }
   const { data } = headerRecord;
   const view = Buffer.from(data.buffer, data.byteOffset, data.length);
@@ -179,7 +179,7 @@ function checkPreamble(path: string, source: Buffer): void {
     source.length < PREAMBLE_BYTES ||
     source.compare(magic, 0, magic.length, 0, magic.length) !== 0
   ) {
-    throw corruptLog(path, 0, 'it does not begin as a segment of a log does');
+    throw corruptLog(path, 0, 'it does not begin with the magic bytes of a log segment');
   }
   const version = source.readUInt32LE(magic.length);
   if (version !== LOG_FORMAT_VERSION) {
@@ -196,8 +196,8 @@ function checkPreamble(path: string, source: Buffer): void {
 export function corruptLog(path: string, offset: number, what: string): SkeinError {
   return new SkeinError(
     'corrupt',
-    `${path} is broken at offset ${offset}: ${what}. Acknowledged entries may be lost, so this replica ` +
-      'must not go on with it: `skein rejoin` has the peer set it aside and join again as a new replica',
+    `${path} is corrupt at offset ${offset}: ${what}. Acknowledged entries may be lost, so this replica ` +
+      'must not use it: run `skein rejoin` to set the log aside and join again as a new replica',
     { path, offset },
   );
 }

@@ -15,10 +15,10 @@ export interface SegmentedLogDependencies {
 }
 
 /** Continues a recovered log. */
-export function createSegmentedLog(parts: SegmentedLogDependencies): LogStorage {
-  const { writer, snapshots } = parts;
+export function createSegmentedLog(deps: SegmentedLogDependencies): LogStorage {
+  const { writer, snapshots } = deps;
   let syncs = 0;
-  const queue = createWriteQueue(parts.lastIndex, async (batches) => {
+  const queue = createWriteQueue(deps.lastIndex, async (batches) => {
     await writer.write(batches);
     syncs += 1;
   });
@@ -57,7 +57,7 @@ export function createSegmentedLog(parts: SegmentedLogDependencies): LogStorage 
       await queue.close();
       await snapshots.idle();
       await writer.close();
-      await parts.release();
+      await deps.release();
     },
   };
 }

@@ -86,7 +86,7 @@ async function writeFrames(
     if (chunk.length > maxSnapshotChunkBytes) {
       throw new SkeinError(
         'too-large',
-        `a snapshot chunk of ${chunk.length} bytes is over the limit of ${maxSnapshotChunkBytes}: cut it smaller`,
+        `a snapshot chunk of ${chunk.length} bytes is over the limit of ${maxSnapshotChunkBytes}: use smaller chunks`,
         { bytes: chunk.length, limit: maxSnapshotChunkBytes },
       );
     }
@@ -113,7 +113,7 @@ export async function verifySnapshot(
     if (meta === undefined) meta = JSON.parse(Buffer.from(frame).toString()) as SnapshotMeta;
     else show(frame);
   }
-  if (meta === undefined) throw corruptSnapshot(path, PREAMBLE_BYTES, 'it has no meta');
+  if (meta === undefined) throw corruptSnapshot(path, PREAMBLE_BYTES, 'it has no metadata');
   return meta;
 }
 
@@ -138,7 +138,7 @@ async function* readFrames(disk: Disk, path: string): AsyncGenerator<Uint8Array>
       const { data, next } = await reading;
       crc = crc32c(data, 0, data.length, crc32c(header, 0, 4, crc));
       if (crc !== header.readUInt32LE(4)) {
-        throw corruptSnapshot(path, offset, 'a chunk fails its check');
+        throw corruptSnapshot(path, offset, 'a chunk fails its checksum');
       }
       if (data.length === 0) return;
       offset += FRAME_HEADER_BYTES + data.length;
@@ -160,18 +160,19 @@ async function readFrame(
   offset: number,
   header: Buffer,
 ): Promise<Frame> {
-  if (header.length < FRAME_HEADER_BYTES) throw corruptSnapshot(path, offset, 'it ends early');
+  if (header.length < FRAME_HEADER_BYTES) throw corruptSnapshot(path, offset, 'it is truncated');
   const length = header.readUInt32LE(0);
-  if (length > maxSnapshotChunkBytes) throw corruptSnapshot(path, offset, 'a length is absurd');
+  if (length > maxSnapshotChunkBytes)
+    throw corruptSnapshot(path, offset, 'a chunk length exceeds the limit');
   const more = length === 0 ? 0 : FRAME_HEADER_BYTES;
   const read = Buffer.from(await file.read(offset + FRAME_HEADER_BYTES, length + more));
-  if (read.length < length) throw corruptSnapshot(path, offset, 'it ends early');
+  if (read.length < length) throw corruptSnapshot(path, offset, 'it is truncated');
   return { data: read.subarray(0, length), next: read.subarray(length) };
 }
 
 function checkPreamble(path: string, preamble: Buffer): void {
   if (preamble.length < PREAMBLE_BYTES || !preamble.subarray(0, magic.length).equals(magic)) {
-    throw corruptSnapshot(path, 0, 'it does not begin as a snapshot does');
+    throw corruptSnapshot(path, 0, 'it does not begin with the magic bytes of a snapshot');
   }
   const version = preamble.readUInt32LE(magic.length);
   if (version !== SNAPSHOT_FORMAT_VERSION) {
@@ -185,7 +186,7 @@ function checkPreamble(path: string, preamble: Buffer): void {
 }
 
 function corruptSnapshot(path: string, offset: number, what: string): SkeinError {
-  return new SkeinError('corrupt', `${path} is broken at offset ${offset}: ${what}`, {
+  return new SkeinError('corrupt', `${path} is corrupt at offset ${offset}: ${what}`, {
     path,
     offset,
   });

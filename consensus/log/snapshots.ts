@@ -75,7 +75,7 @@ function createSnapshots(
   let saving: Promise<void> = Promise.resolve();
   const readers = new Map<string, number>();
 
-  async function* readWhileKept(name: string): AsyncGenerator<Uint8Array> {
+  async function* readWhileRetained(name: string): AsyncGenerator<Uint8Array> {
     readers.set(name, (readers.get(name) ?? 0) + 1);
     try {
       yield* readChunks(disk, `${directory}/${name}`);
@@ -126,7 +126,7 @@ function createSnapshots(
     read: () =>
       newest === undefined
         ? undefined
-        : { meta: newest, chunks: readWhileKept(snapshotName(newest)) },
+        : { meta: newest, chunks: readWhileRetained(snapshotName(newest)) },
     forgetOlder: () => inTurn(() => prune(1)),
     idle: () => saving,
   };

@@ -208,7 +208,7 @@ function continued(batch: LogBatch, lastIndex: number): number {
 function queueFull(): SkeinError {
   return new SkeinError(
     'overloaded',
-    `more than ${maxQueuedBytes} bytes wait for the disk: append again when it has caught up`,
+    `more than ${maxQueuedBytes} bytes are queued for the disk: retry when it has caught up`,
     { limit: maxQueuedBytes },
   );
 }

@@ -38,10 +38,10 @@ type Campaign = 'pre-vote' | 'vote' | 'transfer';
  */
 export function tickElection(core: RaftCore): void {
   core.electionElapsed++;
-  const patience = core.isReluctant ? 2 * core.config.electionTicks : 0;
+  const extraTicks = core.isReluctant ? 2 * core.config.electionTicks : 0;
   // A hurried campaign follows a verdict of the failure detector, which has allowed for lag already.
   const factor = core.hurriedCampaigns > 0 ? 1 : core.timeoutFactor;
-  const timeout = (core.electionTimeout + patience) * factor;
+  const timeout = (core.electionTimeout + extraTicks) * factor;
   if (core.electionElapsed < timeout || !isPromotable(core)) return;
   core.electionElapsed = 0;
   campaign(core, 'pre-vote');
@@ -60,8 +60,8 @@ const HURRIED_CAMPAIGNS = 3;
  */
 export function suspectLeader(core: RaftCore): void {
   const { role, leader, leaderContact, now, config } = core;
-  const isSilent = now - leaderContact > config.heartbeatTicks;
-  if (role !== 'follower' || leader === 0 || core.hurriedCampaigns > 0 || !isSilent) return;
+  const isLeaderQuiet = now - leaderContact > config.heartbeatTicks;
+  if (role !== 'follower' || leader === 0 || core.hurriedCampaigns > 0 || !isLeaderQuiet) return;
   core.hurriedCampaigns = HURRIED_CAMPAIGNS;
   core.suspectedLeader = leader;
   drawElectionTimeout(core);

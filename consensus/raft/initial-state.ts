@@ -149,7 +149,7 @@ function checkContiguous(entries: readonly Entry[]): void {
 function lost(what: string): SkeinError {
   return new SkeinError(
     'corrupt',
-    `raft log: ${what}. This replica may have lost what it acknowledged: ` +
-      '`skein rejoin` has its peer join again as a new replica',
+    `raft log: ${what}. This replica may have lost acknowledged entries: ` +
+      'run `skein rejoin` to join again as a new replica',
   );
 }

@@ -77,9 +77,9 @@ export function switchConf(core: RaftCore, conf: ConfState, added: readonly Repl
   const old = core.progress;
   core.progress = new Map();
   for (const id of membersOf(conf)) {
-    const kept = added.includes(id) ? undefined : old.get(id);
+    const previous = added.includes(id) ? undefined : old.get(id);
     const next = Math.max(lastIndex(core.log), 1);
-    core.progress.set(id, kept ?? createProgress(core.config, next, core.now));
+    core.progress.set(id, previous ?? createProgress(core.config, next, core.now));
   }
   if (!isVoter(conf, core.config.id)) {
     // This leader was removed or became a learner. The others should learn what is committed, then elect a new leader.

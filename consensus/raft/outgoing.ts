@@ -89,7 +89,7 @@ function holdBack(core: RaftCore): void {
 
 /** The write `token` is durable, and so are all earlier ones. */
 export function persisted(core: RaftCore, token: number): void {
-  assert(token <= core.lastToken, `write ${token} was never asked for`);
+  assert(token <= core.lastToken, `write ${token} was never requested`);
   writtenThrough(core.log, token);
   const done: Batch[] = [];
   while (core.batches.length > 0 && core.batches[0]!.token <= token) {
@@ -153,8 +153,8 @@ function takeCommitted(core: RaftCore): Entry[] {
   const { apply } = core;
   const to = appliableIndex(core);
   if (to <= apply.handed) return [];
-  const room = core.config.maxApplyBytes - apply.bytes;
-  const entries = sliceLog(core.log, apply.handed + 1, to, room);
+  const freeBytes = core.config.maxApplyBytes - apply.bytes;
+  const entries = sliceLog(core.log, apply.handed + 1, to, freeBytes);
   apply.handed = entries.at(-1)!.index;
   apply.bytes += bytesOf(entries);
   for (const entry of entries) if (entry.type === 'config') apply.confs.push(entry);

@@ -175,10 +175,10 @@ export function stepAccepted(core: RaftCore, message: AppendAccepted, progress: 
     `replica ${message.from} acknowledged ${message.index}, which its leader does not have`,
   );
   progress.lastContact = core.now;
-  const isNews = acknowledge(progress, message.index);
+  const hasAdvanced = acknowledge(progress, message.index);
   // If a probe finds nothing missing, the answer contains nothing new, but it still ends the probing.
   const endsProbe = progress.state === 'probe' && progress.match === message.index;
-  if (!isNews && !endsProbe) return;
+  if (!hasAdvanced && !endsProbe) return;
   if (progress.state === 'probe') becomeReplicate(progress);
   else if (progress.state === 'snapshot') resumeAfterSnapshot(core, progress);
   advanceCommit(core);

@@ -49,11 +49,11 @@ export function recoverLog(
   also: (view: StoreView, peer: string) => readonly Operation[] = () => [],
 ): Promise<Recovered> {
   return withLog(disk, directory, async () => {
-    const copy = await readStoredReplica(disk, directory);
-    const recovered = successorOf(copy, random);
+    const stored = await readStoredReplica(disk, directory);
+    const recovered = successorOf(stored, random);
     const { replica, epoch, term, index } = recovered;
-    const { machine } = copy;
-    const before = replicaRecord(machine.view, copy.recovered.replicaId);
+    const { machine } = stored;
+    const before = replicaRecord(machine.view, stored.recovered.replicaId);
     const { compare, success } = onlyReplica(before, replica);
     const begin = { type: 'put', key: epochKey, value: String(epoch) } as const;
     const transaction = {
@@ -61,7 +61,7 @@ export function recoverLog(
       success: [...success, begin, ...also(machine.view, before?.peer ?? '')],
     };
     const { answer } = machine.apply(index, encodeCommand({ type: 'transaction', transaction }));
-    assert(answer.ok, 'nothing refuses the entry of a recovery');
+    assert(answer.ok, 'the recovery entry is never rejected');
     await succeedLog(disk, directory, {
       replicaId: replica,
       hardState: { term, vote: 0, commit: index },

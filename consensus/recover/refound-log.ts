@@ -95,7 +95,7 @@ async function assertNoLog(disk: Disk, directory: string): Promise<void> {
   if (found === undefined || (found.snapshot === undefined && found.hardState.term === 0)) return;
   throw new SkeinError(
     'conflict',
-    `there is the log of a zone in ${directory} already, and it was not changed: restore into an empty directory`,
+    `${directory} already holds a Raft log, which was not changed: restore into an empty directory`,
     { directory },
   );
 }

@@ -30,7 +30,7 @@ export function rejoinLog(
 ): Promise<void> {
   return withLog(disk, directory, async () => {
     if (!force) await refuseIfAlone(disk, directory);
-    await markLog(disk, directory, 'somebody had this peer join anew', random);
+    await markLog(disk, directory, 'skein rejoin was run on this peer', random);
   });
 }
 
@@ -41,9 +41,9 @@ async function refuseIfAlone(disk: Disk, directory: string): Promise<void> {
   const isOnly = voters.length > 0;
   throw new SkeinError(
     'forbidden',
-    `${isOnly ? 'this replica is the only voter' : 'nothing tells who the voters are'}, as far as ${directory} ` +
-      'can be read: what it holds may be nowhere else. To go on from it, or from another peer, use `skein recover`; ' +
-      'if it is broken and no other peer holds the zone, put a copy of it back. If others do hold the zone, say so with --force',
+    `${isOnly ? 'this replica is the only voter' : 'the voters are unknown'}, as far as ${directory} ` +
+      'can be read: its data may exist nowhere else. To recover the zone from it or from another peer, use `skein recover`; ' +
+      'if it is corrupt and no other peer holds the zone, restore a copy of it. If other peers do hold the zone, add --force',
     { directory },
   );
 }

@@ -50,7 +50,7 @@ async function listLog(disk: Disk, directory: string): Promise<readonly string[]
 const noLog = (directory: string, cause?: unknown): SkeinError =>
   new SkeinError(
     'not-found',
-    `there is no log of a zone in ${directory}: say with --data where the peer keeps its data`,
+    `there is no Raft log in ${directory}: specify the peer's data directory with --data`,
     { directory },
     cause,
   );

@@ -10,29 +10,29 @@ const REPORT_TIMEOUT_MS = 5_000;
 const REPORTS_LIMIT = 1_024;
 
 export interface DiskFullTable {
-  readonly told: (replica: ReplicaId, hasRoom: boolean, nowMs: number) => void;
+  readonly told: (replica: ReplicaId, hasSpace: boolean, nowMs: number) => void;
   /** The replicas with a full disk, as far as known. */
   readonly short: (nowMs: number) => ReadonlySet<ReplicaId>;
 }
 
 export function createDiskFullTable(): DiskFullTable {
-  const toldAtMs = new Map<ReplicaId, number>();
+  const reportedAtMs = new Map<ReplicaId, number>();
 
   const forgetOld = (nowMs: number): void => {
-    for (const [replica, atMs] of toldAtMs) {
-      if (nowMs - atMs > REPORT_TIMEOUT_MS) toldAtMs.delete(replica);
+    for (const [replica, atMs] of reportedAtMs) {
+      if (nowMs - atMs > REPORT_TIMEOUT_MS) reportedAtMs.delete(replica);
     }
   };
 
   return {
-    told: (replica, hasRoom, nowMs) => {
+    told: (replica, hasSpace, nowMs) => {
       forgetOld(nowMs);
-      toldAtMs.delete(replica);
-      if (!hasRoom && toldAtMs.size < REPORTS_LIMIT) toldAtMs.set(replica, nowMs);
+      reportedAtMs.delete(replica);
+      if (!hasSpace && reportedAtMs.size < REPORTS_LIMIT) reportedAtMs.set(replica, nowMs);
     },
     short: (nowMs) => {
       forgetOld(nowMs);
-      return new Set([...toldAtMs.keys()].sort((a, b) => a - b));
+      return new Set([...reportedAtMs.keys()].sort((a, b) => a - b));
     },
   };
 }

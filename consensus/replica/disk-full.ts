@@ -41,8 +41,8 @@ function diskSpaceChanged(replica: Replica, ctx: ReplicaContext, isShort: boolea
   const { raft, room } = replica;
   room.isShort = isShort;
   raft.setReluctant(isShort);
-  if (isShort) ctx.log.warn('the disk has no room for the zone log: free some space');
-  else ctx.log.info('the disk has room for the zone log again');
+  if (isShort) ctx.log.warn('the disk is too full for the Raft log: free some space');
+  else ctx.log.info('the disk has space for the Raft log again');
 }
 
 /**
@@ -77,18 +77,18 @@ function checkQuorumSpace(replica: Replica, nowMs: number): void {
   const { role, conf } = raft.status();
   room.table.told(self.replica, !room.isShort, nowMs);
   const short = room.table.short(nowMs);
-  const isNews = [...short].join() !== [...room.short].join();
+  const isChanged = [...short].join() !== [...room.short].join();
   room.short = short;
   const isRefusing = role === 'leader' && lacksSpaceForQuorum(conf, short);
   room.refusal = isRefusing ? majorityFull(peersOf(replica, short).map(replica.nameOf)) : undefined;
-  if (isNews) postStatus(replica);
+  if (isChanged) postStatus(replica);
 }
 
 function majorityFull(fullDisks: readonly string[]): SkeinError {
   const peers = fullDisks.join(', ');
   return new SkeinError(
     'overloaded',
-    `the zone takes no writes, the disks of most of its voters are full: free some space at ${peers}`,
+    `the zone accepts no writes, because the disks of most of its voters are full: free some space on ${peers}`,
     { reason: diskFullReason, peers },
   );
 }

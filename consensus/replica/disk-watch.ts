@@ -17,7 +17,7 @@ export interface DiskWatch {
   /** Returns the duration of the write if `tick` has asked for a warning about it. */
   readonly writeEnded: (nowMs: number) => number | undefined;
   /** True when a warning is due. A write that waits for free space is not slow, so pass `hasRoom`. */
-  readonly tick: (hasRoom: boolean, nowMs: number) => boolean;
+  readonly tick: (hasSpace: boolean, nowMs: number) => boolean;
   /** How long the current write has taken if it is slow, otherwise 0. */
   readonly hangingMs: () => number;
   /** Undefined until the first slow write. */
@@ -48,10 +48,10 @@ export function createDiskWatch(): DiskWatch {
       hasWarned = false;
       return warnedMs;
     },
-    tick: (hasRoom, nowMs) => {
+    tick: (hasSpace, nowMs) => {
       recent = recent.filter(({ atMs }) => nowMs - atMs < RECENT_WINDOW_MS);
-      if (pending > 0 && hasRoom) waitedMs += TICK_MS;
-      if (hangingMs() === 0 || !hasRoom || nowMs - warnedAtMs < WARNING_INTERVAL_MS) return false;
+      if (pending > 0 && hasSpace) waitedMs += TICK_MS;
+      if (hangingMs() === 0 || !hasSpace || nowMs - warnedAtMs < WARNING_INTERVAL_MS) return false;
       warnedAtMs = nowMs;
       hasWarned = true;
       return true;

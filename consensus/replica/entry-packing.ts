@@ -49,7 +49,7 @@ export function unpackEntries(packed: Uint8Array, firstIndex: number): Entry[] {
 }
 
 const brokenOff = (): SkeinError =>
-  new SkeinError('invalid', 'packed entries break off: do the replicas run one version?');
+  new SkeinError('invalid', 'packed entries are truncated: do the replicas run the same version?');
 
 /** Encodes entries for followers and remembers the last result, since all followers that keep pace get the same ones. */
 export function createEntryPacker(): (entries: readonly Entry[]) => Uint8Array {

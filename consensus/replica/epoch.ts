@@ -33,7 +33,7 @@ export function nextEpoch(epoch: number, random: Random): number {
 
 /** The epoch for people: `1` for a new zone, then for example `2-9f3a0c11`. */
 export function formatEpoch(epoch: number): string {
-  const chance = epoch % RANDOM_PART_LIMIT;
+  const randomPart = epoch % RANDOM_PART_LIMIT;
   const count = Math.floor(epoch / RANDOM_PART_LIMIT);
-  return chance === 0 ? String(count) : `${count}-${chance.toString(16).padStart(8, '0')}`;
+  return randomPart === 0 ? String(count) : `${count}-${randomPart.toString(16).padStart(8, '0')}`;
 }

@@ -16,7 +16,7 @@ const SOUGHT_AT_ONCE = 5;
 
 /** This replica is fenced; its peer must restart and join as a new one. */
 function fencedError(why: string): SkeinError {
-  const sentence = `${why}; starting this peer again sets its log aside and joins as a new replica`;
+  const sentence = `${why}; when this peer restarts, it sets its Raft log aside and joins as a new replica`;
   return new SkeinError('stopped', sentence, { reason: 'fenced' });
 }
 
@@ -34,7 +34,7 @@ function fence(
 ): void {
   if (replica.fenced !== undefined) return;
   replica.fenced = why;
-  ctx.log.warn('this replica is fenced: its peer comes back as a new one', { why });
+  ctx.log.warn('this replica is fenced; its peer will rejoin as a new replica', { why });
   ctx.run(
     () => isAgreed().then(() => replica.markLog(why)),
     (outcome) => ({ type: 'broken', error: outcome.ok ? fencedError(why) : outcome.error }),
@@ -55,8 +55,8 @@ function rolledBack(replica: Replica, ctx: ReplicaContext, what: string): void {
   }
   throw new SkeinError(
     'corrupt',
-    `${why}, and it is the only voter of its zone: run \`skein recover --dry-run\` here and at the other peers, ` +
-      'and `skein recover` at the one that has most',
+    `${why}, and it is the only voter of its zone: run \`skein recover --dry-run\` here and on the other peers, ` +
+      'and `skein recover` on the one with the newest Raft log',
   );
 }
 
@@ -64,7 +64,7 @@ function rolledBack(replica: Replica, ctx: ReplicaContext, what: string): void {
 export function admitSender(replica: Replica, from: Sender, ctx: ReplicaContext): boolean {
   if (replica.fenced !== undefined) return false;
   if (!livesThere(replica, from)) {
-    ctx.log.debug('a message of the zone log was refused: its replica lives on another peer', {
+    ctx.log.debug('rejected a Raft message: its replica is registered on another peer', {
       ...from,
     });
     return false;
@@ -100,7 +100,7 @@ function isOfEpoch(replica: Replica, from: Sender, ctx: ReplicaContext): boolean
     fence(
       replica,
       ctx,
-      `the zone was recovered without this replica: epoch ${newer} is over ${own}`,
+      `the zone was recovered without this replica: epoch ${newer} supersedes ${own}`,
     );
   }
   return verdict === 'act' || verdict === 'adopt';
@@ -123,11 +123,11 @@ export function fencedByOther(replica: Replica, message: Fenced, ctx: ReplicaCon
   if (message.replica !== self.replica || message.life !== self.life) return;
   switch (message.why) {
     case 'rolled-back':
-      return rolledBack(replica, ctx, 'the zone knows of a later start of it');
+      return rolledBack(replica, ctx, 'the zone has seen a later start of this replica');
     case 'removed':
       // A deposed leader may not know yet that this replica has joined.
       if (message.term < replica.raft.status().term) return;
-      return fence(replica, ctx, 'the zone goes on without this replica');
+      return fence(replica, ctx, 'this replica was removed from the zone');
     case 'epoch':
       // The sender's epoch is not above this one.
       return;
@@ -153,7 +153,7 @@ export function recordsChanged(replica: Replica, ctx: ReplicaContext): void {
   const { self, machine } = replica;
   const recorded = replicaRecord(machine.view, self.replica)?.life;
   if (isIncarnationCredible(recorded, self.life)) return;
-  rolledBack(replica, ctx, 'the log tells of a later start of it');
+  rolledBack(replica, ctx, 'the Raft log records a later start of this replica');
 }
 
 /**

@@ -45,9 +45,9 @@ export function decideEpoch(own: number, theirs: number, holdsNothing: boolean):
 }
 
 /** Whether a replica recorded with start number `recorded` can now have number `heard` without having lost data. */
-export function isIncarnationCredible(recorded: number | undefined, heard: number): boolean {
-  if (recorded === undefined || heard === recorded) return true;
-  return startsOf(heard) > startsOf(recorded);
+export function isIncarnationCredible(recorded: number | undefined, seen: number): boolean {
+  if (recorded === undefined || seen === recorded) return true;
+  return startsOf(seen) > startsOf(recorded);
 }
 
 /**

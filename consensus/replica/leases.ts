@@ -14,11 +14,11 @@ import type { Replica, ReplicaContext } from './replica.ts';
 const PROPOSE_RETRY_MS = 2_000;
 
 /** The leader starts the clock of a lease that was just granted, and stops that of one that ended. */
-export function followLease(replica: Replica, answer: CommandAnswer, nowMs: number): void {
-  if (answer.type === 'lease-granted') replica.lessor.granted(answer.lease, nowMs);
-  if (answer.type !== 'lease-ended') return;
-  replica.lessor.ended(answer.id);
-  replica.endingLeases.delete(answer.id);
+export function followLease(replica: Replica, result: CommandAnswer, nowMs: number): void {
+  if (result.type === 'lease-granted') replica.lessor.granted(result.lease, nowMs);
+  if (result.type !== 'lease-ended') return;
+  replica.lessor.ended(result.id);
+  replica.endingLeases.delete(result.id);
 }
 
 /** The leader proposes the end of leases past their deadline. */
@@ -35,7 +35,7 @@ const leaderChanged = (): SkeinError =>
   new SkeinError('unavailable', 'the leader changed while a lease was renewed');
 
 const ended = (id: number): SkeinError =>
-  new SkeinError('not-found', `lease ${id} has ended: what it protected is no longer yours`);
+  new SkeinError('not-found', `lease ${id} has ended: its locks and keys are no longer held`);
 
 /** Renews a lease for this peer: by a quorum round if it leads, else by asking the leader. */
 export function keepLease(
@@ -109,14 +109,14 @@ function renew(
   ctx: ReplicaContext,
   lease: number,
   deadlineAtMs: number,
-  answer: (renewed: Result<Lease>) => void,
+  result: (renewed: Result<Lease>) => void,
 ): void {
   const settle = (confirmed: Result<number>): void => {
-    if (!confirmed.ok) return answer(confirmed);
+    if (!confirmed.ok) return result(confirmed);
     // Another leader may have answered the round; then this one no longer knows the leases.
-    if (!replica.wasLeader) return answer(failed(leaderChanged()));
+    if (!replica.wasLeader) return result(failed(leaderChanged()));
     const renewed = replica.lessor.renewed(lease, ctx.clock.monotonicMs());
-    return answer(renewed === undefined ? failed(ended(lease)) : ok(renewed));
+    return result(renewed === undefined ? failed(ended(lease)) : ok(renewed));
   };
   // Renewals are requested long before a lease ends, so they can wait and share the next heartbeat's round.
   replica.rounds.add(deadlineAtMs, settle, 'with-heartbeat');

@@ -41,16 +41,16 @@ export function createLogWrites(log: LogStorage): LogWrites {
   /** The newest installation, while it is running. */
   let gate: Promise<void> | undefined;
   let waitingBytes = 0;
-  let roomSought: (() => void) | undefined;
+  let onSpaceSought: (() => void) | undefined;
 
   /** Repeats work that failed on a full disk, after each search for space. */
-  const onceThereIsRoom = async (work: () => Promise<void>): Promise<void> => {
+  const onceThereIsSpace = async (work: () => Promise<void>): Promise<void> => {
     for (;;) {
       try {
         return await work();
       } catch (error) {
         if (!isDiskFull(error)) throw error;
-        await new Promise<void>((sought) => (roomSought = sought));
+        await new Promise<void>((sought) => (onSpaceSought = sought));
       }
     }
   };
@@ -58,8 +58,8 @@ export function createLogWrites(log: LogStorage): LogWrites {
   const install = async (before: Promise<void> | undefined, installation: Installation) => {
     const { meta, chunks, hardState, finish } = installation;
     await before;
-    await onceThereIsRoom(() => log.saveSnapshot(meta, chunks));
-    await onceThereIsRoom(() => log.restart(meta, hardState));
+    await onceThereIsSpace(() => log.saveSnapshot(meta, chunks));
+    await onceThereIsSpace(() => log.restart(meta, hardState));
     finish();
   };
 
@@ -78,11 +78,11 @@ export function createLogWrites(log: LogStorage): LogWrites {
       return own;
     },
     isFull: () => waitingBytes > maxWaitingBytes,
-    hasRoom: () => log.hasRoom() && roomSought === undefined,
+    hasRoom: () => log.hasRoom() && onSpaceSought === undefined,
     seekRoom: async () => {
       await log.seekRoom();
-      const again = roomSought;
-      roomSought = undefined;
+      const again = onSpaceSought;
+      onSpaceSought = undefined;
       again?.();
     },
   };

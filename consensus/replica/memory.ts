@@ -99,7 +99,7 @@ export function refusalForMemory(
   const [held, may] = [machine.liveBytes(), least.bytes].map((n) => Math.round(n / mebibyte));
   return new SkeinError(
     'overloaded',
-    `the zone holds ${held} MB, and the memory of ${nameOf(least.peer)} has room for ${may}: delete what is not needed, or give that peer more memory`,
+    `the zone holds ${held} MB, and ${nameOf(least.peer)} has memory for ${may} MB: delete what is not needed, or give that peer more memory`,
     { reason: memoryFullReason },
   );
 }

@@ -99,16 +99,16 @@ export interface ZoneLog {
  */
 export async function openZoneLog(
   options: ZoneLogOptions,
-  parts = replicaDependencies,
+  deps = replicaDependencies,
 ): Promise<ZoneLog> {
   const { system, random, clock, disk, directory } = options;
   await disk.makeDirectory(directory);
   const aside = await setMarkedLogAside(disk, directory);
   await assertHeld(disk, directory, options.memory);
   const newId = 1 + random.integer(REPLICA_ID_LIMIT);
-  const machine = parts.createStateMachine();
+  const machine = deps.createStateMachine();
   const reader = createReader(machine);
-  const { log, recovered } = await parts.openLog(disk, {
+  const { log, recovered } = await deps.openLog(disk, {
     directory,
     replicaId: newId,
     snapshotReader: reader.begin,
@@ -116,14 +116,14 @@ export async function openZoneLog(
   });
   const isBlank = recovered.snapshot === undefined && recovered.hardState.term === 0;
   // A founder that was fenced must not found the zone again.
-  const isFounder = options.isFounder && !(await wasSetAside(disk, directory));
+  const isBootstrapping = options.isFounder && !(await wasSetAside(disk, directory));
   if (recovered.snapshot !== undefined) reader.finish(recovered.snapshot.index);
   const initial: InitialState =
-    isBlank && isFounder
+    isBlank && isBootstrapping
       ? await found(log, recovered.replicaId, machine, options.foundingLevel ?? NEWEST_LEVEL)
       : recovered;
 
-  const life = await beginIncarnation(disk, directory, random);
+  const incarnation = await beginIncarnation(disk, directory, random);
   const epoch = initial.snapshot === undefined ? BLANK_EPOCH : epochOf(machine.view);
   const session = 1 + random.integer(SESSION_LIMIT);
   const status = createStatusCell();
@@ -133,15 +133,15 @@ export async function openZoneLog(
     replicaProtocol.path,
     replicaActor,
     {
-      self: { replica: recovered.replicaId, peer: system.peer, epoch, life },
+      self: { replica: recovered.replicaId, peer: system.peer, epoch, life: incarnation },
       traits: { domain: options.domain, ...(options.isWitness === true && { isWitness: true }) },
       nameOf: options.nameOf ?? ((peer) => peer),
       session,
-      raft: parts.createRaft(config, random, initial),
+      raft: deps.createRaft(config, random, initial),
       hardState: initial.hardState,
       log,
       machine,
-      lessor: parts.createLessor(ELECTION_TIMEOUT_MS),
+      lessor: deps.createLessor(ELECTION_TIMEOUT_MS),
       status,
       freshness,
       shares: sharesOf(options.memory),
@@ -164,7 +164,7 @@ export async function openZoneLog(
   const store = createZoneStore({
     replica,
     machine,
-    session: parts.createRequestSession(session),
+    session: deps.createRequestSession(session),
     status,
     freshness,
     clock,

@@ -59,7 +59,7 @@ export function createPendingWrites<R>(): PendingWrites<R> {
   const writes = new Map<number, Tracked<R>>();
   /** The writes that no leader has, in the order in which they became so. */
   const fresh = new Map<number, Tracked<R>>();
-  let lookedAtMs = Number.NEGATIVE_INFINITY;
+  let checkedAtMs = Number.NEGATIVE_INFINITY;
 
   const settle = (write: Tracked<R>, result: Result<R>, isApplied = false): void => {
     writes.delete(write.sequence);
@@ -72,8 +72,8 @@ export function createPendingWrites<R>(): PendingWrites<R> {
   };
   /** Writes that were sent and not answered for long. */
   const overdue = (nowMs: number): readonly Tracked<R>[] => {
-    if (nowMs - lookedAtMs < CHECK_INTERVAL_MS) return [];
-    lookedAtMs = nowMs;
+    if (nowMs - checkedAtMs < CHECK_INTERVAL_MS) return [];
+    checkedAtMs = nowMs;
     return [...writes.values()].filter(
       ({ handedAtMs }) => handedAtMs !== undefined && nowMs - handedAtMs >= RETRY_AFTER_MS,
     );
@@ -82,7 +82,7 @@ export function createPendingWrites<R>(): PendingWrites<R> {
   return {
     add: (write) => {
       if (writes.size >= PENDING_LIMIT) {
-        const message = `${PENDING_LIMIT} writes of this peer are waiting already; ask again later`;
+        const message = `${PENDING_LIMIT} writes are already pending on this peer; retry later`;
         write.settle(failed(new SkeinError('overloaded', message)), false);
         return;
       }
@@ -159,16 +159,16 @@ const isUnknown = ({
   isUncertain || handedAtMs !== undefined;
 
 const stopping = (): SkeinError =>
-  new SkeinError('stopped', 'this peer is stopping: nothing was written; ask another peer');
+  new SkeinError('stopped', 'this peer is stopping: nothing was written; try another peer');
 
 const nothingDone = (): SkeinError =>
   new SkeinError(
     'unavailable',
-    'the zone has no leader that this peer can reach: nothing was written; ask again, or ask another peer',
+    'the zone has no leader that this peer can reach: nothing was written; retry, or try another peer',
   );
 
 const outcomeUnknown = (): SkeinError =>
   new SkeinError(
     'timeout',
-    'the leader did not confirm the write in time: it may or may not have been done; read before asking again',
+    'the leader did not confirm the write in time: it may or may not have been applied; check before you retry',
   );

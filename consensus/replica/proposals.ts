@@ -89,7 +89,7 @@ function allowedWrites(
 
 function guardWrite(
   replica: Replica,
-  judge: ProposalGuard,
+  guard: ProposalGuard,
   { peer }: Sender,
   { command: bytes, onBehalfOf }: HandedWrite,
   ctx: ReplicaContext,
@@ -99,12 +99,15 @@ function guardWrite(
     if (transaction instanceof SkeinError || transaction === undefined) return transaction;
     const full = refusalForMemory(replica, transaction);
     if (full !== undefined) return full;
-    return judge({ peer, isOwn: peer === replica.self.peer, onBehalfOf, transaction });
+    return guard({ peer, isOwn: peer === replica.self.peer, onBehalfOf, transaction });
   } catch (error) {
     // A peer must not crash the leader by a write that the check did not foresee.
     const { message } = asSkeinError(error);
-    ctx.log.error('a write could not be judged', { peer, why: message });
-    return new SkeinError('invalid', `the leader of the zone cannot judge this write: ${message}`);
+    ctx.log.error('the write guard failed to check a write', { peer, why: message });
+    return new SkeinError(
+      'invalid',
+      `the leader of the zone cannot validate this write: ${message}`,
+    );
   }
 }
 
@@ -120,7 +123,7 @@ function transactionIn(replica: Replica, bytes: Uint8Array): Transaction | Skein
       return success.length === 0 ? undefined : { compare: [], success };
     }
     case 'compact':
-      return new SkeinError('forbidden', 'only the leader of the zone forgets old revisions');
+      return new SkeinError('forbidden', 'only the leader of the zone may compact revisions');
     default:
       return undefined;
   }

@@ -20,15 +20,15 @@ const MESSAGE_LIMIT_BYTES = 4 * 1024 * 1024;
 /** Splits items for one replica into messages that the mesh can carry, in order. */
 export function cutBySize<T>(items: readonly T[], bytesOf: (item: T) => number): T[][] {
   const parts: T[][] = [];
-  let room = 0;
+  let freeBytes = 0;
   for (const item of items) {
     const bytes = bytesOf(item);
-    if (parts.length === 0 || bytes > room) {
+    if (parts.length === 0 || bytes > freeBytes) {
       parts.push([]);
-      room = MESSAGE_LIMIT_BYTES;
+      freeBytes = MESSAGE_LIMIT_BYTES;
     }
     parts.at(-1)!.push(item);
-    room -= bytes;
+    freeBytes -= bytes;
   }
   return parts;
 }

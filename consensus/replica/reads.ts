@@ -43,10 +43,10 @@ export interface QuorumRounds {
 }
 
 /** `life` differs for each start, so that an answer to an earlier start's request does not match one of this start. */
-export function createQuorumRounds(self: ReplicaId, life: number): QuorumRounds {
+export function createQuorumRounds(self: ReplicaId, incarnation: number): QuorumRounds {
   const waiting = new Set<Waiting>();
   const byContext = new Map<number, Waiting>();
-  let contexts = life % 2 ** 32;
+  let contexts = incarnation % 2 ** 32;
 
   const end = (round: Waiting, result: Result<number>): void => {
     waiting.delete(round);
@@ -61,7 +61,7 @@ export function createQuorumRounds(self: ReplicaId, life: number): QuorumRounds 
   return {
     add: (deadlineAtMs, settle, haste = 'at-once') => {
       if (waiting.size >= WAITING_LIMIT) {
-        const message = `${WAITING_LIMIT} reads of this peer are waiting already; ask again later`;
+        const message = `${WAITING_LIMIT} reads are already pending on this peer; retry later`;
         settle(failed(new SkeinError('overloaded', message)));
         return;
       }
@@ -117,5 +117,5 @@ export function createQuorumRounds(self: ReplicaId, life: number): QuorumRounds 
 const noQuorum = (): SkeinError =>
   new SkeinError(
     'unavailable',
-    'no quorum of the zone answered in time: what this peer holds may be old',
+    "no quorum of the zone responded in time: this peer's data may be stale",
   );

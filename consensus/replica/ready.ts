@@ -155,7 +155,7 @@ function leaderMayHaveChanged(replica: Replica, ctx: ReplicaContext): void {
   replica.wasLeader = isLeader;
   replica.pending.leaderChanged();
   postStatus(replica);
-  ctx.log.info('the zone log changed its leader', {
+  ctx.log.info('the Raft leader changed', {
     role,
     term,
     leader: leader === 0 ? undefined : peerOf(replica, leader),

@@ -87,7 +87,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
     const { setAside } = options;
     if (setAside !== undefined) {
       const { why, directory } = setAside;
-      ctx.log.warn('this peer joins as a new replica: its old log was set aside', {
+      ctx.log.warn('this peer joins as a new replica: its old Raft log was set aside', {
         why,
         directory,
       });

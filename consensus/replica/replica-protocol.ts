@@ -39,11 +39,11 @@ type Fields = Unchecked;
 
 /** A message from another replica. It names the peer that it is from, and only that peer may send it. */
 const fromReplica = (payloadFault: (value: Fields) => string | undefined) => ({
-  faultOf: (value: Fields) => (isSender(value['from']) ? payloadFault(value) : 'no sender'),
+  faultOf: (value: Fields) => (isSender(value['from']) ? payloadFault(value) : 'invalid sender'),
   senderOf: ({ from }: RemoteMessage) => from.peer,
 });
 
-const chunks = fromReplica((value) => (isSnapshotChunk(value) ? undefined : 'no chunk'));
+const chunks = fromReplica((value) => (isSnapshotChunk(value) ? undefined : 'invalid chunk'));
 
 export const replicaProtocol: Protocol<RemoteMessage> = {
   path: 'zone-log',
@@ -53,37 +53,37 @@ export const replicaProtocol: Protocol<RemoteMessage> = {
       if (!isCount(lagMs)) return 'invalid lag';
       return isList(messages, (each) => isOfReplica(each, from as Sender))
         ? undefined
-        : 'no messages of its sender';
+        : 'invalid messages, or not from their sender';
     }),
     'hand-over': fromReplica(({ writes }) =>
-      isList(writes, isHandedWrite) ? undefined : 'no writes',
+      isList(writes, isHandedWrite) ? undefined : 'invalid writes',
     ),
     'not-taken': fromReplica(({ sequences }) =>
-      isList(sequences, isCount) ? undefined : 'no sequences',
+      isList(sequences, isCount) ? undefined : 'invalid sequences',
     ),
-    refused: fromReplica((value) => (isRefusal(value) ? undefined : 'no refusal')),
+    refused: fromReplica((value) => (isRefusal(value) ? undefined : 'invalid refusal')),
     room: fromReplica(({ hasRoom }) =>
-      typeof hasRoom === 'boolean' ? undefined : 'no word of room',
+      typeof hasRoom === 'boolean' ? undefined : 'invalid hasRoom',
     ),
-    holds: fromReplica(({ bytes }) => (isCount(bytes) ? undefined : 'no number of bytes')),
+    holds: fromReplica(({ bytes }) => (isCount(bytes) ? undefined : 'invalid number of bytes')),
     join: fromReplica(({ domain, isWitness }) => {
-      if (!isText(domain, NAME_LIMIT)) return 'no domain';
-      return isWitness === undefined || isWitness === true ? undefined : 'no witness';
+      if (!isText(domain, NAME_LIMIT)) return 'invalid domain';
+      return isWitness === undefined || isWitness === true ? undefined : 'invalid isWitness';
     }),
     leave: fromReplica(() => undefined),
     seek: fromReplica(() => undefined),
-    left: fromReplica(({ term }) => (isCount(term) ? undefined : 'no term')),
+    left: fromReplica(({ term }) => (isCount(term) ? undefined : 'invalid term')),
     fenced: fromReplica(({ replica, life, term, why }) =>
       isCount(replica) && isCount(life) && isCount(term) && fencedWhys.has(why)
         ? undefined
-        : 'nobody is fenced',
+        : 'invalid fencing notice',
     ),
     renew: fromReplica(({ lease, replyTo }) =>
-      isCount(lease) && isRef(replyTo) ? undefined : 'no lease',
+      isCount(lease) && isRef(replyTo) ? undefined : 'invalid lease',
     ),
     'snapshot-chunk': chunks,
     'snapshot-wanted': fromReplica(({ chunk, index, isLate }) =>
-      isCount(chunk) && isCount(index) && typeof isLate === 'boolean' ? undefined : 'no chunk',
+      isCount(chunk) && isCount(index) && typeof isLate === 'boolean' ? undefined : 'invalid chunk',
     ),
   },
 };

@@ -53,10 +53,14 @@ export function recordReplica({ replica, peer, life }: Sender, traits: ReplicaTr
 }
 
 /** Stores a new start number in an existing record, unless that was changed or removed meanwhile. */
-export function recordIncarnation(view: StoreView, replica: ReplicaId, life: number): Transaction {
+export function recordIncarnation(
+  view: StoreView,
+  replica: ReplicaId,
+  incarnation: number,
+): Transaction {
   const key = replicaKey(replica);
   const kv = view.get(key)!;
-  const record: ReplicaRecord = { ...parse(kv), life };
+  const record: ReplicaRecord = { ...parse(kv), life: incarnation };
   return {
     compare: [{ target: 'mod', key, is: '=', to: kv.modRevision }],
     success: [{ type: 'put', key, value: JSON.stringify(record) }],

@@ -20,6 +20,6 @@ export const peersOf = (replica: Replica, ids: Iterable<number>): readonly strin
 export function leadingPeer(replica: Replica): string | undefined {
   const { leader, role, ticksSinceContact } = replica.raft.status();
   const timeoutTicks = 2 * raftTiming.electionTicks * timeoutFactorOf(replica.lagMs);
-  const isSilent = role !== 'leader' && ticksSinceContact > timeoutTicks;
-  return leader === 0 || isSilent ? undefined : peerOf(replica, leader);
+  const hasLostContact = role !== 'leader' && ticksSinceContact > timeoutTicks;
+  return leader === 0 || hasLostContact ? undefined : peerOf(replica, leader);
 }

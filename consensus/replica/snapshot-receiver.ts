@@ -153,7 +153,7 @@ export function createSnapshotReceiver(
 const tooLarge = (limit: number): SkeinError =>
   new SkeinError(
     'too-large',
-    `the state of the zone has more than the ${limit} bytes that this peer has memory for: give it more, or let it join a smaller zone`,
+    `the state of the zone exceeds the ${limit} bytes that this peer has memory for: give it more memory, or let it join a smaller zone`,
     { limit },
   );
 

@@ -62,12 +62,12 @@ export function cutIndex(
   wanted: number,
   logBytes: number,
   followers: Iterable<FedFollower>,
-  silentTicks: number,
+  idleTicks: number,
 ): number {
   if (logBytes > keptForFollowersBytes) return wanted;
   let index = wanted;
   for (const { match, pendingSnapshot, ticksSinceContact } of followers) {
-    if (ticksSinceContact < silentTicks) index = Math.min(index, Math.max(match, pendingSnapshot));
+    if (ticksSinceContact < idleTicks) index = Math.min(index, Math.max(match, pendingSnapshot));
   }
   return index;
 }

@@ -148,11 +148,11 @@ export function createSnapshotSender(): SnapshotSender {
       return [...again, ...readOn(transfer)];
     },
     expired: (nowMs) => {
-      const silent = [...transfers].filter(
+      const stalled = [...transfers].filter(
         ([, transfer]) => nowMs - transfer.heardAtMs > RECEIVER_TIMEOUT_MS,
       );
-      for (const [to] of silent) forget(to);
-      return silent.map(([to]) => to);
+      for (const [to] of stalled) forget(to);
+      return stalled.map(([to]) => to);
     },
   };
 }

@@ -78,7 +78,7 @@ export function chunkReceived(replica: Replica, ctx: ReplicaContext, chunk: Snap
   const taken = replica.receiver.take(chunk, ctx.clock.monotonicMs());
   if (taken.type === 'refused') {
     const { index } = chunk.meta;
-    ctx.log.warn('a snapshot of the zone was refused, it will be asked for again', {
+    ctx.log.warn('rejected a Raft snapshot; requesting it again', {
       index,
       from: chunk.from.peer,
       why: taken.error.message,

@@ -78,7 +78,7 @@ export function snapshotDropped(replica: Replica, ctx: ReplicaContext): void {
   const { coverage } = replica;
   coverage.saving = undefined;
   coverage.notBeforeMs = ctx.clock.monotonicMs() + SNAPSHOT_RETRY_MS;
-  ctx.log.warn('the disk has no room for a snapshot of the zone: free some space');
+  ctx.log.warn('the disk is too full for a Raft snapshot: free some space');
 }
 
 /** The snapshot is durable, so entries that it covers may be removed. */

@@ -28,9 +28,9 @@ export function createStatusCell(): StatusCell {
       return () => listeners.delete(changed);
     },
     post: (status) => {
-      const isNews = shape(status) !== shape(current);
+      const isChanged = shape(status) !== shape(current);
       current = status;
-      if (isNews) for (const changed of listeners) changed(status);
+      if (isChanged) for (const changed of listeners) changed(status);
     },
   };
 }

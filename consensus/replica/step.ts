@@ -16,6 +16,6 @@ export function stepChecked(replica: Replica, message: WireMessage, ctx: Replica
     } else replica.raft.step(message);
   } catch (error) {
     if (!(error instanceof SkeinError) || error.code !== 'invalid') throw error;
-    ctx.log.warn('a message of the zone log was refused', { why: error.message });
+    ctx.log.warn('rejected a Raft message', { why: error.message });
   }
 }

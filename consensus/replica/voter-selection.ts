@@ -94,12 +94,12 @@ export function selectVoters(
   return change({ promote, demote, remove });
 }
 
-const change = (parts: Partial<VoterChange>): VoterChange => ({
+const change = (fields: Partial<VoterChange>): VoterChange => ({
   addLearners: [],
   promote: [],
   demote: [],
   remove: [],
-  ...parts,
+  ...fields,
 });
 
 /** The voters after the next change; undefined when there is no other replica for now. */

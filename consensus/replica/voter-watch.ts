@@ -19,15 +19,15 @@ const YIELD_RETRY_MS = 5_000;
 
 export function createVoterWatch(): VoterWatch {
   const since = new Map<ReplicaId, number>();
-  let lookedInTerm = 0;
+  let checkedInTerm = 0;
   let yieldDueMs = Number.NEGATIVE_INFINITY;
   return {
     look: (term, steady, nowMs) => {
-      if (term !== lookedInTerm) {
+      if (term !== checkedInTerm) {
         since.clear();
         yieldDueMs = nowMs;
       }
-      lookedInTerm = term;
+      checkedInTerm = term;
       const now = new Set(steady);
       for (const id of since.keys()) if (!now.has(id)) since.delete(id);
       for (const id of now) if (!since.has(id)) since.set(id, nowMs);

@@ -76,14 +76,14 @@ function isRecorded(replica: Replica): boolean {
 /** Writes one entry for each start of a replica, so that its record tells this start from all others. */
 function recordIncarnations(replica: Replica): void {
   const { machine, self, lives } = replica;
-  const heard = (id: ReplicaId): number | undefined =>
+  const lastContact = (id: ReplicaId): number | undefined =>
     id === self.replica ? self.life : lives.get(id);
-  const news = replicaRecords(machine.view).filter(({ replica: id, life }) => {
-    const now = heard(id);
+  const changed = replicaRecords(machine.view).filter(({ replica: id, life }) => {
+    const now = lastContact(id);
     return now !== undefined && now !== life;
   });
-  for (const { replica: id } of news.slice(0, INCARNATIONS_PER_CHECK)) {
-    propose(replica, recordIncarnation(machine.view, id, heard(id)!));
+  for (const { replica: id } of changed.slice(0, INCARNATIONS_PER_CHECK)) {
+    propose(replica, recordIncarnation(machine.view, id, lastContact(id)!));
   }
 }
 
@@ -103,7 +103,7 @@ export function considerVoters(replica: Replica, ctx: ReplicaContext): void {
   const outcome = replica.raft.proposeConfChange({ transition: 'auto', steps: stepsOf(change) });
   if (outcome.accepted) {
     const { addLearners, promote, demote, remove } = change;
-    ctx.log.info('the zone changes its voters', {
+    ctx.log.info('changing the voters of the zone', {
       learners: addLearners.join(' '),
       promoted: promote.join(' '),
       demoted: demote.join(' '),
@@ -132,7 +132,7 @@ function yieldLeadership(replica: Replica, ctx: ReplicaContext, status: RaftStat
   if (record === undefined) return false;
   const to = fitterThan(leaderCandidate(replica, status, record), otherVoters(replica, status));
   if (to === undefined || !voterWatch.mayYield(ctx.clock.monotonicMs())) return false;
-  ctx.log.info('leadership of the zone is offered to a fitter voter', { to: peerOf(replica, to) });
+  ctx.log.info('transferring leadership to a better-suited voter', { to: peerOf(replica, to) });
   return raft.transferLeader(to).accepted;
 }
 
@@ -165,16 +165,16 @@ function candidateOf(
 ) {
   const isSelf = id === replica.self.replica;
   const match = replica.raft.followers().get(id)?.match ?? 0;
-  const hasRoom = !replica.room.short.has(id);
+  const hasSpace = !replica.room.short.has(id);
   return {
     id,
     isWitness: record.isWitness === true,
     isWithdrawn: replica.isWithdrawn(record.peer),
     alive: isSelf || replica.health.isAlive(record.peer),
     deadForMs: isSelf ? 0 : replica.health.deadForMs(record.peer),
-    hasRoom,
+    hasRoom: hasSpace,
     // A replica with a full disk will fall behind.
-    caughtUp: hasRoom && (isSelf || (match + CAUGHT_UP_ENTRIES > status.commit && match > 0)),
+    caughtUp: hasSpace && (isSelf || (match + CAUGHT_UP_ENTRIES > status.commit && match > 0)),
   };
 }
 

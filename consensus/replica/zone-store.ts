@@ -84,10 +84,10 @@ export function createZoneStore(options: ZoneStoreOptions): Store {
   return {
     view: machine.view,
     transact: async (transaction, { deadlineMs = WRITE_TIMEOUT_MS, onBehalfOf } = {}) => {
-      const answer = await write({ type: 'transaction', transaction }, deadlineMs, onBehalfOf);
-      if (!answer.ok) return answer;
-      assert(answer.value.type === 'transaction', 'a transaction is answered as one');
-      return ok<TransactionResult>(answer.value.result);
+      const outcome = await write({ type: 'transaction', transaction }, deadlineMs, onBehalfOf);
+      if (!outcome.ok) return outcome;
+      assert(outcome.value.type === 'transaction', 'a transaction has a transaction result');
+      return ok<TransactionResult>(outcome.value.result);
     },
     barrier: (deadlineMs) =>
       asked(deadlineMs, 'unavailable', (deadlineAtMs, settle) =>
@@ -124,7 +124,7 @@ function tooOld(ageMs: number, maxAgeMs: number): SkeinError {
     : 'is of unknown age: this peer has not reached a quorum since it started';
   return new SkeinError(
     'unavailable',
-    `what this peer holds ${age}, asked for was ${maxAgeMs} ms at most: ask for the newest, or another peer`,
+    `this peer's data ${age}, but the request allows at most ${maxAgeMs} ms: use a linearizable read, or try another peer`,
     { ageMs, maxAgeMs },
   );
 }
@@ -132,5 +132,5 @@ function tooOld(ageMs: number, maxAgeMs: number): SkeinError {
 const silent = (code: 'timeout' | 'unavailable'): SkeinError =>
   new SkeinError(
     code,
-    "this peer's replica of the zone's log did not answer: it has stopped, or is overloaded",
+    "this peer's Raft replica did not respond: it has stopped, or is overloaded",
   );

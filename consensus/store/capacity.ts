@@ -34,11 +34,11 @@ export function refusalForCapacity(
     growthBytes += weightOf(operation) - (before === undefined ? 0 : weightOf(before));
     hasNewKey ||= before === undefined && !operation.key.startsWith(ownPrefix);
   }
-  const roomBytes = hasNewKey ? limitBytes : limitBytes * (1 + RESERVED_PART);
-  if (growthBytes <= 0 || heldBytes + growthBytes <= roomBytes) return undefined;
+  const allowedBytes = hasNewKey ? limitBytes : limitBytes * (1 + RESERVED_PART);
+  if (growthBytes <= 0 || heldBytes + growthBytes <= allowedBytes) return undefined;
   return new SkeinError(
     'too-large',
-    `the store holds ${heldBytes} bytes and may hold ${limitBytes}: delete what is not needed, then ask again`,
+    `the store holds ${heldBytes} bytes, and its limit is ${limitBytes}: delete what is not needed, then retry`,
     { heldBytes, limitBytes },
   );
 }

@@ -36,13 +36,13 @@ export function refuseCommand(bytes: Uint8Array): SkeinError | undefined {
 function unknown(what: string, value: number): SkeinError {
   return new SkeinError(
     'unsupported',
-    `the leader of the zone knows no command of ${what} ${value}: update all peers of the zone first`,
+    `the leader of the zone does not support commands of ${what} ${value}: upgrade all peers of the zone first`,
     { reason: 'unknown-command' },
   );
 }
 
 function malformed(): SkeinError {
-  return new SkeinError('invalid', 'what was handed to the leader of the zone is no command', {
+  return new SkeinError('invalid', 'the leader of the zone received a malformed command', {
     reason: 'malformed-command',
   });
 }

@@ -178,8 +178,8 @@ export function decodeCommand(data: Uint8Array): CommandEnvelope {
   if (typeof version !== 'number' || version < 1 || version > COMMAND_VERSION) {
     throw new SkeinError(
       'unsupported',
-      `an entry of the log has command version ${String(version)}, this program knows up to ${COMMAND_VERSION}: ` +
-        'run the newest program of the zone on this peer',
+      `a Raft log entry has command version ${String(version)}, this program supports up to ${COMMAND_VERSION}: ` +
+        'upgrade this peer to the newest version in the zone',
       { version: String(version) },
     );
   }
@@ -194,9 +194,9 @@ function unpack(data: Uint8Array): Wire {
     const wire: unknown = packr.unpack(data);
     if (Array.isArray(wire)) return wire;
   } catch (error) {
-    throw new SkeinError('corrupt', 'an entry of the log is no command', {}, error);
+    throw new SkeinError('corrupt', 'a Raft log entry is not a valid command', {}, error);
   }
-  throw new SkeinError('corrupt', 'an entry of the log is no command');
+  throw new SkeinError('corrupt', 'a Raft log entry is not a valid command');
 }
 
 function commandFromWire(code: number, wire: Wire): Command {
@@ -219,7 +219,7 @@ function commandFromWire(code: number, wire: Wire): Command {
     case commandCodes.none:
       return { type: 'none' };
     default:
-      throw new SkeinError('unsupported', `an entry of the log has an unknown command ${code}`);
+      throw new SkeinError('unsupported', `a Raft log entry has an unknown command ${code}`);
   }
 }
 

@@ -44,8 +44,8 @@ export function compactionsDue(
 ): readonly Revision[] {
   const byCount = history.newest - retention.keptRevisions;
   const start = Math.max(history.compacted, proposed);
-  const keptBytes = retention.keptHistoryBytes ?? keptHistoryBytes;
-  const target = Math.max(byCount, targetForBytes(history, start, keptBytes));
+  const retainedBytes = retention.keptHistoryBytes ?? keptHistoryBytes;
+  const target = Math.max(byCount, targetForBytes(history, start, retainedBytes));
   const due: Revision[] = [];
   for (let at = start; at < target && due.length < STEPS_AT_ONCE;) {
     // By count it is compacted in whole steps, so that an idle zone does nothing and a busy one need not for each
@@ -59,10 +59,10 @@ export function compactionsDue(
 }
 
 /** The revision at which the history must begin to be within the limit; 0 when it is. */
-function targetForBytes(history: KeptHistory, start: Revision, keptBytes: number): Revision {
+function targetForBytes(history: KeptHistory, start: Revision, retainedBytes: number): Revision {
   const { compacted, newest, bytes, oldestBytes } = history;
-  if (bytes - oldestBytes(start - compacted) <= keptBytes) return 0;
-  const excess = bytes - keptBytes * KEPT_AFTERWARDS;
+  if (bytes - oldestBytes(start - compacted) <= retainedBytes) return 0;
+  const excess = bytes - retainedBytes * KEPT_AFTERWARDS;
   let [few, many] = [start - compacted, newest - compacted];
   while (few < many) {
     const middle = (few + many) >>> 1;

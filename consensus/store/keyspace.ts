@@ -246,11 +246,11 @@ interface RangeQuery {
   readonly compacted: Revision;
 }
 
-function readRange(tree: Tree, question: RangeQuery): RangeResult {
-  const limit = question.options.limit ?? 0;
+function readRange(tree: Tree, query: RangeQuery): RangeResult {
+  const limit = query.options.limit ?? 0;
   const kvs: KeyValue[] = [];
   let more = false;
-  const revision = visitRange(tree, question, (kv) => {
+  const revision = visitRange(tree, query, (kv) => {
     more = limit > 0 && kvs.length === limit;
     if (!more) kvs.push(kv);
     return more;
@@ -267,7 +267,7 @@ function visitRange(
   const at = options.revision ?? revision;
   if (at < compacted) throw compactedError(at, compacted);
   if (at > revision) {
-    throw new SkeinError('invalid', `revision ${at} is not here yet, the newest is ${revision}`, {
+    throw new SkeinError('invalid', `revision ${at} is in the future, the newest is ${revision}`, {
       revision: at,
       newest: revision,
     });
@@ -291,7 +291,7 @@ function visitRange(
 export function compactedError(revision: Revision, compacted: Revision): SkeinError {
   return new SkeinError(
     'compacted',
-    `revision ${revision} is no longer kept, the oldest is ${compacted}: read again from the newest`,
+    `revision ${revision} has been compacted, the oldest is ${compacted}: read again from the newest`,
     { revision, compacted },
   );
 }

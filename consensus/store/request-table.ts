@@ -54,16 +54,16 @@ export function createRequestTable<A>(): RequestTable<A> {
   const recall: RequestTable<A>['recall'] = (request) => {
     const session = sessions.get(request.session);
     if (session === undefined) {
-      return request.lowest === 1 ? undefined : forgotten(request, 'its session was forgotten');
+      return request.lowest === 1 ? undefined : forgotten(request, 'its session has expired');
     }
     const answer = session.answers.get(request.sequence);
     if (answer !== undefined) return { answer };
-    if (request.sequence < session.lowest) return forgotten(request, 'it was answered before');
+    if (request.sequence < session.lowest) return forgotten(request, 'it was already answered');
     if (request.sequence - session.lowest >= maxOpenRequests) return tooManyOpen(request);
     return undefined;
   };
 
-  const heardOf = (request: RequestId): Session<A> => {
+  const touchSession = (request: RequestId): Session<A> => {
     const session = sessions.get(request.session) ?? { lowest: 1, answers: new Map<number, A>() };
     while (session.lowest < request.lowest) {
       session.answers.delete(session.lowest);
@@ -83,8 +83,8 @@ export function createRequestTable<A>(): RequestTable<A> {
 
   return {
     recall,
-    remember: (request, answer) => void heardOf(request).answers.set(request.sequence, answer),
-    touch: (request) => void heardOf(request),
+    remember: (request, answer) => void touchSession(request).answers.set(request.sequence, answer),
+    touch: (request) => void touchSession(request),
     rows: () =>
       [...sessions].map(([id, session]) => [id, session.lowest, [...session.answers]] as const),
     restore: ([id, lowest, answers]) => {
@@ -97,7 +97,7 @@ export function createRequestTable<A>(): RequestTable<A> {
 function forgotten(request: RequestId, why: string): SkeinError {
   return new SkeinError(
     'conflict',
-    `request ${request.sequence} of session ${request.session} cannot be repeated, ${why}: read what it did`,
+    `request ${request.sequence} of session ${request.session} cannot be repeated, ${why}: read the current state to see its effect`,
     { session: request.session, sequence: request.sequence },
   );
 }
@@ -105,7 +105,7 @@ function forgotten(request: RequestId, why: string): SkeinError {
 function tooManyOpen(request: RequestId): SkeinError {
   return new SkeinError(
     'overloaded',
-    `session ${request.session} has more than ${maxOpenRequests} requests under way: wait for answers`,
+    `session ${request.session} has more than ${maxOpenRequests} requests in flight: wait for their results`,
     { session: request.session, limit: maxOpenRequests },
   );
 }

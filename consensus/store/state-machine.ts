@@ -240,7 +240,7 @@ function grantLease(state: State, lease: Lease): Outcome {
     return { answer: failed(new SkeinError('already-exists', message, { id: lease.id })) };
   }
   if (state.leases.count() >= LEASES_LIMIT) {
-    const message = `more than ${LEASES_LIMIT} leases: end some`;
+    const message = `more than ${LEASES_LIMIT} leases: revoke some`;
     return { answer: failed(new SkeinError('overloaded', message, { limit: LEASES_LIMIT })) };
   }
   state.leases.grant(lease);
@@ -263,8 +263,8 @@ function compact(keyspace: Keyspace, revision: Revision): Result<CommandAnswer> 
     const message = `cannot compact to revision ${revision}, the newest is ${newest}`;
     return failed(new SkeinError('invalid', message, { revision, newest }));
   }
-  const kept = keyspace.compacted();
-  if (revision <= kept) return failed(compactedError(revision, kept));
+  const oldest = keyspace.compacted();
+  if (revision <= oldest) return failed(compactedError(revision, oldest));
   keyspace.compact(revision);
   return ok({ type: 'compacted', revision });
 }

@@ -173,7 +173,7 @@ export function createStateReader<A>(builder: StateBuilder<A>): {
     finish: () => {
       endSession();
       if (pendingBytes > 0 || !hasHead) {
-        throw new SkeinError('corrupt', 'a snapshot of the store ends early: ask for it again');
+        throw new SkeinError('corrupt', 'a snapshot of the store is truncated: request it again');
       }
     },
   };
@@ -188,7 +188,7 @@ function checkLevel(level: unknown): void {
   throw new SkeinError(
     'unsupported',
     `a snapshot of the store has version ${String(level)}, this program reads up to ${NEWEST_LEVEL}: ` +
-      'run the newest program of the zone on this peer',
+      'upgrade this peer to the newest version in the zone',
     { version: String(level) },
   );
 }

@@ -39,8 +39,8 @@ export function refusalOf(transaction: Transaction): SkeinError | undefined {
   );
 }
 
-function badKeyOf(parts: readonly { readonly key: string }[]): SkeinError | undefined {
-  for (const { key } of parts) {
+function badKeyOf(items: readonly { readonly key: string }[]): SkeinError | undefined {
+  for (const { key } of items) {
     if (key !== '' && key.length <= KEY_LENGTH_LIMIT) continue;
     return new SkeinError(
       'invalid',
@@ -133,7 +133,9 @@ export function performTransaction(
 }
 
 export function leaseNotFound(id: number): SkeinError {
-  return new SkeinError('not-found', `lease ${id} has ended or never was: grant a new one`, { id });
+  return new SkeinError('not-found', `lease ${id} has ended or never existed: grant a new one`, {
+    id,
+  });
 }
 
 /** One object shared by all puts, because answers are retained. */

@@ -37,7 +37,7 @@ export function createWatchHub(source: WatchSource): WatchHub {
   const registry = createWatchRegistry();
   let nextId = 1;
 
-  const tell = (watch: Watch, revision: Revision, events: readonly WatchEvent[]) => {
+  const notify = (watch: Watch, revision: Revision, events: readonly WatchEvent[]) => {
     watch.told = revision;
     watch.watcher.events(revision, events);
   };
@@ -50,14 +50,14 @@ export function createWatchHub(source: WatchSource): WatchHub {
     for (const { revision, events } of source.changesAfter(after)) {
       if (!registry.has(watch)) return;
       const seen = events.filter(({ kv }) => kv.key >= watch.from && kv.key < watch.end);
-      if (seen.length > 0) tell(watch, revision, seen);
+      if (seen.length > 0) notify(watch, revision, seen);
     }
   };
 
   return {
     watch: (from, rangeEnd, after, watcher) => {
       if (registry.size() >= WATCHES_LIMIT) {
-        throw new SkeinError('overloaded', `more than ${WATCHES_LIMIT} watches: ask another peer`, {
+        throw new SkeinError('overloaded', `more than ${WATCHES_LIMIT} watches: try another peer`, {
           limit: WATCHES_LIMIT,
         });
       }
@@ -65,8 +65,8 @@ export function createWatchHub(source: WatchSource): WatchHub {
         watcher.ended('compacted');
         return () => {};
       }
-      const told = { told: after, toldBefore: after };
-      const watch: Watch = { id: nextId++, from, end: rangeEnd, after, watcher, ...told };
+      const notified = { told: after, toldBefore: after };
+      const watch: Watch = { id: nextId++, from, end: rangeEnd, after, watcher, ...notified };
       registry.add(watch);
       catchUp(watch, after);
       return () => void registry.remove(watch);
@@ -75,7 +75,7 @@ export function createWatchHub(source: WatchSource): WatchHub {
       // The list is complete before the first watcher is called: a watch that starts meanwhile has caught up by
       // itself.
       for (const [watch, events] of registry.audienceOf(change)) {
-        if (registry.has(watch)) tell(watch, change.revision, events);
+        if (registry.has(watch)) notify(watch, change.revision, events);
       }
     },
     tellProgress: (revision) => {

@@ -70,20 +70,20 @@ export function createWatchRegistry(): WatchRegistry {
     all: () => [...watches],
     audienceOf: (change) => {
       if (watches.size === 0) return [];
-      const told = new Map<Watch, WatchEvent[]>();
+      const eventsByWatch = new Map<Watch, WatchEvent[]>();
       for (const event of change.events) {
-        const tell = (group: Group) => {
+        const collect = (group: Group) => {
           for (const watch of group.watches) {
-            const events = told.get(watch);
+            const events = eventsByWatch.get(watch);
             if (events !== undefined) events.push(event);
-            else if (change.revision > watch.after) told.set(watch, [event]);
+            else if (change.revision > watch.after) eventsByWatch.set(watch, [event]);
           }
         };
         const group = keys.get(event.kv.key);
-        if (group !== undefined) tell(group);
-        intervals.holding(event.kv.key, tell);
+        if (group !== undefined) collect(group);
+        intervals.holding(event.kv.key, collect);
       }
-      return [...told].sort(([a], [b]) => a.id - b.id);
+      return [...eventsByWatch].sort(([a], [b]) => a.id - b.id);
     },
   };
 }

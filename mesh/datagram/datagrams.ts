@@ -74,7 +74,10 @@ export function createDatagrams(options: DatagramsOptions): Datagrams {
     offer: () => ({ port: socket?.port ?? 0, secret: random.bytes(SECRET_BYTES) }),
     open: ({ peer, own, other, host, received: deliver }) => {
       if (sessions.size >= SESSIONS_LIMIT) {
-        log.warn('a link without datagrams: there are too many', { peer, limit: SESSIONS_LIMIT });
+        log.warn('too many datagram sessions; this link gets none', {
+          peer,
+          limit: SESSIONS_LIMIT,
+        });
         return undefined;
       }
       const keys = deriveLinkKeys(

@@ -27,7 +27,10 @@ export async function openUdpSocket(
     // A machine without IPv6 has no second socket, which is fine.
     if (isAny) await bind(IPV6_ANY, main.address().port).then((more) => sockets.push(more), noop);
   } catch (error) {
-    log.warn('no datagrams: probes go over the links instead', { host, why: String(error) });
+    log.warn('failed to open the UDP socket; probes use the links instead', {
+      host,
+      why: String(error),
+    });
     return undefined;
   }
   const close = (socket: Socket): void => {
@@ -39,7 +42,7 @@ export async function openUdpSocket(
   for (const socket of sockets) {
     socket.on('message', (bytes, from) => received(bytes, { host: from.address, port: from.port }));
     socket.on('error', (error) => {
-      log.warn('datagrams failed: probes go over the links instead', { why: error.message });
+      log.warn('the UDP socket failed; probes use the links instead', { why: error.message });
       close(socket);
     });
   }

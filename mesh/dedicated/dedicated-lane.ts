@@ -41,7 +41,7 @@ export interface ConnectionEvents {
 }
 
 /** Moves the lane to an open connection. Undefined if the lane no longer wants it; the caller then closes it. */
-export type Ticket = (wire: DedicatedConnection) => ConnectionEvents | undefined;
+export type Ticket = (connection: DedicatedConnection) => ConnectionEvents | undefined;
 
 /** The lane over the stream. */
 export interface StreamLane {
@@ -57,7 +57,7 @@ export interface DedicatedLaneOptions {
   readonly limitBytes: number;
   readonly received: (frame: Uint8Array) => void;
   /** Tells the other side, over another lane, how many frames were received over the connection that has ended. */
-  readonly tellOver: (heard: number) => void;
+  readonly tellOver: (receivedCount: number) => void;
   /** Ends the link, because frames would be lost. */
   readonly broken: (error: SkeinError) => void;
 }
@@ -73,98 +73,98 @@ export interface DedicatedLane extends StreamLane {
    */
   readonly ticket: () => Ticket;
   /** Call this when the other side reports that the connection has ended, and how many frames it received over it. */
-  readonly over: (heard: number) => void;
+  readonly over: (receivedCount: number) => void;
   /** Call this once a second. */
   readonly care: () => void;
 }
 
 export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLane {
   const { stream, received } = options;
-  const kept = createUnacknowledgedFrames(options.limitBytes);
-  let way: 'stream' | 'express' | 'halted' | 'closed' = 'stream';
-  let wire: DedicatedConnection | undefined;
+  const unacknowledged = createUnacknowledgedFrames(options.limitBytes);
+  let mode: 'stream' | 'express' | 'halted' | 'closed' = 'stream';
+  let connection: DedicatedConnection | undefined;
   let isFinishing = false;
   /** The frames over the stream in each direction since the link began. */
   let streamSent = 0;
-  let streamHeard = 0;
+  let streamReceived = 0;
   /** How many stream frames precede the connection's frames; undefined until the other side has sent that number. */
   let startsAfter: number | undefined;
   /** Frames of the connection that have overtaken the stream's. The connection pauses meanwhile. */
   let early: Uint8Array[] = [];
   /** Frames received over the connection: in total, and not yet acknowledged. */
-  let heard = 0;
+  let receivedCount = 0;
   let untoldFrames = 0;
   let untoldBytes = 0;
   /** An acknowledgement is sent with the next frame, or in the next round. */
-  let isTellingDue = false;
+  let isAckDue = false;
   /** Rounds without a sign that anything sent arrives. */
   let stillRounds = 0;
   /** Incremented when the other side reports that a connection has ended. */
   let tickets = 0;
 
-  const tellHeard = (): void => {
+  const sendAck = (): void => {
     untoldFrames = 0;
     untoldBytes = 0;
-    isTellingDue = false;
-    wire?.send(encodeControlMessage({ type: 'heard', value: heard >>> 0 }));
+    isAckDue = false;
+    connection?.send(encodeControlMessage({ type: 'heard', value: receivedCount >>> 0 }));
   };
 
-  const isLevel = (): boolean => startsAfter === streamHeard >>> 0;
+  const isLevel = (): boolean => startsAfter === streamReceived >>> 0;
 
   const hear = (frame: Uint8Array): void => {
-    heard += 1;
+    receivedCount += 1;
     untoldFrames += 1;
     untoldBytes += frame.length;
     received(frame);
-    if (untoldFrames >= ACK_FRAMES || untoldBytes >= ACK_BYTES) tellHeard();
+    if (untoldFrames >= ACK_FRAMES || untoldBytes >= ACK_BYTES) sendAck();
   };
 
-  const board = (opened: DedicatedConnection): void => {
-    way = 'express';
-    wire = opened;
+  const switchTo = (opened: DedicatedConnection): void => {
+    mode = 'express';
+    connection = opened;
     startsAfter = undefined;
     early = [];
-    heard = 0;
+    receivedCount = 0;
     untoldFrames = 0;
     untoldBytes = 0;
-    isTellingDue = false;
+    isAckDue = false;
     stillRounds = 0;
     opened.send(encodeControlMessage({ type: 'after', value: streamSent >>> 0 }));
   };
 
   /** Stops receiving from the connection, so that the reported count stays correct. */
   const halt = (): void => {
-    if (way !== 'express') return;
-    way = 'halted';
-    wire?.close();
-    wire = undefined;
+    if (mode !== 'express') return;
+    mode = 'halted';
+    connection?.close();
+    connection = undefined;
     early = [];
     stillRounds = 0;
-    options.tellOver(heard >>> 0);
+    options.tellOver(receivedCount >>> 0);
   };
 
-  const fromWire = (frame: Uint8Array): void => {
+  const fromDedicated = (frame: Uint8Array): void => {
     stillRounds = 0;
-    const word = isControlMessage(frame) ? decodeControlMessage(frame) : undefined;
-    if (word?.type === 'heard') {
-      if (!kept.heard(word.value)) options.broken(wrongCount(word.value));
-    } else if (word?.type === 'after') startsAfter = word.value;
+    const control = isControlMessage(frame) ? decodeControlMessage(frame) : undefined;
+    if (control?.type === 'heard') {
+      if (!unacknowledged.heard(control.value)) options.broken(wrongCount(control.value));
+    } else if (control?.type === 'after') startsAfter = control.value;
     else if (early.length === 0 && isLevel()) hear(frame);
     else {
       early.push(frame);
-      wire?.pause();
+      connection?.pause();
     }
   };
 
   const send = (frame: Uint8Array): boolean => {
-    if (way === 'stream' || way === 'closed') {
+    if (mode === 'stream' || mode === 'closed') {
       const isSent = stream.send(frame);
       if (isSent) streamSent += 1;
       return isSent;
     }
-    if (isFinishing || !kept.keep(frame)) return false;
-    if (isTellingDue) tellHeard();
-    wire?.send(frame);
+    if (isFinishing || !unacknowledged.keep(frame)) return false;
+    if (isAckDue) sendAck();
+    connection?.send(frame);
     return true;
   };
 
@@ -176,32 +176,33 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
       stream.finish();
     },
     close: () => {
-      way = 'closed';
-      wire?.close();
-      wire = undefined;
+      mode = 'closed';
+      connection?.close();
+      connection = undefined;
       early = [];
-      kept.takeAll();
+      unacknowledged.takeAll();
       stream.close();
     },
     fromStream: (frame) => {
-      streamHeard += 1;
+      streamReceived += 1;
       received(frame);
-      if (way !== 'express' || early.length === 0 || !isLevel()) return;
+      if (mode !== 'express' || early.length === 0 || !isLevel()) return;
       const caughtUp = early;
       early = [];
-      for (const one of caughtUp) if (way === 'express') hear(one);
-      wire?.resume();
+      for (const one of caughtUp) if (mode === 'express') hear(one);
+      connection?.resume();
     },
-    wantsWire: () => way === 'stream' && !isFinishing && streamSent + streamHeard >= BUSY_FRAMES,
+    wantsWire: () =>
+      mode === 'stream' && !isFinishing && streamSent + streamReceived >= BUSY_FRAMES,
     ticket: () => {
       const valid = tickets;
       return (opened) => {
-        if (way !== 'stream' || isFinishing || valid !== tickets) return undefined;
-        board(opened);
-        const isOn = (): boolean => wire === opened;
+        if (mode !== 'stream' || isFinishing || valid !== tickets) return undefined;
+        switchTo(opened);
+        const isOn = (): boolean => connection === opened;
         return {
           frame: (frame) => {
-            if (isOn()) fromWire(frame);
+            if (isOn()) fromDedicated(frame);
           },
           ended: () => {
             if (isOn()) halt();
@@ -210,30 +211,35 @@ export function createDedicatedLane(options: DedicatedLaneOptions): DedicatedLan
       };
     },
     over: (count) => {
-      if (way === 'closed') return;
+      if (mode === 'closed') return;
       tickets += 1;
       // This side never used that connection, so it received nothing over it.
-      if (way === 'stream') return options.tellOver(0);
+      if (mode === 'stream') return options.tellOver(0);
       halt();
-      if (!kept.heard(count)) return options.broken(wrongCount(count));
-      way = 'stream';
-      const isAllSent = kept.takeAll().every(send);
+      if (!unacknowledged.heard(count)) return options.broken(wrongCount(count));
+      mode = 'stream';
+      const isAllSent = unacknowledged.takeAll().every(send);
       if (!isAllSent) {
-        options.broken(new SkeinError('overloaded', 'too much waits to be sent again'));
+        options.broken(
+          new SkeinError('overloaded', 'too many frames are waiting for retransmission'),
+        );
       }
     },
     care: () => {
-      if (way === 'express' && untoldFrames > 0) {
-        if (isTellingDue) tellHeard();
-        else isTellingDue = true;
+      if (mode === 'express' && untoldFrames > 0) {
+        if (isAckDue) sendAck();
+        else isAckDue = true;
       }
-      stillRounds = kept.size() > 0 ? stillRounds + 1 : 0;
+      stillRounds = unacknowledged.size() > 0 ? stillRounds + 1 : 0;
       if (stillRounds <= STALLED_ROUNDS_LIMIT) return;
-      if (way === 'express') halt();
-      else options.broken(new SkeinError('timeout', 'no word on what arrived'));
+      if (mode === 'express') halt();
+      else options.broken(new SkeinError('timeout', 'timed out waiting for an acknowledgement'));
     },
   };
 }
 
 const wrongCount = (count: number): SkeinError =>
-  new SkeinError('corrupt', `the other side says that it has heard ${count} frames: never sent`);
+  new SkeinError(
+    'corrupt',
+    `the other side acknowledged ${count} frames, which does not match the frames sent`,
+  );

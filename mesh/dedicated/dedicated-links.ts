@@ -80,7 +80,10 @@ export function createDedicatedLinks<S>(options: DedicatedLinksOptions<S>): Dedi
       try {
         putOn(await dial(at, keys, own.signal), ticket);
       } catch (error) {
-        log.debug('no connection for the lane of the log', { peer, why: String(error) });
+        log.debug('failed to open a dedicated connection for the Raft lane', {
+          peer,
+          why: String(error),
+        });
       } finally {
         timer.cancel();
         dialling = undefined;

@@ -32,32 +32,32 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
   };
 
   /** A large frame is sent in several writes. */
-  const nextPiece = (): Uint8Array[] => {
+  const nextChunk = (): Uint8Array[] => {
     if (parts.length === 0) parts = joinedFrames(takeFrames());
-    const piece: Uint8Array[] = [];
+    const batch: Uint8Array[] = [];
     for (let left = CHUNK_BYTES; left > 0 && parts.length > 0;) {
       const part = parts[0]!;
-      piece.push(part.subarray(0, left));
+      batch.push(part.subarray(0, left));
       if (part.length > left) parts[0] = part.subarray(left);
       else parts.shift();
       left -= part.length;
     }
-    return piece;
+    return batch;
   };
 
   const write = (): void => {
-    const piece = nextPiece();
-    isWriting = piece.length > 0 && !socket.destroyed;
+    const batch = nextChunk();
+    isWriting = batch.length > 0 && !socket.destroyed;
     if (!isWriting) return;
     socket.cork();
-    piece.forEach((part, at) => {
-      if (at < piece.length - 1) socket.write(part);
+    batch.forEach((part, at) => {
+      if (at < batch.length - 1) socket.write(part);
       else socket.write(part, write);
     });
     socket.uncork();
   };
 
-  const wire: DedicatedConnection = {
+  const connection: DedicatedConnection = {
     send: (frame) => {
       queue.push(frame);
       if (isWriting) return;
@@ -79,7 +79,7 @@ export function putLaneOn(socket: Socket, ticket: Ticket): boolean {
     },
   };
 
-  const events = ticket(wire);
+  const events = ticket(connection);
   if (events === undefined) {
     socket.destroy();
     return false;

@@ -60,7 +60,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
     .refine((nodes) => Object.keys(nodes).length <= LOG_REPLICAS_LIMIT),
   ties: z
     .record(text, publishedReachabilitySchema)
-    .refine((ties) => Object.keys(ties).length <= ZONES_LIMIT),
+    .refine((links) => Object.keys(links).length <= ZONES_LIMIT),
 } satisfies Record<keyof KnownFacts, z.ZodType>;
 
 /** Without the index signature, so that the compiler reports a fact that has no schema. */

@@ -42,8 +42,8 @@ export function exchangeFacts(state: MeshState, ctx: MeshContext): void {
 export function openExchange(state: MeshState, peer: PeerId): void {
   const { known, talk } = state;
   const named = new Set([peer, ...talk.rumors.take()]);
-  const news = [...named].flatMap((one) => known.version(one) ?? []);
-  sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), news });
+  const updates = [...named].flatMap((one) => known.version(one) ?? []);
+  sendGossip(state, peer, { type: 'facts-hash', hash: known.hash(), news: updates });
 }
 
 /** Schedules the next round, sooner when much is new; a third of jitter keeps peers out of step. */
@@ -99,23 +99,23 @@ function sendDeltas(
   state: MeshState,
   to: PeerId,
   { deltas, rest }: DeltaBatch,
-  isNews: boolean,
+  isChanged: boolean,
 ): void {
-  if (deltas.length > 0) sendGossip(state, to, { type: 'facts-delta', deltas, isNews });
+  if (deltas.length > 0) sendGossip(state, to, { type: 'facts-delta', deltas, isNews: isChanged });
   if (rest.length === 0) return;
-  const news = rest.slice(0, REST_LIMIT);
-  sendGossip(state, to, { type: 'facts-hash', hash: state.known.hash(), news });
+  const updates = rest.slice(0, REST_LIMIT);
+  sendGossip(state, to, { type: 'facts-hash', hash: state.known.hash(), news: updates });
 }
 
 function onDeltas(
   state: MeshState,
   from: PeerId,
   deltas: readonly FactsDelta[],
-  isNews: boolean,
+  isChanged: boolean,
   ctx: MeshContext,
 ): void {
   const outcome = state.known.apply(deltas, ctx.clock.wallMs());
-  if (isNews) for (const { peer } of outcome.changed) state.talk.rumors.add(peer);
+  if (isChanged) for (const { peer } of outcome.changed) state.talk.rumors.add(peer);
   noteFaults(state, from, outcome, ctx);
   onNews(state, outcome, ctx);
 }
@@ -137,7 +137,7 @@ function noteFaults(
   if (forged === undefined) return;
   // Logged once per period of distrust, so that the log cannot be flooded.
   state.talk.distrust(from, ctx.clock.monotonicMs());
-  ctx.log.warn('facts refused: not signed by the peer they are of', { from, of: forged });
+  ctx.log.warn('rejected facts: not signed by the peer that they describe', { from, of: forged });
 }
 
 /** Applies an urgent change. If earlier changes are missing here, they are pulled from the peer that passed it on. */
@@ -169,7 +169,7 @@ export function setFacts(state: MeshState, facts: NodeFacts, ctx: MeshContext): 
   const before = known.version(transport.self)!;
   const set = known.set(facts, ctx.clock.wallMs());
   if (!set.ok) {
-    ctx.log.warn('facts of this peer not told', { why: set.error.message });
+    ctx.log.warn("failed to publish this peer's facts", { why: set.error.message });
     return;
   }
   const keys = set.value;

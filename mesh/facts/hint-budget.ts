@@ -33,16 +33,16 @@ export function createHintBudget(): HintBudget {
   const cluster = createTokenBucket(CLUSTER);
   const own = createTokenBucket({ burst: SHARE_BURST, perSecond: SHARE_PER_SECOND.max });
   // Sorted by the last hint, the newest at the end.
-  const heard = new Map<string, TokenBucket>();
+  const buckets = new Map<string, TokenBucket>();
 
   const of = (origin: string): TokenBucket => {
-    const known = heard.get(origin);
-    heard.delete(origin);
+    const known = buckets.get(origin);
+    buckets.delete(origin);
     const bucket = known ?? createTokenBucket(heardRate(SHARE_PER_SECOND.max));
-    heard.set(origin, bucket);
-    for (const oldest of heard.keys()) {
-      if (heard.size <= ORIGINS_LIMIT) break;
-      heard.delete(oldest);
+    buckets.set(origin, bucket);
+    for (const oldest of buckets.keys()) {
+      if (buckets.size <= ORIGINS_LIMIT) break;
+      buckets.delete(oldest);
     }
     return bucket;
   };
@@ -59,7 +59,7 @@ export function createHintBudget(): HintBudget {
       share.refill(heardRate(shareOf(clusterSize)).perSecond, nowMs);
       return share.take(1, nowMs) && cluster.take(1, nowMs);
     },
-    origins: () => heard.size,
+    origins: () => buckets.size,
   };
 }
 

@@ -74,53 +74,53 @@ export function createFederationLinks(
   options: FederationLinksOptions,
 ): FederationLinks & { readonly stop: () => void } {
   const { guests, mesh, clock, random, log, seed } = options;
-  const ties = new Map<string, FederationLink>();
-  const news = new Map<string, ZoneStatusReport>();
+  const federationLinks = new Map<string, FederationLink>();
+  const reports = new Map<string, ZoneStatusReport>();
   const handlers = new Map<FederationService, Handler>();
   const listeners = new Set<() => void>();
-  let hearing = NO_HEARTBEATS;
-  let sights: readonly ZoneObservation[] = [];
+  let reachability = NO_HEARTBEATS;
+  let observations: readonly ZoneObservation[] = [];
   let timer: Timer | undefined;
   let isStopped = false;
 
   const isVoter = (): boolean => options.own()?.voters.includes(mesh.self) === true;
-  const tiesTo = (zone: string): readonly FederationLink[] =>
-    [...ties.values()]
+  const linksTo = (zone: string): readonly FederationLink[] =>
+    [...federationLinks.values()]
       .filter(({ link }) => link.zone === zone)
       .sort((a, b) => (a.roundTripMs() ?? Infinity) - (b.roundTripMs() ?? Infinity));
   const addressesOf = (zone: string): readonly string[] => {
     const known = options.others().find(({ name }) => name === zone)?.addresses ?? [];
-    return [...new Set([...(news.get(zone)?.addresses ?? []), ...known])];
+    return [...new Set([...(reports.get(zone)?.addresses ?? []), ...known])];
   };
   const observedAddress = (zone: string): string | undefined => {
     if (options.port === undefined) return undefined;
-    const [observed] = [...ties.values()].flatMap(
-      (tie) => (tie.link.zone === zone && tie.observed()) || [],
+    const [observed] = [...federationLinks.values()].flatMap(
+      (federationLink) => (federationLink.link.zone === zone && federationLink.observed()) || [],
     );
     return observed && formatHostPort({ host: observed.host, port: observed.port ?? options.port });
   };
   const needsSeed = (): boolean => {
     const others = options.others();
     const isKnown = others.some(({ addresses }) => seed === undefined || addresses.includes(seed));
-    const isLinked = [...ties.values()].some(
+    const isLinked = [...federationLinks.values()].some(
       ({ link: { remote } }) =>
         remote?.port !== undefined &&
         formatHostPort({ host: remote.host, port: remote.port }) === seed,
     );
-    return !isKnown && !isLinked && others.some(({ name }) => tiesTo(name).length === 0);
+    return !isKnown && !isLinked && others.some(({ name }) => linksTo(name).length === 0);
   };
   const dialling = createLinkDialling({
     guests,
     clock,
     random,
-    unreachable: (zone, why) =>
-      log.warn('cannot connect to another zone; trying again', { zone, why }),
-    isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : tiesTo(zone).length === 0),
+    unreachable: (zone, why) => log.warn('cannot connect to another zone; retrying', { zone, why }),
+    isWanted: (zone) => isVoter() && (zone === ANY_ZONE ? needsSeed() : linksTo(zone).length === 0),
     addresses: (zone) => (zone === ANY_ZONE ? [seed!] : addressesOf(zone)),
     relays: (zone) => {
       const nowMs = clock.monotonicMs();
-      const isHeard = nowMs - (hearing.indirectly.get(zone) ?? -Infinity) < UNREACHABLE_AFTER_MS;
-      const links = isHeard ? [...ties.values()].map(({ link }) => link) : [];
+      const isReachable =
+        nowMs - (reachability.indirectly.get(zone) ?? -Infinity) < UNREACHABLE_AFTER_MS;
+      const links = isReachable ? [...federationLinks.values()].map(({ link }) => link) : [];
       return links.filter((link) => link.zone !== zone && !link.isRelayed);
     },
   });
@@ -135,104 +135,109 @@ export function createFederationLinks(
       })
       .sort((a, b) => nearness(a, zone) - nearness(b, zone));
 
-  const sightOf = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
+  const observe = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
     const mates = matesWith(name);
-    const isHeard = isReachableIn(hearing, name, nowMs) || mates.length > 0;
-    const before = sights.find((sight) => sight.name === name);
-    const isSame = before?.isHeard === isHeard;
+    const isReachable = isReachableIn(reachability, name, nowMs) || mates.length > 0;
+    const before = observations.find((observation) => observation.name === name);
+    const isSame = before?.isHeard === isReachable;
     const told = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
     return {
       name,
-      isHeard,
+      isHeard: isReachable,
       sinceMs: isSame ? before.sinceMs : nowMs,
-      news: tiesTo(name).length > 0 ? news.get(name) : (told ?? news.get(name)),
-      roundTripMs: tiesTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
+      news: linksTo(name).length > 0 ? reports.get(name) : (told ?? reports.get(name)),
+      roundTripMs: linksTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
     };
   };
 
   /** Publishes this peer's reachability of other zones to the peers of its own zone. */
   const publish = createReachabilityPublisher((told) => mesh.setFacts({ ties: told }));
 
-  const look = (): void => {
+  const reconcile = (): void => {
     if (isStopped) return;
     const nowMs = clock.monotonicMs();
     const others = options.others();
-    const next = others.map((zone) => sightOf(zone, nowMs));
+    const next = others.map((zone) => observe(zone, nowMs));
     const isChanged =
-      next.length !== sights.length ||
-      next.some(({ name, isHeard }, i) => {
-        const before = sights[i];
-        return before?.name !== name || before.isHeard !== isHeard;
+      next.length !== observations.length ||
+      next.some(({ name, isHeard: isReachable }, i) => {
+        const before = observations[i];
+        return before?.name !== name || before.isHeard !== isReachable;
       });
-    sights = next;
+    observations = next;
     publish(
       others
-        .filter(({ name }) => ties.size > 0 && isReachableIn(hearing, name, nowMs))
+        .filter(({ name }) => federationLinks.size > 0 && isReachableIn(reachability, name, nowMs))
         .map(({ name }) => ({
           name,
-          roundTripMs: tiesTo(name)[0]?.roundTripMs(),
-          news: news.get(name),
+          roundTripMs: linksTo(name)[0]?.roundTripMs(),
+          news: reports.get(name),
           observedAddress: observedAddress(name),
         })),
     );
     if (isChanged) for (const told of listeners) told();
     dialling.look([...others.map(({ name }) => name), ANY_ZONE]);
     // Reachability learned over a link that is now gone still has to expire.
-    const isFading = others.some(({ name }) => isReachableIn(hearing, name, nowMs));
-    const isBusy = others.length > 0 && (isVoter() || ties.size > 0 || isFading);
+    const isFading = others.some(({ name }) => isReachableIn(reachability, name, nowMs));
+    const isBusy = others.length > 0 && (isVoter() || federationLinks.size > 0 || isFading);
     if (isBusy && timer === undefined) {
       timer = clock.setTimer(CHECK_INTERVAL_MS, () => {
         timer = undefined;
-        look();
+        reconcile();
       });
     }
   };
 
-  const allNews = (): readonly ZoneStatusReport[] => {
+  const allReports = (): readonly ZoneStatusReport[] => {
     const own = options.own();
     if (own === undefined) return [];
-    const heard = [...news.values()].filter(({ zone }) => tiesTo(zone).length > 0);
-    return [ownZoneReport(mesh.members(), own), ...heard];
+    const reachable = [...reports.values()].filter(({ zone }) => linksTo(zone).length > 0);
+    return [ownZoneReport(mesh.members(), own), ...reachable];
   };
 
-  const take = (from: string, said: readonly ZoneStatusReport[]): void => {
+  const take = (from: string, received: readonly ZoneStatusReport[]): void => {
     // This peer's own link to a zone takes precedence over what other peers report about it.
-    for (const one of said) {
-      if (one.zone === from || tiesTo(one.zone).length === 0) news.set(one.zone, one);
+    for (const one of received) {
+      if (one.zone === from || linksTo(one.zone).length === 0) reports.set(one.zone, one);
     }
   };
 
   const key = ({ zone, peer }: { readonly zone: string; readonly peer: string }): string =>
     `${zone} ${peer}`;
-  const guestHandlers: RemoteHandlers = {
+  const remoteHandlers: RemoteHandlers = {
     zones: options.others,
     up: (link) => {
-      const tie = createFederationLink({
+      const federationLink = createFederationLink({
         link,
         clock,
         log,
-        ages: () => agesOf(hearing, clock.monotonicMs()),
-        news: allNews,
-        heard: (said) => {
-          take(link.zone, said.news);
-          const wasHeard = isReachableIn(hearing, link.zone, clock.monotonicMs());
-          hearing = recordHeartbeat(hearing, link.zone, said.ages, clock.monotonicMs());
-          if (!wasHeard) look();
+        ages: () => agesOf(reachability, clock.monotonicMs()),
+        news: allReports,
+        heard: (received) => {
+          take(link.zone, received.news);
+          const wasReachable = isReachableIn(reachability, link.zone, clock.monotonicMs());
+          reachability = recordHeartbeat(
+            reachability,
+            link.zone,
+            received.ages,
+            clock.monotonicMs(),
+          );
+          if (!wasReachable) reconcile();
         },
       });
-      ties.get(key(link))?.stop();
-      ties.set(key(link), tie);
-      look();
+      federationLinks.get(key(link))?.stop();
+      federationLinks.set(key(link), federationLink);
+      reconcile();
     },
     down: (link) => {
-      const tie = ties.get(key(link));
-      if (tie?.link !== link) return;
-      tie.stop();
-      ties.delete(key(link));
-      look();
+      const federationLink = federationLinks.get(key(link));
+      if (federationLink?.link !== link) return;
+      federationLink.stop();
+      federationLinks.delete(key(link));
+      reconcile();
     },
     stream: (link, service, header, stream) => {
-      if (service === 'news') ties.get(key(link))?.listen(openMessageStream(stream));
+      if (service === 'news') federationLinks.get(key(link))?.listen(openMessageStream(stream));
       else handle(link.zone, service, header, stream);
     },
   };
@@ -240,7 +245,10 @@ export function createFederationLinks(
   const handle = (from: string, service: string, header: unknown, stream: Duplex): void => {
     const handler = handlers.get(service as FederationService);
     if (handler !== undefined) handler(from, header, stream);
-    else stream.destroy(new SkeinError('unsupported', `no ${service} for other zones here`));
+    else
+      stream.destroy(
+        new SkeinError('unsupported', `this peer does not serve ${service} to other zones`),
+      );
   };
 
   const openDirectly = async (
@@ -249,7 +257,7 @@ export function createFederationLinks(
     header: unknown,
   ): Promise<Result<Duplex>> => {
     let outcome = silent(zone);
-    for (const { link } of tiesTo(zone)) {
+    for (const { link } of linksTo(zone)) {
       outcome = await link.open(service, header);
       if (outcome.ok) return outcome;
     }
@@ -258,7 +266,9 @@ export function createFederationLinks(
 
   const open: FederationLinks['open'] = async (zone, service, header) => {
     if (!options.others().some(({ name }) => name === zone)) {
-      return failed(new SkeinError('not-found', `this zone is tied to none that is named ${zone}`));
+      return failed(
+        new SkeinError('not-found', `this zone is not federated with a zone named ${zone}`),
+      );
     }
     let outcome = await openDirectly(zone, service, header);
     for (const { peer } of outcome.ok ? [] : matesWith(zone)) {
@@ -269,9 +279,9 @@ export function createFederationLinks(
   };
 
   const stops = [
-    options.onOthers(look),
+    options.onOthers(reconcile),
     mesh.onMember((event) => {
-      if (event.type === 'status' || event.keys.includes('ties')) look();
+      if (event.type === 'status' || event.keys.includes('ties')) reconcile();
     }),
     mesh.handleStream(PASS_ON, (_mate, asked, stream) => {
       const read = passedOn.safeParse(asked);
@@ -283,11 +293,11 @@ export function createFederationLinks(
       });
     }),
   ];
-  guests.start(guestHandlers);
-  look();
+  guests.start(remoteHandlers);
+  reconcile();
 
   return {
-    zones: () => sights,
+    zones: () => observations,
     onZones: (changed) => {
       listeners.add(changed);
       return () => void listeners.delete(changed);
@@ -302,7 +312,7 @@ export function createFederationLinks(
       timer?.cancel();
       dialling.stop();
       for (const stop of stops) stop();
-      for (const tie of ties.values()) tie.stop();
+      for (const federationLink of federationLinks.values()) federationLink.stop();
       guests.stop();
     },
   };
@@ -312,4 +322,4 @@ const nearness = ({ facts }: Member, zone: string): number =>
   facts.ties?.[zone]?.roundTripMs ?? Infinity;
 
 const silent = (zone: string): Result<Duplex> =>
-  failed(new SkeinError('unavailable', `zone ${zone} does not answer`, { zone }));
+  failed(new SkeinError('unavailable', `zone ${zone} is unreachable`, { zone }));

@@ -47,7 +47,7 @@ export interface FederationLinkOptions {
   readonly ages: () => Record<string, number>;
   /** All zone statuses that this peer may pass on, its own zone's first. */
   readonly news: () => readonly ZoneStatusReport[];
-  readonly heard: (said: Pick<Heartbeat, 'ages' | 'news'>) => void;
+  readonly heard: (heartbeat: Pick<Heartbeat, 'ages' | 'news'>) => void;
 }
 
 export interface FederationLink {
@@ -64,7 +64,7 @@ export interface FederationLink {
 export function createFederationLink(options: FederationLinkOptions): FederationLink {
   const { link, clock, log } = options;
   /** The statuses already sent to the other side, as text. */
-  const told = new Map<string, string>();
+  const sent = new Map<string, string>();
   let roundTripMs: number | undefined;
   let last: { readonly sentMs: number; readonly atMs: number } | undefined;
   let observed: ObservedAddress | undefined;
@@ -75,27 +75,30 @@ export function createFederationLink(options: FederationLinkOptions): Federation
   /** The last heartbeat has not been accepted yet, so no more are queued. */
   let isSaying = false;
 
-  const nextWord = (nowMs: number): Heartbeat => {
-    const news = options.news().filter((one) => told.get(one.zone) !== JSON.stringify(one));
-    for (const one of news) told.set(one.zone, JSON.stringify(one));
+  const nextHeartbeat = (nowMs: number): Heartbeat => {
+    const updates = options.news().filter((one) => sent.get(one.zone) !== JSON.stringify(one));
+    for (const one of updates) sent.set(one.zone, JSON.stringify(one));
     const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
     const first = unsent && { observed: unsent };
     unsent = undefined;
-    return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news };
+    return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news: updates };
   };
 
   const speak = (talk: MessageStream): void => {
     if (isStopped) return;
     const nowMs = clock.monotonicMs();
     if (nowMs - aliveMs > LINK_TIMEOUT_MS) {
-      log.info('a tie is silent, and closed', { zone: link.zone, peer: link.peer });
+      log.info('closing a federation link after a heartbeat timeout', {
+        zone: link.zone,
+        peer: link.peer,
+      });
       link.close();
       return;
     }
     if (!isSaying) {
       isSaying = true;
       talk
-        .say(nextWord(nowMs))
+        .say(nextHeartbeat(nowMs))
         .catch(() => undefined)
         .finally(() => (isSaying = false));
     }
@@ -115,19 +118,19 @@ export function createFederationLink(options: FederationLinkOptions): Federation
     observed: () => observed,
     listen: (talk) => {
       const hear = async (): Promise<void> => {
-        for await (const said of talk.hear(heartbeatSchema)) {
+        for await (const heartbeat of talk.hear(heartbeatSchema)) {
           if (isStopped) return;
           aliveMs = clock.monotonicMs();
-          last = { sentMs: said.sentMs, atMs: aliveMs };
-          observed ??= said.observed;
-          if (said.echo !== undefined) {
-            roundTripMs = Math.max(0, aliveMs - said.echo.sentMs - said.echo.heldMs);
+          last = { sentMs: heartbeat.sentMs, atMs: aliveMs };
+          observed ??= heartbeat.observed;
+          if (heartbeat.echo !== undefined) {
+            roundTripMs = Math.max(0, aliveMs - heartbeat.echo.sentMs - heartbeat.echo.heldMs);
           }
-          options.heard(said);
+          options.heard(heartbeat);
         }
       };
       hear().catch((error: unknown) => {
-        log.debug('a tie broke off', { zone: link.zone, why: String(error) });
+        log.debug('a federation link failed', { zone: link.zone, why: String(error) });
         link.close();
       });
     },

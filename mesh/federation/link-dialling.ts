@@ -41,9 +41,9 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
 
   /** Returns why the zone was not reached; undefined if it was. */
   const reach = async (zone: string): Promise<string | undefined> => {
-    const places = shuffled(random, addresses(zone));
+    const candidates = shuffled(random, addresses(zone));
     const wanted = zone === ANY_ZONE ? undefined : zone;
-    const dialled = places.length > 0 ? await guests.dial(wanted, places) : undefined;
+    const dialled = candidates.length > 0 ? await guests.dial(wanted, candidates) : undefined;
     if (dialled?.ok === true) return undefined;
     for (const relay of shuffled(random, relays(zone))) {
       if (!isWanted(zone)) return undefined;
@@ -62,12 +62,12 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
     pauses.set(zone, Math.min(LONGEST_PAUSE_MS, pauseMs * 2));
     const again = clock.setTimer(pauseMs * (0.5 + random.float()), () => {
       busy.delete(zone);
-      look([zone]);
+      reconcile([zone]);
     });
     busy.set(zone, again);
   };
 
-  const look = (zones: readonly string[]): void => {
+  const reconcile = (zones: readonly string[]): void => {
     for (const zone of zones) {
       if (isStopped || busy.has(zone)) continue;
       if (!isWanted(zone)) {
@@ -80,7 +80,7 @@ export function createLinkDialling(options: LinkDiallingOptions): LinkDialling {
   };
 
   return {
-    look,
+    look: reconcile,
     stop: () => {
       isStopped = true;
       for (const timer of busy.values()) timer?.cancel();

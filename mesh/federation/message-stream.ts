@@ -24,17 +24,17 @@ export function openMessageStream(stream: Duplex): MessageStream {
   // Senders and receivers get the error. If there are none, it must not crash the process.
   stream.on('error', () => undefined);
   /** A destroyed stream never calls back for a write that was in flight. */
-  const underWay = new Set<() => void>();
-  stream.once('close', () => underWay.forEach((lost) => lost()));
+  const inFlight = new Set<() => void>();
+  stream.once('close', () => inFlight.forEach((lost) => lost()));
   return {
     say: (message) => {
       const frame = framed(pack(message));
       if (frame.length > MESSAGE_LIMIT_BYTES) return Promise.reject(tooLarge(frame.length));
       return new Promise((resolve, reject) => {
         const lost = (): void => reject(new SkeinError('unavailable', 'the stream has ended'));
-        underWay.add(lost);
+        inFlight.add(lost);
         stream.write(frame, (error) => {
-          underWay.delete(lost);
+          inFlight.delete(lost);
           if (error) reject(asSkeinError(error));
           else resolve();
         });
@@ -55,7 +55,7 @@ export function openMessageStream(stream: Duplex): MessageStream {
           if (!read.success) {
             throw new SkeinError(
               'corrupt',
-              `another zone said what does not fit: ${read.error.message}`,
+              `another zone sent an invalid message: ${read.error.message}`,
             );
           }
           yield read.data;
@@ -71,9 +71,9 @@ const tooLarge = (bytes: number): SkeinError =>
 
 /** Sends one request to another zone. Errors: not-found, unavailable, timeout, corrupt. */
 export async function requestFromZone<T>(
-  ties: Pick<FederationLinks, 'open'>,
+  links: Pick<FederationLinks, 'open'>,
   clock: Clock,
-  question: {
+  request: {
     readonly zone: string;
     readonly service: FederationService;
     readonly ask: unknown;
@@ -83,25 +83,25 @@ export async function requestFromZone<T>(
     readonly withinMs: number;
   },
 ): Promise<Result<T>> {
-  const { zone, service, ask, answer, withinMs } = question;
+  const { zone, service, ask, answer, withinMs } = request;
   let stream: Duplex | undefined;
   let isLate = false;
   const late = (): SkeinError =>
-    new SkeinError('timeout', `zone ${zone} did not answer within ${withinMs} ms`);
+    new SkeinError('timeout', `zone ${zone} did not respond within ${withinMs} ms`);
   const timer = clock.setTimer(withinMs, () => {
     isLate = true;
     stream?.destroy(late());
   });
   try {
-    const opened = await ties.open(zone, service, ask);
+    const opened = await links.open(zone, service, ask);
     if (!opened.ok) return opened;
     stream = opened.value;
     if (isLate) throw late();
     const talk = openMessageStream(stream);
-    if (question.message !== undefined) await talk.say(question.message);
+    if (request.message !== undefined) await talk.say(request.message);
     talk.end();
-    for await (const said of talk.hear(answer)) return ok(said);
-    throw new SkeinError('unavailable', `zone ${zone} hung up without an answer`);
+    for await (const response of talk.hear(answer)) return ok(response);
+    throw new SkeinError('unavailable', `zone ${zone} closed the stream without a response`);
   } catch (error) {
     return failed(isLate ? late() : asSkeinError(error));
   } finally {
@@ -111,8 +111,8 @@ export async function requestFromZone<T>(
 }
 
 /** Sends the response to a stream's single request. */
-export function respondToZone(stream: Duplex, answer: unknown): void {
+export function respondToZone(stream: Duplex, response: unknown): void {
   const talk = openMessageStream(stream);
   stream.resume();
-  talk.say(answer).then(talk.end, () => stream.destroy());
+  talk.say(response).then(talk.end, () => stream.destroy());
 }

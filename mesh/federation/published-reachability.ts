@@ -14,12 +14,12 @@ const NOTABLE = 2;
 
 /** Returns a function that takes the current reachability, and calls `tell` with the fact when that has changed. */
 export function createReachabilityPublisher(
-  tell: (told: Readonly<Record<string, PublishedReachability>> | undefined) => void,
-): (heard: readonly Heard[]) => void {
+  publish: (published: Readonly<Record<string, PublishedReachability>> | undefined) => void,
+): (reachable: readonly Heard[]) => void {
   let last: Readonly<Record<string, PublishedReachability>> = {};
-  return (heard) => {
+  return (reachable) => {
     const next = Object.fromEntries(
-      heard.map(({ name, roundTripMs, news, observedAddress }) => {
+      reachable.map(({ name, roundTripMs, news, observedAddress }) => {
         const before = last[name]?.roundTripMs;
         const isNotable =
           before === undefined || roundTripMs === undefined || hasChanged(before, roundTripMs);
@@ -36,7 +36,7 @@ export function createReachabilityPublisher(
     );
     if (JSON.stringify(next) === JSON.stringify(last)) return;
     last = next;
-    tell(heard.length === 0 ? undefined : next);
+    publish(reachable.length === 0 ? undefined : next);
   };
 }
 

@@ -21,16 +21,16 @@ export const NO_HEARTBEATS: ZoneReachability = { directly: new Map(), indirectly
 
 /** Records a zone's heartbeat, with the ages of the heartbeats that it received itself. */
 export function recordHeartbeat(
-  hearing: ZoneReachability,
+  reachability: ZoneReachability,
   zone: string,
   ages: Readonly<Record<string, number>>,
   nowMs: number,
 ): ZoneReachability {
-  const indirectly = new Map(hearing.indirectly);
+  const indirectly = new Map(reachability.indirectly);
   for (const [other, ageMs] of Object.entries(ages)) {
     indirectly.set(other, Math.max(indirectly.get(other) ?? -Infinity, nowMs - ageMs));
   }
-  return { directly: new Map(hearing.directly).set(zone, nowMs), indirectly };
+  return { directly: new Map(reachability.directly).set(zone, nowMs), indirectly };
 }
 
 /** For this peer's heartbeats: the milliseconds since it last heard directly from each zone. */

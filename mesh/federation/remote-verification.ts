@@ -28,12 +28,12 @@ export function verifyRemotePeer(
   const { cluster } = shown.value.claims;
   const zone = zones.find((one) => one.cluster === cluster);
   if (zone === undefined) {
-    const sentence = `peer ${peer} belongs to ${cluster}, which is no zone of this charter`;
+    const sentence = `peer ${peer} belongs to ${cluster}, which is not a zone of this federation`;
     return failed(new SkeinError('unauthorized', sentence));
   }
   const { notBefore, notAfter } = shown.value.claims;
   if (notAfter - notBefore > PASS_LIFE_MS) {
-    const sentence = `peer ${peer} shows a certificate of a member, and no pass: another peer of ${zone.name} has the keys for one`;
+    const sentence = `peer ${peer} presented a membership certificate instead of a short-lived federation pass: another peer of ${zone.name} has the keys to issue one`;
     return failed(new SkeinError('unauthorized', sentence));
   }
   let refusal: Result<never> | undefined;

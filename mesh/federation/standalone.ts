@@ -8,7 +8,7 @@ export const standaloneLinks: FederationLinks & { readonly stop: () => void } = 
   onZones: () => () => undefined,
   open: (zone) =>
     Promise.resolve(
-      failed(new SkeinError('not-found', `this zone is tied to none, ${zone} neither`)),
+      failed(new SkeinError('not-found', `cannot reach zone ${zone}: this zone is not federated`)),
     ),
   handle: () => () => undefined,
   stop: () => undefined,

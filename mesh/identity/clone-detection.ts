@@ -31,7 +31,7 @@ export interface CloneDetector {
    * Takes a statement that another process may have signed with this one's key. Returns whether this process's own
    * statement has changed.
    */
-  readonly hear: (word: IncarnationClaim) => boolean;
+  readonly hear: (claim: IncarnationClaim) => boolean;
 }
 
 export interface CloneDetectorOptions {
@@ -48,29 +48,29 @@ export function createCloneDetector({
   startedMs,
   twin,
 }: CloneDetectorOptions): CloneDetector {
-  let heardMs: number | undefined;
+  let receivedMs: number | undefined;
   /** Signed when first needed. */
   let own: IncarnationClaim | undefined;
   const signed = (): IncarnationClaim => ({
     startedMs,
-    ...(heardMs !== undefined && { heardMs }),
-    signature: Buffer.from(signer.sign(signedBytes(self, startedMs, heardMs))),
+    ...(receivedMs !== undefined && { heardMs: receivedMs }),
+    signature: Buffer.from(signer.sign(signedBytes(self, startedMs, receivedMs))),
   });
 
   return {
     word: () => (own ??= signed()),
-    hear: (word) => {
-      if (word.startedMs === startedMs) return false;
-      const bytes = signedBytes(self, word.startedMs, word.heardMs);
-      if (!signer.verify(self, bytes, word.signature)) return false;
-      if (word.heardMs === startedMs) twin(word.startedMs);
-      if (word.startedMs === heardMs) return false;
-      heardMs = word.startedMs;
+    hear: (claim) => {
+      if (claim.startedMs === startedMs) return false;
+      const bytes = signedBytes(self, claim.startedMs, claim.heardMs);
+      if (!signer.verify(self, bytes, claim.signature)) return false;
+      if (claim.heardMs === startedMs) twin(claim.startedMs);
+      if (claim.startedMs === receivedMs) return false;
+      receivedMs = claim.startedMs;
       own = undefined;
       return true;
     },
   };
 }
 
-const signedBytes = (peer: PeerId, startedMs: number, heardMs: number | undefined): Uint8Array =>
-  Buffer.from(JSON.stringify([DOMAIN, peer, startedMs, heardMs ?? null]));
+const signedBytes = (peer: PeerId, startedMs: number, receivedMs: number | undefined): Uint8Array =>
+  Buffer.from(JSON.stringify([DOMAIN, peer, startedMs, receivedMs ?? null]));

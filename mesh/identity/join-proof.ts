@@ -18,15 +18,15 @@ export const tokenKey = (secret: Uint8Array): SigningKey =>
 export const proveJoin = (
   secret: Uint8Array,
   transcript: Uint8Array,
-  wish: SignedJoinFields,
-): Uint8Array => signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, wish));
+  fields: SignedJoinFields,
+): Uint8Array => signEd25519(tokenKey(secret).seed, joinProofBytes(transcript, fields));
 
 /** The same for a zone that wants to federate. */
 export const proveFederation = (
   secret: Uint8Array,
   transcript: Uint8Array,
-  wish: SignedFederationFields,
-): Uint8Array => signEd25519(tokenKey(secret).seed, federationProofBytes(transcript, wish));
+  fields: SignedFederationFields,
+): Uint8Array => signEd25519(tokenKey(secret).seed, federationProofBytes(transcript, fields));
 
 export const isFederationProven = (publicKey: Uint8Array, request: TieRequest): boolean =>
   verifyEd25519(publicKey, federationProofBytes(request.transcript, request), request.proof);

@@ -11,7 +11,7 @@ export const JOIN_PROTOCOL = '/skein/join/2';
 export const JOIN_NONCE_BYTES = 32;
 
 /** Both sides build the transcript from the handshake; it is never sent. */
-export function joinTranscript(parts: {
+export function joinTranscript(fields: {
   readonly authorityHash: Uint8Array;
   readonly joiner: PeerId;
   readonly acceptor: PeerId;
@@ -20,11 +20,11 @@ export function joinTranscript(parts: {
 }): Uint8Array {
   return lengthPrefixed([
     Buffer.from(JOIN_PROTOCOL),
-    parts.authorityHash,
-    Buffer.from(parts.joiner),
-    Buffer.from(parts.acceptor),
-    parts.joinerNonce,
-    parts.acceptorNonce,
+    fields.authorityHash,
+    Buffer.from(fields.joiner),
+    Buffer.from(fields.acceptor),
+    fields.joinerNonce,
+    fields.acceptorNonce,
   ]);
 }
 
@@ -38,9 +38,13 @@ export type SignedJoinFields = Pick<
  * The bytes that the proof signs: the transcript and the request. By them the authority knows that the peer that
  * forwarded the request changed neither keys nor names.
  */
-export function joinProofBytes(transcript: Uint8Array, wish: SignedJoinFields): Uint8Array {
-  const texts = [wish.name, wish.zone, wish.servingRequest, ...wish.addresses];
-  return lengthPrefixed([transcript, wish.sealingKey, ...texts.map((text) => Buffer.from(text))]);
+export function joinProofBytes(transcript: Uint8Array, request: SignedJoinFields): Uint8Array {
+  const texts = [request.name, request.zone, request.servingRequest, ...request.addresses];
+  return lengthPrefixed([
+    transcript,
+    request.sealingKey,
+    ...texts.map((text) => Buffer.from(text)),
+  ]);
 }
 
 export type SignedFederationFields = Pick<TieRequest, 'name' | 'entry'>;

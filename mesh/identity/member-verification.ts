@@ -44,22 +44,22 @@ export function verifyMember(
   if (!shown.ok) return shown;
   const { claims } = shown.value;
   const isOwn = claims.peer === peer && claims.cluster === cluster;
-  const standing = terms.standing(peer, claims.notBefore);
-  if (isOwn && standing === 'member') return ok(undefined);
+  const membership = terms.standing(peer, claims.notBefore);
+  if (isOwn && membership === 'member') return ok(undefined);
   const read = checkBearer(certificate, terms, verify);
   if (!read.ok) return read;
   if (claims.cluster !== cluster) {
     const sentence = `peer ${peer} is a member of ${claims.cluster}`;
     return failed(new SkeinError('unauthorized', sentence));
   }
-  switch (standing) {
+  switch (membership) {
     case 'member':
       return ok(undefined);
     case 'ended':
       return failed(new SkeinError('forbidden', `the membership of peer ${peer} was ended`));
     case 'stranger':
       return failed(
-        new SkeinError('unavailable', `peer ${peer} is not on the list of members known here`),
+        new SkeinError('unavailable', `peer ${peer} is not in this peer's list of members`),
       );
     case 'unknown': {
       const dated = checkDates(read.value, terms.wallMs);

@@ -94,7 +94,7 @@ export function checkBearer(
   return failed(
     new SkeinError(
       'unauthorized',
-      `peer ${expected.peer} shows the membership of peer ${claims.value.peer}`,
+      `peer ${expected.peer} presented the membership of peer ${claims.value.peer}`,
     ),
   );
 }
@@ -121,7 +121,7 @@ export function checkDates(claims: MembershipClaims, wallMs: number): Result<Mem
   return failed(
     new SkeinError(
       'unauthorized',
-      `the membership of peer ${peer} holds from ${from} to ${to}, and it is ${now} here: check the clocks, or join it again`,
+      `the membership of peer ${peer} is valid from ${from} to ${to}, and the time here is ${now}: check the clocks, or join it again`,
     ),
   );
 }
@@ -137,5 +137,5 @@ function listIn(bytes: Uint8Array): readonly unknown[] | undefined {
 }
 
 function malformed(): Result<never> {
-  return failed(new SkeinError('corrupt', 'this is no membership certificate'));
+  return failed(new SkeinError('corrupt', 'malformed membership certificate'));
 }

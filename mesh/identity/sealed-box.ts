@@ -62,9 +62,7 @@ export function seal(toPublicKey: Uint8Array, purpose: string, plain: Uint8Array
 /** Errors: unsupported (version), corrupt (meant for another key or purpose, or changed on the way). */
 export function unseal(own: SealingKey, purpose: string, box: Uint8Array): Result<Uint8Array> {
   if (box[0] !== VERSION) {
-    return failed(
-      new SkeinError('unsupported', `sealed box of version ${box[0]} is not known here`),
-    );
+    return failed(new SkeinError('unsupported', `unsupported sealed box version ${box[0]}`));
   }
   const bytes = Buffer.from(box);
   const from = bytes.subarray(1, 1 + KEY_BYTES);
@@ -78,7 +76,7 @@ export function unseal(own: SealingKey, purpose: string, box: Uint8Array): Resul
     return failed(
       new SkeinError(
         'corrupt',
-        `a sealed ${purpose} does not open with this peer's key`,
+        `a sealed ${purpose} cannot be decrypted with this peer's key`,
         {},
         error,
       ),

@@ -31,23 +31,23 @@ export interface IdentityRequest {
  * Runs the first half of a join, in which the accepting peer shows its certificate. Rejects: invalid (address),
  * unavailable (nothing there), unauthorized (of another cluster).
  */
-export async function askIdentity(question: IdentityRequest): Promise<FoundMember> {
-  const { identity, authorityKey } = question;
+export async function askIdentity(request: IdentityRequest): Promise<FoundMember> {
+  const { identity, authorityKey } = request;
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  const where = parseHostPort(question.address);
+  const where = parseHostPort(request.address);
   const shown = formatHostPort(where);
   const node = await createDialOnlyNode(libp2pKey(identity.signing));
   try {
     const connection = await dialMember(node, await toMultiaddr(where), shown, signal);
     const stream = createFramedStream(await connection.newStream(JOIN_PROTOCOL, { signal }));
-    signal.addEventListener('abort', () => stream.abort(new Error('no answer in time')));
+    signal.addEventListener('abort', () => stream.abort(new Error('no response in time')));
     stream.write({ v: 1, nonce: randomBytes(JOIN_NONCE_BYTES) });
-    const answer = await stream.read(joinChallenge);
-    if ('refused' in answer) throw new SkeinError('unavailable', answer.refused.message);
+    const challenge = await stream.read(joinChallenge);
+    if ('refused' in challenge) throw new SkeinError('unavailable', challenge.refused.message);
     const peer = connection.remotePeer.toString();
-    const read = checkBearer(answer.certificate, { authorityKey, peer }, verifyEd25519);
+    const read = checkBearer(challenge.certificate, { authorityKey, peer }, verifyEd25519);
     if (!read.ok) throw read.error;
-    return { peer, address: shown, startedMs: answer.startedMs };
+    return { peer, address: shown, startedMs: challenge.startedMs };
   } finally {
     await node.stop();
   }

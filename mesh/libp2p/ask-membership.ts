@@ -28,18 +28,18 @@ export interface MembershipRequest {
 }
 
 /** Returns `admitted`, or the reason for a refusal. Errors: unavailable (nothing answered), invalid (address). */
-export async function askMembership(question: MembershipRequest): Promise<Result<MemberVerdict>> {
-  const { identity, credentials, wallMs } = question;
+export async function askMembership(request: MembershipRequest): Promise<Result<MemberVerdict>> {
+  const { identity, credentials, wallMs } = request;
   const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
   let verdict: MemberVerdict | undefined;
   let node;
   try {
-    const where = parseHostPort(question.address);
+    const where = parseHostPort(request.address);
     node = await createDialOnlyNode(libp2pKey(identity.signing));
     const address = await toMultiaddr(where);
     const connection = await dialMember(node, address, formatHostPort(where), signal);
     const stream = createFramedStream(await connection.newStream(MEMBER_PROTOCOL, { signal }));
-    signal.addEventListener('abort', () => stream.abort(new Error('no answer in time')));
+    signal.addEventListener('abort', () => stream.abort(new Error('no response in time')));
     await introduce(stream, {
       credentials,
       remote: connection.remotePeer.toString(),
@@ -47,7 +47,7 @@ export async function askMembership(question: MembershipRequest): Promise<Result
       standing: () => 'unknown',
       // The connection is closed after the answer, so there is no socket for datagrams.
       datagram: { port: 0, secret: randomBytes(SECRET_BYTES) },
-      onVerdict: (word) => (verdict = word),
+      onVerdict: (received) => (verdict = received),
     });
     return ok('admitted');
   } catch (error) {

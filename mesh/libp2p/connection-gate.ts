@@ -105,7 +105,7 @@ export function createConnectionGate(clock: Clock): ConnectionGate {
     return byHost;
   };
 
-  const makeRoom = (byHost: ReadonlyMap<string, readonly string[]>): boolean => {
+  const freeSlot = (byHost: ReadonlyMap<string, readonly string[]>): boolean => {
     const most = [...byHost.values()].sort((a, b) => b.length - a.length);
     for (const keys of most) {
       const oldest = keys.find((key) => !waiting.get(key)!.isJoining);
@@ -124,7 +124,7 @@ export function createConnectionGate(clock: Clock): ConnectionGate {
     const byHost = grouped();
     const isFull = waiting.size >= UNADMITTED_LIMIT;
     const hasMany = (byHost.get(host)?.length ?? 0) >= UNADMITTED_PER_HOST_LIMIT;
-    if (hasMany || (isFull && !makeRoom(byHost))) {
+    if (hasMany || (isFull && !freeSlot(byHost))) {
       refused += 1;
       return undefined;
     }

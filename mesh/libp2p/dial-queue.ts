@@ -39,7 +39,7 @@ export interface DialQueue<K> {
 export function createDialQueue<K>(clock: Clock, mayRest: () => boolean): DialQueue<K> {
   // Bounded by the number of wanted peers, since each is dialled once at a time.
   const waiting = new Map<K, () => void>();
-  let underWay = 0;
+  let inFlight = 0;
   let atOnce = DIALS_AT_ONCE;
   let isMeasuring = false;
   let isResting = false;
@@ -47,14 +47,14 @@ export function createDialQueue<K>(clock: Clock, mayRest: () => boolean): DialQu
   const begin = (key: K): void => {
     const turn = waiting.get(key)!;
     waiting.delete(key);
-    underWay += 1;
+    inFlight += 1;
     turn();
     measure();
   };
 
   const beginNext = (): void => {
     for (const key of waiting.keys()) {
-      if (isResting || underWay >= atOnce) return;
+      if (isResting || inFlight >= atOnce) return;
       begin(key);
     }
   };
@@ -83,7 +83,7 @@ export function createDialQueue<K>(clock: Clock, mayRest: () => boolean): DialQu
   };
 
   const leave = (): void => {
-    underWay -= 1;
+    inFlight -= 1;
     beginNext();
   };
 

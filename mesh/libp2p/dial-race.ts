@@ -11,8 +11,8 @@ export interface Race<W, T> {
   readonly ways: readonly W[];
   readonly clock: Clock;
   /** Rejects when the connection cannot be opened. The signal aborts when another one was faster. */
-  readonly attempt: (way: W, signal: AbortSignal) => Promise<T>;
-  readonly failed: (way: W, error: unknown) => void;
+  readonly attempt: (route: W, signal: AbortSignal) => Promise<T>;
+  readonly failed: (route: W, error: unknown) => void;
   /** Receives a connection that opened after another one, in order to close it. */
   readonly late: (opened: T) => void;
   readonly signal: AbortSignal;
@@ -25,7 +25,7 @@ export function firstOpen<W, T>(
   const { ways, clock, signal } = race;
   const rest = [...ways];
   // Each attempt has its own signal, since the winner's connection continues to depend on it.
-  const underWay = new Map<W, AbortController>();
+  const inFlight = new Map<W, AbortController>();
   let isOver = false;
   let timer: Timer | undefined;
 
@@ -34,8 +34,8 @@ export function firstOpen<W, T>(
       isOver = true;
       timer?.cancel();
       signal.removeEventListener('abort', giveUp);
-      const reason = signal.aborted ? signal.reason : new Error('another way was quicker');
-      for (const [way, attempt] of underWay) if (way !== won?.way) attempt.abort(reason);
+      const reason = signal.aborted ? signal.reason : new Error('another dial succeeded first');
+      for (const [route, attempt] of inFlight) if (route !== won?.way) attempt.abort(reason);
       resolve(won);
     };
     const giveUp = (): void => {
@@ -44,24 +44,24 @@ export function firstOpen<W, T>(
     const next = (): void => {
       timer?.cancel();
       timer = undefined;
-      const way = rest.shift();
-      if (way === undefined) {
-        if (underWay.size === 0) finish(undefined);
+      const route = rest.shift();
+      if (route === undefined) {
+        if (inFlight.size === 0) finish(undefined);
         return;
       }
       const own = new AbortController();
-      underWay.set(way, own);
+      inFlight.set(route, own);
       if (rest.length > 0) timer = clock.setTimer(STAGGER_MS, next);
-      race.attempt(way, own.signal).then(
+      race.attempt(route, own.signal).then(
         (opened) => {
-          underWay.delete(way);
+          inFlight.delete(route);
           if (isOver) race.late(opened);
-          else finish({ way, opened });
+          else finish({ way: route, opened });
         },
         (error: unknown) => {
-          underWay.delete(way);
+          inFlight.delete(route);
           if (isOver) return;
-          race.failed(way, error);
+          race.failed(route, error);
           next();
         },
       );

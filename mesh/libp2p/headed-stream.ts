@@ -45,7 +45,7 @@ export async function readHeaded<T>(
   moved: () => void,
 ): Promise<{ readonly header: T; readonly stream: Duplex }> {
   const late = clock.setTimer(HEADER_TIMEOUT_MS, () => {
-    stream.abort(new SkeinError('timeout', 'no header came'));
+    stream.abort(new SkeinError('timeout', 'timed out waiting for the stream header'));
   });
   try {
     const chunks = stream.source[Symbol.asyncIterator]();

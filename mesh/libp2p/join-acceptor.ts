@@ -36,7 +36,7 @@ export interface JoinAcceptorOptions {
 export function createJoinAcceptor(
   options: JoinAcceptorOptions,
 ): (data: IncomingStreamData) => void {
-  let underWay = 0;
+  let inFlight = 0;
   // Anybody can cause refusals, so their log lines are limited.
   const sayRefused = limitLines(options.log.warn, options.clock);
 
@@ -56,10 +56,12 @@ export function createJoinAcceptor(
     const certificate = options.certificate();
     const began = startedMs === undefined ? {} : { startedMs };
     framed.write({ v: 1, nonce, authority, certificate, ...began });
-    const said = await framed.read(z.union([federationProof, joinProof]));
+    const received = await framed.read(z.union([federationProof, joinProof]));
     // Checked only now, so that a client that sends a hello and then nothing does not take a slot from others.
-    if (underWay >= JOINS_LIMIT) {
-      refuse(new SkeinError('overloaded', `${JOINS_LIMIT} peers are joining here: try again`));
+    if (inFlight >= JOINS_LIMIT) {
+      refuse(
+        new SkeinError('overloaded', `${JOINS_LIMIT} peers are already joining here: try again`),
+      );
       return;
     }
     options.gate.extend(connection);
@@ -70,10 +72,10 @@ export function createJoinAcceptor(
       joinerNonce: hello.nonce,
       acceptorNonce: nonce,
     });
-    underWay += 1;
-    const verdict = await answer(said, joiner, transcript)
+    inFlight += 1;
+    const verdict = await answer(received, joiner, transcript)
       .catch((error) => failed(asSkeinError(error)))
-      .finally(() => (underWay -= 1));
+      .finally(() => (inFlight -= 1));
     if (!verdict.ok) {
       refuse(verdict.error);
       return;
@@ -83,26 +85,26 @@ export function createJoinAcceptor(
   };
 
   const answer = async (
-    said: z.infer<typeof federationProof> | z.infer<typeof joinProof>,
+    received: z.infer<typeof federationProof> | z.infer<typeof joinProof>,
     peer: PeerId,
     transcript: Uint8Array,
   ): Promise<Result<{ readonly tied: FederationGrant } | { readonly granted: JoinGrant }>> => {
-    if ('tie' in said) {
-      const { tokenId, proof, tie } = said;
-      const tied = await options.redeemTie({ tokenId, proof, transcript, ...tie });
-      if (!tied.ok) return tied;
-      options.log.info('a zone was tied to this one', { zone: tie.name });
-      return ok({ tied: tied.value });
+    if ('tie' in received) {
+      const { tokenId, proof, tie } = received;
+      const federated = await options.redeemTie({ tokenId, proof, transcript, ...tie });
+      if (!federated.ok) return federated;
+      options.log.info('a zone was federated with this one', { zone: tie.name });
+      return ok({ tied: federated.value });
     }
-    const granted = await options.redeem({ ...said, peer, transcript });
+    const granted = await options.redeem({ ...received, peer, transcript });
     if (!granted.ok) return granted;
-    options.log.info('peer joined', { peer, name: said.name, zone: granted.value.zone });
+    options.log.info('peer joined', { peer, name: received.name, zone: granted.value.zone });
     return ok({ granted: granted.value });
   };
 
   return (data) => {
     accept(data).catch((error: unknown) => {
-      options.log.debug('join broken off', { why: String(error) });
+      options.log.debug('join aborted', { why: String(error) });
       data.stream.abort(asSkeinError(error));
     });
   };

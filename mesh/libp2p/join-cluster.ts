@@ -51,13 +51,13 @@ async function ask(
   if (options.cluster !== undefined && cluster !== options.cluster) {
     throw new SkeinError(
       'conflict',
-      `the peer at ${options.address} belongs to cluster ${cluster}, and what is kept here to ${options.cluster}: choose another directory with --data DIR`,
+      `the peer at ${options.address} belongs to cluster ${cluster}, but the data directory belongs to ${options.cluster}: choose another directory with --data DIR`,
     );
   }
   const { name, zone, addresses, servingRequest, level } = options;
-  const wish = { name, zone, addresses, servingRequest, sealingKey: identity.sealing.publicKey };
-  const proof = proveJoin(token.secret, transcript, wish);
-  stream.write({ tokenId: token.id, proof, level, ...wish });
+  const request = { name, zone, addresses, servingRequest, sealingKey: identity.sealing.publicKey };
+  const proof = proveJoin(token.secret, transcript, request);
+  stream.write({ tokenId: token.id, proof, level, ...request });
   const verdict = await stream.read(joinVerdict);
   stream.end();
   if ('refused' in verdict) throw refusal(verdict.refused);
@@ -80,7 +80,7 @@ function checkGrant(grant: JoinGrant, authority: AuthorityKeys, options: JoinOpt
   if (!sameSecret(apiKey, authority.apiKey)) {
     throw new SkeinError(
       'unauthorized',
-      'the API authority of the grant is not the one of the token',
+      'the API certificate authority of the grant does not match the token',
     );
   }
 }

@@ -61,12 +61,12 @@ export function planLinkActions(
 ): readonly LinkAction[] {
   const care: LinkAction[] = [];
   for (const { peer, heardMs, echoedMs, usedMs, isBusy } of links) {
-    const silentMs = nowMs - heardMs;
+    const idleMs = nowMs - heardMs;
     // A link is given up only after an echo was requested. A peer that wakes up from a freeze must not consider all
     // others dead.
     if (echoedMs > heardMs) {
-      if (nowMs - echoedMs >= ECHO_TIMEOUT_MS) care.push({ type: 'lost', peer, silentMs });
-    } else if (silentMs >= (isBusy || usedMs > heardMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {
+      if (nowMs - echoedMs >= ECHO_TIMEOUT_MS) care.push({ type: 'lost', peer, silentMs: idleMs });
+    } else if (idleMs >= (isBusy || usedMs > heardMs ? ECHO_AFTER_MS : IDLE_ECHO_AFTER_MS)) {
       care.push({ type: 'echo', peer });
     }
   }

@@ -64,7 +64,7 @@ export function openLane(
   };
 
   /** Takes all waiting frames up to the size of one write, so that frames sent in one turn leave together. */
-  const nextPiece = (): Uint8ArrayList => {
+  const nextChunk = (): Uint8ArrayList => {
     let taken = 0;
     let bytes = 0;
     while (taken < queue.length && bytes < CHUNK_BYTES) {
@@ -79,7 +79,7 @@ export function openLane(
   const source = async function* (): AsyncGenerator<Uint8ArrayList> {
     for (;;) {
       if (isClosed) return;
-      if (queue.length > 0) yield nextPiece();
+      if (queue.length > 0) yield nextChunk();
       else if (isFinishing) return;
       else await new Promise<void>((resolve) => (wake = resolve));
     }

@@ -102,13 +102,13 @@ export function createLibp2pTransport(options: Libp2pTransportOptions): Libp2pTr
   const self = options.identity.peer;
   let running: Running | undefined;
   let known: readonly string[] = options.announce ?? [];
-  const guests = createRemoteZoneLinks(options);
+  const remoteZones = createRemoteZoneLinks(options);
 
   return {
     self,
     start: async (handlers) => {
       assert(running === undefined, 'the transport is started twice');
-      running = await startTransport(options, handlers, guests);
+      running = await startTransport(options, handlers, remoteZones);
     },
     stop: async () => {
       const was = running;
@@ -142,7 +142,7 @@ export function createLibp2pTransport(options: Libp2pTransportOptions): Libp2pTr
       return links === undefined ? notLinked(to) : await openStream(links, to, protocol, header);
     },
     links: () => running?.links.report() ?? [],
-    guests,
+    guests: remoteZones,
     inside: () => running,
   };
 }
@@ -150,14 +150,14 @@ export function createLibp2pTransport(options: Libp2pTransportOptions): Libp2pTr
 async function startTransport(
   options: Libp2pTransportOptions,
   handlers: TransportHandlers,
-  guests: RemoteZoneLinks,
+  remoteZones: RemoteZoneLinks,
 ): Promise<Running> {
   const { clock, random, log, identity } = options;
   const gate = createConnectionGate(clock);
   const registrar = createGatedRegistrar(gate.isAdmitted, clock);
   const listen = await toMultiaddr(parseHostPort(options.listen));
-  const express = createDedicatedLinks({ clock, log, dial: dialChannel, putOn: putLaneOn });
-  const port = createSharedPort(gate, express.find);
+  const dedicated = createDedicatedLinks({ clock, log, dial: dialChannel, putOn: putLaneOn });
+  const port = createSharedPort(gate, dedicated.find);
   const node = await createMemberNode({
     key: libp2pKey(identity.signing),
     listen,
@@ -168,7 +168,7 @@ async function startTransport(
     port,
   });
   const datagrams = createDatagrams({ self: identity.peer, clock, random, log });
-  const life = createCloneDetector({
+  const cloneDetector = createCloneDetector({
     self: identity.peer,
     signer: createPeerSigner(identity),
     startedMs: options.startedMs ?? clock.wallMs() + random.float(),
@@ -193,12 +193,12 @@ async function startTransport(
       standing: options.membership.standing,
       ...(options.onVerdict === undefined ? {} : { onVerdict: options.onVerdict }),
       datagram: datagrams.offer(),
-      life,
+      life: cloneDetector,
       express: true,
     }),
-    life,
+    life: cloneDetector,
     datagrams,
-    express,
+    express: dedicated,
     datagram: handlers.datagram,
     frame: handlers.frame,
     dialsOut: options.announce?.length === 0,
@@ -217,7 +217,7 @@ async function startTransport(
     redeem: options.membership.redeem,
     redeemTie: options.membership.redeemTie,
   });
-  await guests.attend(node, gate);
+  await remoteZones.attend(node, gate);
   await node.handle(JOIN_PROTOCOL, joins, { maxInboundStreams: 1 });
   await node.handle(
     STREAM_PROTOCOL,

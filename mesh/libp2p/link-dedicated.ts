@@ -17,7 +17,7 @@ export interface LinkDedicatedOptions {
   readonly link: Link;
   readonly stream: Lane;
   readonly received: (frame: Uint8Array) => void;
-  readonly tellOver: (heard: number) => void;
+  readonly tellOver: (receivedCount: number) => void;
   readonly broken: (error: SkeinError) => void;
 }
 

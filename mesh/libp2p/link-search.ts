@@ -44,12 +44,12 @@ export interface SearchOptions {
   readonly log: Logger;
   readonly terms: (remote: PeerId) => HandshakeTerms;
   /** Whether a link by this path is still wanted, and better than the present one. */
-  readonly isBetter: (peer: PeerId, wish: WantedLink, way: Pick<LinkPath, 'via'>) => boolean;
+  readonly isBetter: (peer: PeerId, wanted: WantedLink, path: Pick<LinkPath, 'via'>) => boolean;
   /** The peers with a direct link to this one. */
   readonly neighbours: () => readonly PeerId[];
   /** The connection of a direct link, which is opened now if possible. */
   readonly direct: (peer: PeerId) => Promise<Connection | undefined>;
-  readonly begin: (peer: PeerId, way: LinkPath, terms: LinkTerms) => Link;
+  readonly begin: (peer: PeerId, path: LinkPath, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /** Closes the link that was started over this connection, or only the connection. */
   readonly giveUp: (peer: PeerId, connection: Connection, error: SkeinError) => void;
@@ -60,7 +60,7 @@ export interface Search {
    * Resolves when there is nothing more to try now, with or without success; `wish` records the reasons. Never rejects.
    * Calls `answered` when something responds at one of the addresses.
    */
-  readonly find: (peer: PeerId, wish: WantedLink, answered: () => void) => Promise<void>;
+  readonly find: (peer: PeerId, wanted: WantedLink, answered: () => void) => Promise<void>;
   readonly stop: () => void;
 }
 
@@ -71,28 +71,28 @@ export function createSearch(options: SearchOptions): Search {
   // As many dials as there are peers listen to this signal at once.
   setMaxListeners(0, stopping.signal);
 
-  const note = (peer: PeerId, wish: WantedLink, address: string, error: unknown): void => {
+  const note = (peer: PeerId, wanted: WantedLink, address: string, error: unknown): void => {
     // Another link was faster, which says nothing about the address.
     if (error instanceof SkeinError && error.code === 'conflict') return;
-    wish.tries = withTry(wish.tries, { address, reason: reasonOf(error) });
+    wanted.tries = withTry(wanted.tries, { address, reason: reasonOf(error) });
     log.debug('dial failed', { peer, address, why: String(error) });
   };
 
-  const sayHello = async (peer: PeerId, wish: WantedLink, way: LinkPath): Promise<void> => {
-    const { connection } = way;
+  const sayHello = async (peer: PeerId, wanted: WantedLink, path: LinkPath): Promise<void> => {
+    const { connection } = path;
     const signal = abortWithin(stopping.signal, DIAL_TIMEOUT_MS);
     try {
-      if (!isBetter(peer, wish, way)) throw superseded();
+      if (!isBetter(peer, wanted, path)) throw superseded();
       const stream = createFramedStream(await connection.newStream(MEMBER_PROTOCOL, { signal }));
       signal.addEventListener('abort', () => stream.abort(new Error('handshake took too long')));
-      if (!isBetter(peer, wish, way)) throw superseded();
-      wish.isGreeting = true;
+      if (!isBetter(peer, wanted, path)) throw superseded();
+      wanted.isGreeting = true;
       const terms = options.terms(peer);
       const { datagram: other, life, express } = await introduce(stream, terms);
-      wish.isGreeting = false;
-      if (!isBetter(peer, wish, way)) throw superseded();
-      const said = { own: terms.datagram, other, hasExpress: express === true };
-      const link = options.begin(peer, way, said);
+      wanted.isGreeting = false;
+      if (!isBetter(peer, wanted, path)) throw superseded();
+      const negotiated = { own: terms.datagram, other, hasExpress: express === true };
+      const link = options.begin(peer, path, negotiated);
       link.life = life;
       const streams = await Promise.all(
         LANES.map((name) =>
@@ -104,25 +104,29 @@ export function createSearch(options: SearchOptions): Search {
       options.giveUp(peer, connection, asSkeinError(error));
       throw error;
     } finally {
-      wish.isGreeting = false;
+      wanted.isGreeting = false;
     }
   };
 
   /** Only one handshake at a time with each peer, so that two crossing ones can be told apart. */
-  const greet = async (peer: PeerId, wish: WantedLink, way: LinkPath): Promise<void> => {
-    while (wish.greeting !== undefined) await wish.greeting.catch(() => undefined);
-    const greeting = sayHello(peer, wish, way);
-    wish.greeting = greeting;
+  const greet = async (peer: PeerId, wanted: WantedLink, path: LinkPath): Promise<void> => {
+    while (wanted.greeting !== undefined) await wanted.greeting.catch(() => undefined);
+    const greeting = sayHello(peer, wanted, path);
+    wanted.greeting = greeting;
     try {
       await greeting;
     } finally {
-      wish.greeting = undefined;
+      wanted.greeting = undefined;
     }
   };
 
-  const tryDirect = async (peer: PeerId, wish: WantedLink, answered: () => void): Promise<void> => {
+  const tryDirect = async (
+    peer: PeerId,
+    wanted: WantedLink,
+    answered: () => void,
+  ): Promise<void> => {
     const won = await firstOpen<string, Connection>({
-      ways: wish.addresses.filter((address) => parseRelayHint(address) === undefined),
+      ways: wanted.addresses.filter((address) => parseRelayHint(address) === undefined),
       clock,
       signal: stopping.signal,
       attempt: async (address, signal) => {
@@ -131,24 +135,24 @@ export function createSearch(options: SearchOptions): Search {
           wire.dial(where, own, answered),
         );
       },
-      failed: (address, error) => note(peer, wish, address, error),
+      failed: (address, error) => note(peer, wanted, address, error),
       late: (connection) => connection.abort(superseded()),
     });
     if (won === undefined) return;
-    const way = { connection: won.opened, via: undefined, address: won.way };
-    await greet(peer, wish, way).catch((error: unknown) => note(peer, wish, won.way, error));
+    const path = { connection: won.opened, via: undefined, address: won.way };
+    await greet(peer, wanted, path).catch((error: unknown) => note(peer, wanted, won.way, error));
   };
 
   /** The relays that the peer announces, then some random neighbours of this peer. */
-  const relaysTo = (peer: PeerId, wish: WantedLink): readonly PeerId[] => {
-    const named = wish.addresses.flatMap((address) => parseRelayHint(address) ?? []);
+  const relaysTo = (peer: PeerId, wanted: WantedLink): readonly PeerId[] => {
+    const named = wanted.addresses.flatMap((address) => parseRelayHint(address) ?? []);
     const others = options.neighbours().filter((one) => one !== peer && !named.includes(one));
     return [...named, ...shuffled(random, others).slice(0, RELAYS_ASKED)];
   };
 
-  const tryRelays = async (peer: PeerId, wish: WantedLink): Promise<void> => {
+  const tryRelays = async (peer: PeerId, wanted: WantedLink): Promise<void> => {
     const won = await firstOpen<PeerId, Connection>({
-      ways: relaysTo(peer, wish),
+      ways: relaysTo(peer, wanted),
       clock,
       signal: stopping.signal,
       attempt: (via, signal) =>
@@ -161,16 +165,16 @@ export function createSearch(options: SearchOptions): Search {
       late: (connection) => connection.abort(superseded()),
     });
     if (won === undefined) return;
-    const way = { connection: won.opened, via: won.way, address: undefined };
-    await greet(peer, wish, way).catch((error: unknown) =>
+    const path = { connection: won.opened, via: won.way, address: undefined };
+    await greet(peer, wanted, path).catch((error: unknown) =>
       log.debug('relayed link failed', { peer, relay: won.way, why: String(error) }),
     );
   };
 
   return {
-    find: async (peer, wish, answered) => {
+    find: async (peer, wanted, answered) => {
       let isAnswered = false;
-      const direct = tryDirect(peer, wish, () => {
+      const direct = tryDirect(peer, wanted, () => {
         isAnswered = true;
         answered();
       });
@@ -178,10 +182,10 @@ export function createSearch(options: SearchOptions): Search {
       await Promise.race([direct, wait(clock, HEAR_MS)]);
       // The peer has responded and is only busy; a relay would add to its work.
       if (isAnswered) await direct;
-      if (isBetter(peer, wish, RELAYED)) await tryRelays(peer, wish);
+      if (isBetter(peer, wanted, RELAYED)) await tryRelays(peer, wanted);
       await direct;
     },
-    stop: () => stopping.abort(new SkeinError('stopped', 'this peer stops')),
+    stop: () => stopping.abort(new SkeinError('stopped', 'this peer is stopping')),
   };
 }
 

@@ -72,18 +72,18 @@ export interface LinkSet {
   /** The link over this connection, unless it is retired. */
   readonly over: (peer: PeerId, connection: Connection) => Link | undefined;
   /** Whether a link by this path would be the first to this peer, or better than the present one. */
-  readonly isBetter: (peer: PeerId, way: Pick<LinkPath, 'via'>) => boolean;
+  readonly isBetter: (peer: PeerId, path: Pick<LinkPath, 'via'>) => boolean;
   /**
    * Starts a link over an admitted connection. If another link to this peer is relayed and this one is direct, the old
    * one stays until this one is open; otherwise it is closed at once.
    */
-  readonly begin: (peer: PeerId, way: LinkPath, terms: LinkTerms) => Link;
+  readonly begin: (peer: PeerId, path: LinkPath, terms: LinkTerms) => Link;
   readonly addLane: (link: Link, name: LaneName, stream: Stream) => void;
   /**
    * The signed statement of another process with this peer's identity, if there is a link to one. That process is told
    * about this one too.
    */
-  readonly twinOf: (peer: PeerId, life: IncarnationClaim) => IncarnationClaim | undefined;
+  readonly twinOf: (peer: PeerId, claim: IncarnationClaim) => IncarnationClaim | undefined;
   readonly drop: (link: Link, reason: Error) => void;
   /** Closes all links to this peer, including retired ones. */
   readonly dropAll: (peer: PeerId | undefined, reason: Error) => void;
@@ -143,19 +143,19 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     for (const lane of link.lanes.values()) lane.finish();
   };
 
-  const begin = (peer: PeerId, way: LinkPath, terms: LinkTerms): Link => {
+  const begin = (peer: PeerId, path: LinkPath, terms: LinkTerms): Link => {
     const replaced = new Error('replaced by a newer link');
     const [before, old] = [rising.get(peer), present.get(peer)];
     const received = (bytes: Uint8Array): void => {
       // Does not count as a sign of life: datagrams may pass where the link's own packets are lost.
       if (present.get(peer) === link) options.datagram(peer, bytes);
     };
-    const session = openLinkDatagrams(options.datagrams, way.connection, terms, received);
-    const link = createLink(peer, way, terms, session, clock.monotonicMs());
+    const session = openLinkDatagrams(options.datagrams, path.connection, terms, received);
+    const link = createLink(peer, path, terms, session, clock.monotonicMs());
     if (before !== undefined) drop(before, replaced);
-    if (old !== undefined && !givesWay(old, way)) drop(old, replaced);
+    if (old !== undefined && !givesWay(old, path)) drop(old, replaced);
     rising.set(peer, link);
-    gate.admit(way.connection);
+    gate.admit(path.connection);
     return link;
   };
 
@@ -179,7 +179,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
 
   const addLane = (link: Link, name: LaneName, stream: Stream): void => {
     if (rising.get(link.peer) !== link || link.lanes.has(name)) {
-      stream.abort(new Error('not a lane of the present link'));
+      stream.abort(new Error('not a lane of the current link'));
       return;
     }
     const before = present.get(link.peer)?.lanes.get(name);
@@ -190,19 +190,19 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       (error) => onLaneLost(link, error),
       before && Promise.race([before.ended, wait(clock, HAND_OVER_MS)]),
     );
-    link.lanes.set(name, name === 'log' ? withExpress(link, lane) : lane);
+    link.lanes.set(name, name === 'log' ? withDedicated(link, lane) : lane);
     admitMuxerOf(stream);
     if (link.lanes.size === LANES.length) rise(link);
   };
 
   /** Moves the Raft log's lane to a dedicated connection while there is one. */
-  const withExpress = (link: Link, stream: Lane): Lane => {
+  const withDedicated = (link: Link, stream: Lane): Lane => {
     link.express = openLinkDedicated({
       ...options,
       link,
       stream,
       received: (frame) => deliver(link, 'log', frame, clock.monotonicMs()),
-      tellOver: (heard) => say(link, { type: 'over', value: heard }),
+      tellOver: (receivedCount) => say(link, { type: 'over', value: receivedCount }),
       broken: (error) => drop(link, error),
     });
     return link.express?.lane ?? stream;
@@ -225,9 +225,9 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     const nowMs = clock.monotonicMs();
     link.heardMs = nowMs;
     if (name === 'control' && isControlMessage(frame)) {
-      const word = decodeControlMessage(frame);
-      if (word !== undefined) onWord(link, word, nowMs);
-      else onLife(link, decodeCloneFrame(frame), nowMs);
+      const control = decodeControlMessage(frame);
+      if (control !== undefined) onControl(link, control, nowMs);
+      else onCloneFrame(link, decodeCloneFrame(frame), nowMs);
       return;
     }
     if (name === 'log' && link.express !== undefined) link.express.lane.fromStream(frame);
@@ -238,8 +238,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     options.frame(link.peer, name, frame);
   };
 
-  const say = (link: Link, word: ControlMessage): void => {
-    link.lanes.get('control')?.send(encodeControlMessage(word));
+  const say = (link: Link, control: ControlMessage): void => {
+    link.lanes.get('control')?.send(encodeControlMessage(control));
   };
   const echo = (link: Link, nowMs: number): void => {
     link.echo += 1;
@@ -247,24 +247,24 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     say(link, { type: 'echo', value: link.echo });
   };
 
-  const sayLife = (link: Link, frame: CloneFrame): void => {
+  const sendCloneFrame = (link: Link, frame: CloneFrame): void => {
     link.lanes.get('control')?.send(encodeCloneFrame(frame));
   };
-  const onLife = (link: Link, frame: CloneFrame | undefined, nowMs: number): void => {
+  const onCloneFrame = (link: Link, frame: CloneFrame | undefined, nowMs: number): void => {
     if (frame?.type === 'own') link.life = frame.word;
     if (frame?.type !== 'twin' || nowMs - link.twinToldMs < TWIN_PAUSE_MS) return;
     link.twinToldMs = nowMs;
     options.life.hear(frame.word);
-    sayLife(link, { type: 'own', word: options.life.word() });
+    sendCloneFrame(link, { type: 'own', word: options.life.word() });
   };
-  const twinOf = (peer: PeerId, life: IncarnationClaim): IncarnationClaim | undefined => {
+  const twinOf = (peer: PeerId, claim: IncarnationClaim): IncarnationClaim | undefined => {
     const link = present.get(peer) ?? rising.get(peer);
-    if (link?.life === undefined || link.life.startedMs === life.startedMs) return undefined;
-    sayLife(link, { type: 'twin', word: life });
+    if (link?.life === undefined || link.life.startedMs === claim.startedMs) return undefined;
+    sendCloneFrame(link, { type: 'twin', word: claim });
     return link.life;
   };
 
-  const onWord = (link: Link, { type, value }: ControlMessage, nowMs: number): void => {
+  const onControl = (link: Link, { type, value }: ControlMessage, nowMs: number): void => {
     if (type === 'echo') say(link, { type: 'reply', value });
     else if (type === 'reply') {
       if (value === link.echo) link.roundTripMs = nowMs - link.echoedMs;
@@ -274,7 +274,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
         if (!mayEnd(cared(link), value, nowMs)) return;
         say(link, { type: 'ended', value: 0 });
       }
-      log.debug('unused link ended', { peer: link.peer });
+      log.debug('idle link closed', { peer: link.peer });
       retire(link);
       // The side that agreed ends its lanes only after the other side has, so that the lanes' end does not overtake
       // its answer.
@@ -295,7 +295,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
       if (step.type === 'echo') echo(link, nowMs);
       else if (step.type === 'lost') {
         const seconds = Math.round(step.silentMs / 1000);
-        drop(link, new SkeinError('timeout', `nothing was heard for ${seconds} s`));
+        drop(link, new SkeinError('timeout', `nothing was received for ${seconds} s`));
       } else {
         link.askedMs = nowMs;
         say(link, { type: 'may-end', value: step.unusedMs });
@@ -304,7 +304,7 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     for (const link of present.values()) link.express?.care();
     for (const link of retired) {
       if (nowMs - link.retiredMs < HAND_OVER_MS || cared(link).isBusy) continue;
-      drop(link, new Error('out of use'));
+      drop(link, new Error('retired link closed'));
     }
     timeCare();
   };
@@ -322,9 +322,9 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
     has: (peer) => rising.has(peer) || present.has(peer),
     all: () => [...present.values()],
     over,
-    isBetter: (peer, way) =>
+    isBetter: (peer, path) =>
       [rising.get(peer), present.get(peer)].every(
-        (link) => link === undefined || givesWay(link, way),
+        (link) => link === undefined || givesWay(link, path),
       ),
     begin,
     addLane,

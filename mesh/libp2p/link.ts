@@ -95,13 +95,13 @@ export function createWantedLink(nowMs: number): WantedLink {
 
 export function createLink(
   peer: PeerId,
-  way: LinkPath,
+  path: LinkPath,
   terms: LinkTerms,
   datagrams: DatagramSession | undefined,
   nowMs: number,
 ): Link {
   return {
-    ...way,
+    ...path,
     peer,
     terms,
     lanes: new Map(),

@@ -76,7 +76,7 @@ export interface Links {
 
 export function createLinks(options: LinksOptions): Links {
   const { node, self, clock, random, log } = options;
-  const wishes = new Map<PeerId, WantedLink>();
+  const wantedLinks = new Map<PeerId, WantedLink>();
   const waiting = createWaitingFrames();
   const line = createDialQueue<PeerId>(clock, () => set.all().length > 0);
   const hints = createRelayHints();
@@ -86,33 +86,33 @@ export function createLinks(options: LinksOptions): Links {
   const isHidden = (): boolean => options.dialsOut || (wasRelayed && !wasDialled);
   let isStopped = false;
 
-  const isBetter = (peer: PeerId, wish: WantedLink, way: Pick<LinkPath, 'via'>): boolean =>
-    wishes.get(peer) === wish && !isStopped && set.isBetter(peer, way);
+  const isBetter = (peer: PeerId, wanted: WantedLink, path: Pick<LinkPath, 'via'>): boolean =>
+    wantedLinks.get(peer) === wanted && !isStopped && set.isBetter(peer, path);
 
   const onUp = (link: Link): void => {
     const { peer, connection } = link;
     if (link.via !== undefined) wasRelayed = true;
     else if (connection.direction === 'inbound') wasDialled = true;
-    const wish = wishes.get(peer);
-    if (wish !== undefined && link.via === undefined) {
-      wish.failures = 0;
-      wish.tries = [];
+    const wanted = wantedLinks.get(peer);
+    if (wanted !== undefined && link.via === undefined) {
+      wanted.failures = 0;
+      wanted.tries = [];
     }
     options.link(peer, 'up', link.address);
     const frames = waiting.take(peer, clock.monotonicMs());
     for (const { lane, frame } of frames) link.lanes.get(lane)!.send(frame);
-    for (const waiter of wish?.waiters.splice(0) ?? []) waiter(connection);
-    if (wish !== undefined && link.via !== undefined) plan(peer, upgradePauseMs(1, random));
+    for (const waiter of wanted?.waiters.splice(0) ?? []) waiter(connection);
+    if (wanted !== undefined && link.via !== undefined) plan(peer, upgradePauseMs(1, random));
   };
 
   const noteDown = ({ peer }: Link): void => {
-    const wish = wishes.get(peer);
-    if (wish !== undefined) wish.downSinceMs = clock.monotonicMs();
+    const wanted = wantedLinks.get(peer);
+    if (wanted !== undefined) wanted.downSinceMs = clock.monotonicMs();
   };
 
   const set = createLinkSet({
     ...options,
-    isKept: (peer) => wishes.get(peer)?.isKept ?? false,
+    isKept: (peer) => wantedLinks.get(peer)?.isKept ?? false,
     isUse: (protocol) => protocol === options.streamProtocol || RELAY_PROTOCOLS.includes(protocol),
     up: onUp,
     down: (link) => {
@@ -162,51 +162,51 @@ export function createLinks(options: LinksOptions): Links {
 
   /** Schedules the next search, as long as a link, or a better one, is wanted. */
   const plan = (peer: PeerId, pauseMs: number): void => {
-    const wish = wishes.get(peer);
-    if (wish === undefined || wish.isDialling || isStopped) return;
-    wish.timer?.cancel();
-    wish.timer = clock.setTimer(pauseMs, () => {
-      wish.timer = undefined;
+    const wanted = wantedLinks.get(peer);
+    if (wanted === undefined || wanted.isDialling || isStopped) return;
+    wanted.timer?.cancel();
+    wanted.timer = clock.setTimer(pauseMs, () => {
+      wanted.timer = undefined;
       const isNeeded =
-        wish.isKept ||
+        wanted.isKept ||
         waiting.has(peer) ||
-        wish.waiters.length > 0 ||
+        wanted.waiters.length > 0 ||
         set.present(peer) !== undefined;
-      if (!isNeeded || !isBetter(peer, wish, DIRECT)) return;
-      wish.isDialling = true;
-      wish.isChanged = false;
+      if (!isNeeded || !isBetter(peer, wanted, DIRECT)) return;
+      wanted.isDialling = true;
+      wanted.isChanged = false;
       const find = async (answered: () => void): Promise<void> => {
-        if (isBetter(peer, wish, DIRECT)) await search.find(peer, wish, answered);
+        if (isBetter(peer, wanted, DIRECT)) await search.find(peer, wanted, answered);
       };
       // A peer for which there is a message is dialled at once, and not queued behind those that are only to be
       // linked.
-      (wish.isKept ? line.stand(peer, find) : find(() => undefined)).then(
-        () => onSearched(peer, wish),
+      (wanted.isKept ? line.stand(peer, find) : find(() => undefined)).then(
+        () => onSearched(peer, wanted),
         (error: unknown) => {
-          log.error('the search for a way failed', { peer, why: String(error) });
-          onSearched(peer, wish);
+          log.error('the search for a path to a peer failed', { peer, why: String(error) });
+          onSearched(peer, wanted);
         },
       );
     });
   };
 
-  const onSearched = (peer: PeerId, wish: WantedLink): void => {
-    wish.isDialling = false;
-    if (!isBetter(peer, wish, DIRECT)) return;
-    if (wish.isChanged) {
+  const onSearched = (peer: PeerId, wanted: WantedLink): void => {
+    wanted.isDialling = false;
+    if (!isBetter(peer, wanted, DIRECT)) return;
+    if (wanted.isChanged) {
       plan(peer, 0);
       return;
     }
-    wish.failures += 1;
+    wanted.failures += 1;
     if (set.present(peer) !== undefined) {
-      plan(peer, upgradePauseMs(wish.failures, random));
+      plan(peer, upgradePauseMs(wanted.failures, random));
       return;
     }
-    const pauseMs = redialPauseMs(wish.failures, random);
-    wish.notBeforeMs = clock.monotonicMs() + pauseMs;
+    const pauseMs = redialPauseMs(wanted.failures, random);
+    wanted.notBeforeMs = clock.monotonicMs() + pauseMs;
     waiting.take(peer, Infinity);
-    for (const waiter of wish.waiters.splice(0)) waiter(undefined);
-    if (wish.isKept) plan(peer, pauseMs);
+    for (const waiter of wanted.waiters.splice(0)) waiter(undefined);
+    if (wanted.isKept) plan(peer, pauseMs);
   };
 
   const obtain = (peer: PeerId): Promise<Connection | undefined> => {
@@ -215,30 +215,31 @@ export function createLinks(options: LinksOptions): Links {
       link.usedMs = clock.monotonicMs();
       return Promise.resolve(link.connection);
     }
-    const wish = wishes.get(peer);
-    const isPossible = wish !== undefined && !wish.isKept && mayDial(wish, clock.monotonicMs());
-    if (!isPossible || wish.waiters.length >= WAITERS_LIMIT) return Promise.resolve(undefined);
+    const wanted = wantedLinks.get(peer);
+    const isPossible =
+      wanted !== undefined && !wanted.isKept && mayDial(wanted, clock.monotonicMs());
+    if (!isPossible || wanted.waiters.length >= WAITERS_LIMIT) return Promise.resolve(undefined);
     return new Promise((resolve) => {
-      wish.waiters.push(resolve);
+      wanted.waiters.push(resolve);
       plan(peer, 0);
     });
   };
 
   const want = (peer: PeerId, addresses: readonly string[], isKept: boolean): void => {
     if (peer === self) return;
-    const known = wishes.get(peer);
-    const wish = known ?? createWantedLink(clock.monotonicMs());
+    const known = wantedLinks.get(peer);
+    const wanted = known ?? createWantedLink(clock.monotonicMs());
     const isNew = known === undefined || known.addresses.join() !== addresses.join();
     const isChanged = isNew || known.isKept !== isKept;
-    wish.addresses = addresses;
-    wish.isKept = isKept;
+    wanted.addresses = addresses;
+    wanted.isKept = isKept;
     if (isNew) {
-      wish.isChanged = true;
-      wish.notBeforeMs = 0;
+      wanted.isChanged = true;
+      wanted.notBeforeMs = 0;
       const still = new Set(addresses);
-      wish.tries = wish.tries.filter(({ address }) => still.has(address));
+      wanted.tries = wanted.tries.filter(({ address }) => still.has(address));
     }
-    wishes.set(peer, wish);
+    wantedLinks.set(peer, wanted);
     // A peer without any link must dial itself, because nobody has told the others of it. After a new announcement it
     // tries again at once, whatever the pause was.
     const isFirst = known !== undefined || set.all().length === 0 || self < peer;
@@ -247,27 +248,27 @@ export function createLinks(options: LinksOptions): Links {
 
   const onHello = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
     const peer = connection.remotePeer.toString();
-    const way = { connection, via: relayOf(connection.remoteAddr), address: undefined };
+    const path = { connection, via: relayOf(connection.remoteAddr), address: undefined };
     const framed = createFramedStream(stream);
     const terms = options.terms(peer);
-    const accept = ({ datagram: other, life, express }: Greeting): void => {
+    const accept = ({ datagram: other, life: claim, express }: Greeting): void => {
       const link = set.present(peer);
       const verdict = decideHello({
         self,
         remote: peer,
         upSinceMs: link?.upSinceMs,
-        isBetter: link !== undefined && givesWay(link, way),
-        isGreeting: wishes.get(peer)?.isGreeting ?? false,
+        isBetter: link !== undefined && givesWay(link, path),
+        isGreeting: wantedLinks.get(peer)?.isGreeting ?? false,
         nowMs: clock.monotonicMs(),
       });
       if (verdict === 'crossed') {
-        throw new SkeinError('conflict', 'both dialled at once, and the other dial stands');
+        throw new SkeinError('conflict', 'both peers dialled at once, and the other dial wins');
       }
       // After this its lanes may arrive, even before its confirmation is read.
-      const said = { own: terms.datagram, other, hasExpress: express === true };
-      set.begin(peer, way, said).life = life;
+      const negotiated = { own: terms.datagram, other, hasExpress: express === true };
+      set.begin(peer, path, negotiated).life = claim;
     };
-    await welcome(framed, terms, { accept, twinOf: (life) => set.twinOf(peer, life) });
+    await welcome(framed, terms, { accept, twinOf: (claim) => set.twinOf(peer, claim) });
   };
 
   const handleHello = (data: IncomingStreamData): void => {
@@ -286,13 +287,13 @@ export function createLinks(options: LinksOptions): Links {
     else stream.abort(new SkeinError('unauthorized', 'not admitted'));
   };
 
-  const reportOf = (peer: PeerId, wish: WantedLink): LinkReport => {
+  const reportOf = (peer: PeerId, wanted: WantedLink): LinkReport => {
     const link = set.present(peer);
-    const isDialled = wish.addresses.some((address) => parseRelayHint(address) === undefined);
-    const isUntried = isDialled || (link === undefined && wish.failures === 0);
-    const reason = triesText(wish.tries) ?? (isUntried ? undefined : DIAL_REASON.noAddress);
+    const isDialled = wanted.addresses.some((address) => parseRelayHint(address) === undefined);
+    const isUntried = isDialled || (link === undefined && wanted.failures === 0);
+    const reason = triesText(wanted.tries) ?? (isUntried ? undefined : DIAL_REASON.noAddress);
     if (link === undefined) {
-      const sinceMs = wish.downSinceMs;
+      const sinceMs = wanted.downSinceMs;
       return { peer, path: 'none', sinceMs, hasDatagrams: false, reason };
     }
     return {
@@ -310,11 +311,11 @@ export function createLinks(options: LinksOptions): Links {
     connect: (peer, addresses) => want(peer, addresses, true),
     reach: (peer, addresses) => want(peer, addresses, false),
     disconnect: (peer) => {
-      const wish = wishes.get(peer);
-      wish?.timer?.cancel();
-      wishes.delete(peer);
+      const wanted = wantedLinks.get(peer);
+      wanted?.timer?.cancel();
+      wantedLinks.delete(peer);
       waiting.take(peer, Infinity);
-      for (const waiter of wish?.waiters.splice(0) ?? []) waiter(undefined);
+      for (const waiter of wanted?.waiters.splice(0) ?? []) waiter(undefined);
       set.dropAll(peer, new SkeinError('stopped', 'disconnected'));
     },
     isLinked: (peer) => set.present(peer) !== undefined,
@@ -325,11 +326,11 @@ export function createLinks(options: LinksOptions): Links {
         link.usedMs = nowMs;
         return link.lanes.get(lane)!.send(frame);
       }
-      const wish = wishes.get(to);
+      const wanted = wantedLinks.get(to);
       // A link that is wanted permanently is being opened anyway, and is now hurried. The sender still learns at once
       // that it does not exist yet.
-      if (wish?.isKept === true) line.hurry(to);
-      if (wish === undefined || wish.isKept || !mayDial(wish, nowMs)) return false;
+      if (wanted?.isKept === true) line.hurry(to);
+      if (wanted === undefined || wanted.isKept || !mayDial(wanted, nowMs)) return false;
       if (!waiting.add(to, lane, frame, nowMs)) return false;
       plan(to, 0);
       return true;
@@ -346,7 +347,9 @@ export function createLinks(options: LinksOptions): Links {
       if (link !== undefined) link.heardMs = clock.monotonicMs();
     },
     report: () =>
-      [...wishes].sort(([a], [b]) => (a < b ? -1 : 1)).map(([peer, wish]) => reportOf(peer, wish)),
+      [...wantedLinks]
+        .sort(([a], [b]) => (a < b ? -1 : 1))
+        .map(([peer, wanted]) => reportOf(peer, wanted)),
     start: async () => {
       rememberOnlyMembers(node.peerStore, set.has);
       await node.handle(MEMBER_PROTOCOL, handleHello, { maxInboundStreams: 1 });
@@ -365,12 +368,12 @@ export function createLinks(options: LinksOptions): Links {
       isStopped = true;
       search.stop();
       set.stop();
-      for (const wish of wishes.values()) {
-        wish.timer?.cancel();
-        for (const waiter of wish.waiters.splice(0)) waiter(undefined);
+      for (const wanted of wantedLinks.values()) {
+        wanted.timer?.cancel();
+        for (const waiter of wanted.waiters.splice(0)) waiter(undefined);
       }
-      wishes.clear();
-      set.dropAll(undefined, new SkeinError('stopped', 'this peer stops'));
+      wantedLinks.clear();
+      set.dropAll(undefined, new SkeinError('stopped', 'this peer is stopping'));
     },
   };
 }
@@ -381,5 +384,5 @@ const WAITERS_LIMIT = 256;
 const DIRECT: Pick<LinkPath, 'via'> = { via: undefined };
 
 /** A peer that could not be reached a moment ago is not dialled again for each message. */
-const mayDial = (wish: WantedLink, nowMs: number): boolean =>
-  wish.isDialling || nowMs >= wish.notBeforeMs;
+const mayDial = (wanted: WantedLink, nowMs: number): boolean =>
+  wanted.isDialling || nowMs >= wanted.notBeforeMs;

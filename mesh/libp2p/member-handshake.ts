@@ -62,7 +62,7 @@ export interface Reception {
   /** May throw to refuse a peer even if its membership is valid. */
   readonly accept: (other: Greeting) => void;
   /** The signed statement of another process with the dialler's identity, if there is a link to one. */
-  readonly twinOf?: (life: IncarnationClaim) => IncarnationClaim | undefined;
+  readonly twinOf?: (claim: IncarnationClaim) => IncarnationClaim | undefined;
 }
 
 /** The other side's verdict on this peer's membership. */
@@ -114,19 +114,19 @@ export async function welcome(
   terms: HandshakeTerms,
   { accept, twinOf }: Reception,
 ): Promise<void> {
-  let told: { readonly twin?: IncarnationClaim } = {};
+  let extra: { readonly twin?: IncarnationClaim } = {};
   try {
     const { certificate, ...other } = await stream.read(hello);
     check(certificate, terms);
     const twin = other.life && twinOf?.(other.life);
-    if (twin !== undefined) told = { twin };
+    if (twin !== undefined) extra = { twin };
     accept(other);
   } catch (error) {
-    if (error instanceof SkeinError) stream.write({ ...refusalOf(error), ...told });
+    if (error instanceof SkeinError) stream.write({ ...refusalOf(error), ...extra });
     stream.end();
     throw error;
   }
-  stream.write({ ...greetingOf(terms), ...told, admitted: true });
+  stream.write({ ...greetingOf(terms), ...extra, admitted: true });
   const reply = await stream.read(last);
   stream.end();
   if ('refused' in reply) throw refusedBy(terms, reply.refused);
@@ -142,12 +142,12 @@ const greetingOf = ({ credentials, datagram, life, express }: HandshakeTerms): o
 
 function check(certificate: Uint8Array, { credentials, remote, ...rest }: HandshakeTerms): void {
   const { cluster, authorityKey } = credentials;
-  const judged = verifyMember(
+  const verified = verifyMember(
     certificate,
     { peer: remote, cluster, authorityKey, ...rest },
     verifyEd25519,
   );
-  if (!judged.ok) throw judged.error;
+  if (!verified.ok) throw verified.error;
 }
 
 function refusalOf(error: SkeinError): object {

@@ -12,10 +12,10 @@ export const MESH_PORT = 7460;
 
 /** Reads host, host:port, [v6]:port or a multiaddr with tcp. Throws invalid, naming the text. */
 export function parseHostPort(text: string, defaultPort = MESH_PORT): HostPort {
-  const wrong = (): SkeinError =>
+  const invalid = (): SkeinError =>
     new SkeinError(
       'invalid',
-      `"${text}" is no address: write HOST, HOST:PORT or /ip4/HOST/tcp/PORT`,
+      `"${text}" is not an address: use HOST, HOST:PORT or /ip4/HOST/tcp/PORT`,
       {
         address: text,
       },
@@ -27,15 +27,15 @@ export function parseHostPort(text: string, defaultPort = MESH_PORT): HostPort {
       tcp !== 'tcp' ||
       !['ip4', 'ip6', 'dns', 'dns4', 'dns6'].includes(kind!)
     ) {
-      throw wrong();
+      throw invalid();
     }
-    return { host, port: portOf(port, wrong) };
+    return { host, port: portOf(port, invalid) };
   }
   if (isIP(text) === 6) return { host: text, port: defaultPort };
   const match = /^(?:\[([^\]]+)\]|([^:\s/]+))(?::(\d+))?$/.exec(text);
   const host = match?.[1] ?? match?.[2];
-  if (match === null || host === undefined) throw wrong();
-  return { host, port: match[3] === undefined ? defaultPort : portOf(match[3], wrong) };
+  if (match === null || host === undefined) throw invalid();
+  return { host, port: match[3] === undefined ? defaultPort : portOf(match[3], invalid) };
 }
 
 /**
@@ -62,8 +62,8 @@ export function fromMultiaddr(address: Multiaddr): HostPort | undefined {
   return { host: host!, port: Number(port) };
 }
 
-function portOf(text: string | undefined, wrong: () => SkeinError): number {
+function portOf(text: string | undefined, invalid: () => SkeinError): number {
   const port = Number(text);
-  if (!Number.isInteger(port) || port < 0 || port > 65_535) throw wrong();
+  if (!Number.isInteger(port) || port < 0 || port > 65_535) throw invalid();
   return port;
 }

@@ -101,14 +101,14 @@ function guardReplies(muxer: StreamMuxer, clock: Clock): void {
   const handlePing = guarded.handlePing.bind(muxer);
   guarded.handlePing = (header) => {
     // Thrown where the muxer reads, so that it ends with this reason.
-    if (!pings.take(1, clock.monotonicMs())) throw tooMuch('pings without end');
+    if (!pings.take(1, clock.monotonicMs())) throw tooMuch('too many pings');
     handlePing(header);
   };
   let refused = 0;
   const incomingStream = guarded.incomingStream.bind(muxer);
   guarded.incomingStream = (id) => {
     if (guarded.numInboundStreams >= guarded.config.maxInboundStreams) refused += 1;
-    if (refused > REFUSED_STREAMS_LIMIT) throw tooMuch('streams without end');
+    if (refused > REFUSED_STREAMS_LIMIT) throw tooMuch('too many streams');
     incomingStream(id);
   };
 }

@@ -95,11 +95,11 @@ export function createRelay(options: RelayOptions): Relay {
   const check = (from: PeerId, target: PeerId): Connection => {
     const onward = direct(target);
     if (onward === undefined || target === from)
-      throw new SkeinError('unavailable', 'no direct link to it');
+      throw new SkeinError('unavailable', 'the relay has no direct link to the target');
     const isFull =
       carried >= RELAYED_LIMIT ||
       [from, target].some((peer) => (carriedFor.get(peer) ?? 0) >= RELAYED_PER_PEER_LIMIT);
-    if (isFull) throw new SkeinError('overloaded', 'it carries as many connections as it may');
+    if (isFull) throw new SkeinError('overloaded', 'the relay has reached its connection limit');
     return onward;
   };
 
@@ -136,8 +136,8 @@ export function createRelay(options: RelayOptions): Relay {
     const onward = createGreetedStream(stream, signal);
     try {
       onward.write({ from });
-      const said = await onward.read(answer);
-      if ('refused' in said) throw new SkeinError('unavailable', said.refused);
+      const response = await onward.read(answer);
+      if ('refused' in response) throw new SkeinError('unavailable', response.refused);
       return onward;
     } catch (error) {
       onward.abort(asSkeinError(error));
@@ -167,7 +167,7 @@ export function createRelay(options: RelayOptions): Relay {
     (act: (data: IncomingStreamData) => Promise<void>) =>
     (data: IncomingStreamData): void => {
       act(data).catch((error: unknown) => {
-        log.debug('relayed connection broken off', { why: String(error) });
+        log.debug('relayed connection aborted', { why: String(error) });
         data.stream.abort(asSkeinError(error));
       });
     };
@@ -186,8 +186,8 @@ export function createRelay(options: RelayOptions): Relay {
       const greeting = createGreetedStream(stream, signal);
       try {
         greeting.write({ for: target });
-        const said = await greeting.read(answer);
-        if ('refused' in said) throw new SkeinError('unavailable', said.refused);
+        const response = await greeting.read(answer);
+        if ('refused' in response) throw new SkeinError('unavailable', response.refused);
         const remote = options.addressOf(connection.remotePeer.toString(), target);
         const raw = overStream(greeting, remote, wire.logger(LOG_PART));
         return await wire.upgradeOutbound(raw, signal);

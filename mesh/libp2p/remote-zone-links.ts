@@ -82,16 +82,23 @@ export function createRemoteZoneLinks({
   const ownPass = (): Uint8Array => {
     const made = pass?.();
     if (made !== undefined) return made;
-    throw new SkeinError('unavailable', 'this peer has no keys of its zone: ask one that votes');
+    throw new SkeinError(
+      'unavailable',
+      'this peer does not hold the keys of its zone: try a voter',
+    );
   };
 
   /** Throws when it belongs to no other zone of the charter. */
-  const judge = (shown: Uint8Array, connection: Connection): string => {
+  const authenticate = (shown: Uint8Array, connection: Connection): string => {
     const zones = handlers?.zones() ?? [];
     const peer = connection.remotePeer.toString();
-    const judged = verifyRemotePeer(shown, { peer, zones, wallMs: clock.wallMs() }, verifyEd25519);
-    if (!judged.ok) throw judged.error;
-    return judged.value.name;
+    const verified = verifyRemotePeer(
+      shown,
+      { peer, zones, wallMs: clock.wallMs() },
+      verifyEd25519,
+    );
+    if (!verified.ok) throw verified.error;
+    return verified.value.name;
   };
 
   const begin = (
@@ -109,7 +116,7 @@ export function createRemoteZoneLinks({
       remote,
       open: (service, header) =>
         openHeaded(connection, SERVICE_PROTOCOL, { service, header }, () => undefined),
-      close: () => connection.abort(new SkeinError('stopped', 'the tie is closed')),
+      close: () => connection.abort(new SkeinError('stopped', 'the federation link is closed')),
     };
     links.set(connection.id, { link, connection });
     handlers?.up(link);
@@ -127,12 +134,12 @@ export function createRemoteZoneLinks({
       const framed = createFramedStream(stream);
       signal.addEventListener('abort', () => framed.abort(new Error('handshake took too long')));
       framed.write({ pass: ownPass(), ...(zone !== undefined && { zone }) });
-      const said = await framed.read(hello);
+      const greeting = await framed.read(hello);
       framed.end();
-      if ('refused' in said) throw new SkeinError('unauthorized', said.refused);
-      const found = judge(said.pass, connection);
+      if ('refused' in greeting) throw new SkeinError('unauthorized', greeting.refused);
+      const found = authenticate(greeting.pass, connection);
       if (found === (zone ?? found)) return begin(connection, found, stream, remote);
-      throw new SkeinError('unauthorized', `a peer of ${found} answers, not of ${zone}`);
+      throw new SkeinError('unauthorized', `the peer belongs to ${found}, not to ${zone}`);
     } catch (error) {
       connection.abort(asSkeinError(error));
       throw error;
@@ -142,19 +149,23 @@ export function createRemoteZoneLinks({
   const onHello = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
     const framed = createFramedStream(stream);
     try {
-      const said = await framed.read(hello);
-      if ('refused' in said) throw new SkeinError('corrupt', 'a refusal is no greeting');
-      const zone = judge(said.pass, connection);
+      const greeting = await framed.read(hello);
+      if ('refused' in greeting)
+        throw new SkeinError('corrupt', 'expected a greeting, got a refusal');
+      const zone = authenticate(greeting.pass, connection);
       // An address may be outdated or shared. Accepting would replace the working link to that peer with a doomed one.
-      if (handlers?.zones().some(({ name }) => name === said.zone) === true) {
-        throw new SkeinError('unauthorized', `this peer is not in zone ${said.zone}`);
+      if (handlers?.zones().some(({ name }) => name === greeting.zone) === true) {
+        throw new SkeinError('unauthorized', `this peer is not in zone ${greeting.zone}`);
       }
       framed.write({ pass: ownPass() });
       framed.end();
       begin(connection, zone, stream, sourceOf(connection));
     } catch (error) {
       const { message } = asSkeinError(error);
-      log.debug('a guest was refused', { peer: connection.remotePeer.toString(), why: message });
+      log.debug('refused a peer of another zone', {
+        peer: connection.remotePeer.toString(),
+        why: message,
+      });
       // The gate closes the connection when the refusal has had time to arrive.
       framed.write({ refused: message.slice(0, 1024) });
       framed.end();
@@ -165,7 +176,7 @@ export function createRemoteZoneLinks({
   const onStream = async ({ connection, stream }: IncomingStreamData): Promise<void> => {
     const link = links.get(connection.id)?.link;
     if (link === undefined || handlers === undefined) {
-      throw new SkeinError('unauthorized', 'streams of ties are for peers of other zones');
+      throw new SkeinError('unauthorized', 'federation streams are only for peers of other zones');
     }
     const { header: asked, stream: bytes } = await readHeaded(
       stream,
@@ -181,7 +192,7 @@ export function createRemoteZoneLinks({
     (data: IncomingStreamData): void => {
       act(data).catch((error: unknown) => {
         const peer = data.connection.remotePeer.toString();
-        log.debug('a stream of a guest was refused', { peer, why: String(error) });
+        log.debug('refused a stream from a peer of another zone', { peer, why: String(error) });
         data.stream.abort(asSkeinError(error));
       });
     };
@@ -232,7 +243,7 @@ export function createRemoteZoneLinks({
         late: (link) => link.close(),
       });
       if (won !== undefined) return ok(won.opened);
-      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} answers: ${why.join('; ')}`;
+      const sentence = `no peer of ${zone === undefined ? 'another zone' : `zone ${zone}`} is reachable: ${why.join('; ')}`;
       return failed(new SkeinError('unavailable', sentence, zone === undefined ? {} : { zone }));
     },
     dialThrough: async ({ peer, zone: via }, zone) => {
@@ -249,7 +260,7 @@ export function createRemoteZoneLinks({
       }
     },
     stop: () => {
-      stopping.abort(new SkeinError('stopped', 'this peer stops'));
+      stopping.abort(new SkeinError('stopped', 'this peer is stopping'));
       handlers = undefined;
       for (const { link } of links.values()) link.close();
     },

@@ -25,15 +25,15 @@ export function createSharedPort(
 
   const receive = (socket: Socket, toLibp2p: (socket: Socket) => void): void => {
     const { remoteAddress: host = '', remotePort: port = 0 } = socket;
-    const place = isStopped ? undefined : gate.enter({ host, port }, () => socket.destroy());
-    if (place === undefined) {
+    const slot = isStopped ? undefined : gate.enter({ host, port }, () => socket.destroy());
+    if (slot === undefined) {
       socket.destroy();
       return;
     }
     let head = Buffer.alloc(0);
     const leave = (): void => {
       waiting.delete(socket);
-      place.leave();
+      slot.leave();
     };
     const admit = (): void => {
       const link = find(head.subarray(1, 1 + DEDICATED_ID_BYTES));
@@ -50,14 +50,14 @@ export function createSharedPort(
         () => socket.destroy(),
       );
     };
-    const look = (): void => {
+    const peek = (): void => {
       const bytes = socket.read() as Buffer | null;
       if (bytes === null) return;
       head = Buffer.concat([head, bytes]);
-      const isExpress = head[0] === DEDICATED_BYTE;
-      if (isExpress && head.length <= DEDICATED_ID_BYTES) return;
-      socket.off('readable', look);
-      if (isExpress) {
+      const isDedicated = head[0] === DEDICATED_BYTE;
+      if (isDedicated && head.length <= DEDICATED_ID_BYTES) return;
+      socket.off('readable', peek);
+      if (isDedicated) {
         admit();
         return;
       }
@@ -69,7 +69,7 @@ export function createSharedPort(
     // The socket closes after an error, which its reader then notices.
     socket.on('error', () => undefined);
     socket.once('close', leave);
-    socket.on('readable', look);
+    socket.on('readable', peek);
   };
 
   return {

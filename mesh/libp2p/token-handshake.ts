@@ -66,10 +66,10 @@ export async function runTokenHandshake<T>(
     const met = await greet(stream, peer, options);
     return ok(await act({ ...met, stream, acceptor: { peer, addresses: [address] } }));
   } catch (error) {
-    const isOfWire = !(error instanceof SkeinError) || error.code === 'stopped';
+    const isTransportError = !(error instanceof SkeinError) || error.code === 'stopped';
     const { message } = asSkeinError(error);
-    if (connection === undefined || !isOfWire) return failed(asSkeinError(error));
-    const sentence = `the peer at ${options.address} broke off (${message}): if it is busy, try again`;
+    if (connection === undefined || !isTransportError) return failed(asSkeinError(error));
+    const sentence = `the peer at ${options.address} closed the connection (${message}): if it is busy, try again`;
     return failed(new SkeinError('unavailable', sentence, { isBusy: true }, error));
   } finally {
     await node?.stop();
@@ -139,5 +139,5 @@ const PASSED_ON: readonly string[] = [
 export function refusal(refused: { readonly code: string; readonly message: string }): SkeinError {
   const code = PASSED_ON.includes(refused.code) ? (refused.code as ErrorCode) : 'unavailable';
   const details = code === 'unavailable' ? { isBusy: true } : {};
-  return new SkeinError(code, `the cluster did not let this peer in: ${refused.message}`, details);
+  return new SkeinError(code, `the cluster did not admit this peer: ${refused.message}`, details);
 }

@@ -15,7 +15,7 @@ export interface AddressBookWriter {
 }
 
 export function createAddressBookWriter(
-  book: AddressBook,
+  addressBook: AddressBook,
   clock: Clock,
   log: Logger,
 ): AddressBookWriter {
@@ -28,7 +28,7 @@ export function createAddressBookWriter(
         next = undefined;
         const newest = [...entries.values()].sort((a, b) => b.seenMs - a.seenMs);
         saved = saved
-          .then(() => book.save(newest.slice(0, ADDRESS_BOOK_LIMIT)))
+          .then(() => addressBook.save(newest.slice(0, ADDRESS_BOOK_LIMIT)))
           .catch((error: Error) => log.error('address book not saved', { why: error.message }));
       };
       next = { timer: clock.setTimer(PAUSE_MS, save), save };

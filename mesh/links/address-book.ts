@@ -16,11 +16,11 @@ export interface AddressBook {
 
 /** An address book in memory, for simulations and tests. */
 export function createMemoryAddressBook(initial: readonly AddressBookEntry[] = []): AddressBook {
-  let kept = initial;
+  let stored = initial;
   return {
-    load: () => Promise.resolve(kept),
+    load: () => Promise.resolve(stored),
     save: (entries) => {
-      kept = entries;
+      stored = entries;
       return Promise.resolve();
     },
   };

@@ -39,10 +39,10 @@ async function load(path: string, log: Logger): Promise<readonly AddressBookEntr
     return peers.map((peer) => ({ workedMs: {}, ...peer }));
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error);
-    log.error('the address book is damaged and begins anew: others are found where they were', {
+    log.error('the address book is damaged; starting with an empty one', {
       path,
       why,
-      remedy: 'if none is found, start this peer with --join ADDRESS of one and a token',
+      remedy: 'if no other peer is found, start this peer with --join ADDRESS and a token',
     });
     return [];
   }

@@ -68,8 +68,10 @@ export function addressesOnMachine(
   const ports = new Set(known.map((address) => splitPort(address)[1]));
   // This peer's own port cannot be the other peer's.
   for (const [, port] of here) ports.delete(port);
-  const ways = here.flatMap(([host]) => [...ports].map((port) => `${host}:${port}`));
-  return [...new Set(ways)].filter((way) => !known.includes(way)).slice(0, KNOWN_LIMIT);
+  const candidates = here.flatMap(([host]) => [...ports].map((port) => `${host}:${port}`));
+  return [...new Set(candidates)]
+    .filter((candidate) => !known.includes(candidate))
+    .slice(0, KNOWN_LIMIT);
 }
 
 /** The first three numbers of an IPv4 address, and the last one. */
@@ -84,18 +86,20 @@ export function addressesInNetwork(
   own: readonly string[],
 ): readonly string[] {
   const known = [...new Set([...addresses, ...Object.keys(workedMs)])];
-  const ways = own.flatMap((address) => {
+  const candidates = own.flatMap((address) => {
     const [host] = splitPort(address);
     const network = MACHINE.exec(host)?.[1];
     if (network === undefined) return [];
     return known.flatMap((former) => {
-      const [place, port] = splitPort(former);
-      const machine = MACHINE.exec(place)?.[2];
+      const [formerHost, port] = splitPort(former);
+      const machine = MACHINE.exec(formerHost)?.[2];
       const there = `${network}.${machine}`;
       return machine === undefined || there === host ? [] : [`${there}:${port}`];
     });
   });
-  return [...new Set(ways)].filter((way) => !known.includes(way)).slice(0, KNOWN_LIMIT);
+  return [...new Set(candidates)]
+    .filter((candidate) => !known.includes(candidate))
+    .slice(0, KNOWN_LIMIT);
 }
 
 const splitPort = (address: string): readonly [host: string, port: string] => {
@@ -105,10 +109,10 @@ const splitPort = (address: string): readonly [host: string, port: string] => {
 
 /** Drops addresses that are no longer announced, and of these the ones that have not worked for longest. */
 function bounded(entry: AddressBookEntry): AddressBookEntry {
-  const kept = addressesToDial(entry).slice(0, KNOWN_LIMIT);
-  if (kept.length === Object.keys(entry.workedMs).length) return entry;
+  const retained = addressesToDial(entry).slice(0, KNOWN_LIMIT);
+  if (retained.length === Object.keys(entry.workedMs).length) return entry;
   const workedMs = Object.fromEntries(
-    kept.map((address) => [address, entry.workedMs[address] ?? 0]),
+    retained.map((address) => [address, entry.workedMs[address] ?? 0]),
   );
   return { ...entry, workedMs };
 }

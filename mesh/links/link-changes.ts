@@ -47,7 +47,7 @@ function noticeMove(state: MeshState, ctx: MeshContext): void {
   const own = membership.get(transport.self)!;
   const addresses = transport.addresses();
   if (own.status !== 'alive' || sameTexts(own.addresses, addresses)) return;
-  ctx.log.info('this peer is reached elsewhere now', { addresses: addresses.join(' ') });
+  ctx.log.info('the addresses of this peer have changed', { addresses: addresses.join(' ') });
   applyOutcome(state, membership.announce({ addresses }), ctx);
 }
 
@@ -101,12 +101,12 @@ function greet(
     state.addresses.set(peer, withOpenedLink(entry, address, ctx.clock.wallMs()));
     state.book.changed(state.addresses);
   }
-  const news: MemberUpdate[] = [membership.claim(transport.self)!];
+  const updates: MemberUpdate[] = [membership.claim(transport.self)!];
   const belief = membership.claim(peer);
-  if (belief !== undefined && belief.status !== 'alive') news.push(belief);
+  if (belief !== undefined && belief.status !== 'alive') updates.push(belief);
   // Without a link, neither side could confirm the other's suspicions.
-  news.push(...membership.doubts().slice(0, GREETING_DOUBTS));
-  sendGossip(state, peer, { type: 'news', news });
+  updates.push(...membership.doubts().slice(0, GREETING_DOUBTS));
+  sendGossip(state, peer, { type: 'news', news: updates });
   if (transport.self < peer) openSync(state, peer);
   openExchange(state, peer);
 }

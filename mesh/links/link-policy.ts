@@ -14,9 +14,9 @@ import { FULL_MESH_LIMIT } from './overlay.ts';
 import { createPeerSet } from '../peer-set.ts';
 import type { PeerId } from '../transport.ts';
 
-export function createLinks(book: readonly AddressBookEntry[]): Links {
+export function createLinks(addressBook: readonly AddressBookEntry[]): Links {
   const missing = createPeerSet();
-  for (const { peer } of book) missing.add(peer);
+  for (const { peer } of addressBook) missing.add(peer);
   return { kept: new Map(), up: createPeerSet(), partners: createPeerSet(), missing };
 }
 
@@ -80,10 +80,10 @@ export function keepLinks(state: MeshState): void {
   for (const peer of wanted) {
     if (!addresses.has(peer) || state.isRevoked(peer)) continue;
     const kept = links.kept.get(peer);
-    const ways = dialAddressesOf(state, peer);
-    if (kept !== undefined && sameTexts(kept, ways)) continue;
-    links.kept.set(peer, ways);
-    transport.connect(peer, ways);
+    const dialAddresses = dialAddressesOf(state, peer);
+    if (kept !== undefined && sameTexts(kept, dialAddresses)) continue;
+    links.kept.set(peer, dialAddresses);
+    transport.connect(peer, dialAddresses);
   }
 }
 
@@ -96,11 +96,11 @@ export function dialAddressesOf(
   peer: PeerId,
 ): readonly string[] {
   const entry = addresses.get(peer)!;
-  const ways = addressesToDial(entry);
-  if (!links.missing.has(peer)) return ways;
+  const dialAddresses = addressesToDial(entry);
+  if (!links.missing.has(peer)) return dialAddresses;
   const own = transport.addresses();
   return [
-    ...ways,
+    ...dialAddresses,
     ...addressesOnMachine(entry, own),
     ...(isLost ? addressesInNetwork(entry, own) : []),
   ];

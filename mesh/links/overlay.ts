@@ -52,9 +52,9 @@ export function createOverlay(self: PeerId): Overlay {
     else members.delete(peer);
     const hash = hash53(peer);
     rings.forEach((ring, number) => {
-      const place = { peer, position: positionOn(number, hash) };
-      const at = ringIndexOf(ring, place);
-      if (isHere) ring.splice(at, 0, place);
+      const point = { peer, position: positionOn(number, hash) };
+      const at = ringIndexOf(ring, point);
+      if (isHere) ring.splice(at, 0, point);
       else ring.splice(at, 1);
     });
     neighbours = undefined;

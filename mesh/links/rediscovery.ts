@@ -27,14 +27,14 @@ export function onFound(state: MeshState, outcome: Result<FoundMember>, ctx: Mes
       ? new SkeinError('invalid', `${outcome.value.address} is the address of this peer itself`)
       : outcome.error;
     if (error.message !== state.whyNotFound) {
-      ctx.log.warn('no member found at the address to join', { why: error.message });
+      ctx.log.warn('no member found at the join address', { why: error.message });
     }
     state.whyNotFound = error.message;
     return;
   }
   const { peer, address } = outcome.value;
   if (state.isRevoked(peer) || links.up.has(peer)) return;
-  ctx.log.info('a member is found at the address to join', { peer, address });
+  ctx.log.info('found a member at the join address', { peer, address });
   const known = addresses.get(peer) ?? { peer, addresses: [], workedMs: {}, seenMs: 0 };
   addresses.set(peer, withOpenedLink(known, address, ctx.clock.wallMs()));
   state.book.changed(addresses);

@@ -17,7 +17,7 @@ export interface Dissemination {
   /** News about a peer replaces older news about it, unless both come from observers of the same suspicion. */
   readonly add: (update: MemberUpdate) => void;
   /** The least sent news first; each piece is counted as sent once more. */
-  readonly take: (clusterSize: number, room: UpdateBudget) => readonly MemberUpdate[];
+  readonly take: (clusterSize: number, budget: UpdateBudget) => readonly MemberUpdate[];
   readonly isEmpty: () => boolean;
 }
 
@@ -31,19 +31,19 @@ export function createDissemination(): Dissemination {
   /** By subject, then by observer. Bounded by the number of peers times (confirmations + 1). */
   const bySubject = new Map<PeerId, Map<PeerId | undefined, Piece>>();
   /** Grouped by how often it was sent, so that the least sent news is found without a search. */
-  const byTold: Set<Piece>[] = [];
+  const bySendCount: Set<Piece>[] = [];
 
-  const file = (piece: Piece): void => {
-    (byTold[piece.told] ??= new Set()).add(piece);
+  const file = (rumor: Piece): void => {
+    (bySendCount[rumor.told] ??= new Set()).add(rumor);
   };
 
-  const drop = (piece: Piece): void => {
-    const { peer, by } = piece.update;
-    byTold[piece.told]?.delete(piece);
-    const pieces = bySubject.get(peer);
-    if (pieces?.get(by) !== piece) return;
-    pieces.delete(by);
-    if (pieces.size === 0) bySubject.delete(peer);
+  const drop = (rumor: Piece): void => {
+    const { peer, by } = rumor.update;
+    bySendCount[rumor.told]?.delete(rumor);
+    const rumors = bySubject.get(peer);
+    if (rumors?.get(by) !== rumor) return;
+    rumors.delete(by);
+    if (rumors.size === 0) bySubject.delete(peer);
   };
 
   const areVoices = (one: MemberUpdate, other: MemberUpdate): boolean =>
@@ -52,14 +52,14 @@ export function createDissemination(): Dissemination {
     one.incarnation === other.incarnation &&
     one.by !== other.by;
 
-  const choose = (room: UpdateBudget): readonly Piece[] => {
+  const choose = (budget: UpdateBudget): readonly Piece[] => {
     const chosen: Piece[] = [];
-    let left = room.bytes;
-    for (const level of byTold) {
-      for (const piece of level ?? []) {
-        if (chosen.length === room.count || piece.bytes > left) return chosen;
-        left -= piece.bytes;
-        chosen.push(piece);
+    let left = budget.bytes;
+    for (const level of bySendCount) {
+      for (const rumor of level ?? []) {
+        if (chosen.length === budget.count || rumor.bytes > left) return chosen;
+        left -= rumor.bytes;
+        chosen.push(rumor);
       }
     }
     return chosen;
@@ -67,25 +67,25 @@ export function createDissemination(): Dissemination {
 
   return {
     add: (update) => {
-      for (const piece of bySubject.get(update.peer)?.values() ?? []) {
-        if (!areVoices(piece.update, update)) drop(piece);
+      for (const rumor of bySubject.get(update.peer)?.values() ?? []) {
+        if (!areVoices(rumor.update, update)) drop(rumor);
       }
-      const piece = { update, bytes: sizeOfClaim(update), told: 0 };
-      const pieces = bySubject.get(update.peer) ?? new Map<PeerId | undefined, Piece>();
-      bySubject.set(update.peer, pieces.set(update.by, piece));
-      file(piece);
+      const rumor = { update, bytes: sizeOfClaim(update), told: 0 };
+      const rumors = bySubject.get(update.peer) ?? new Map<PeerId | undefined, Piece>();
+      bySubject.set(update.peer, rumors.set(update.by, rumor));
+      file(rumor);
     },
-    take: (clusterSize, room) => {
+    take: (clusterSize, budget) => {
       const repeats = REPEATS * Math.ceil(Math.log10(clusterSize + 1));
-      const chosen = choose(room);
-      for (const piece of chosen) {
-        drop(piece);
-        piece.told += 1;
-        if (piece.told >= repeats) continue;
-        const { peer, by } = piece.update;
-        const pieces = bySubject.get(peer) ?? new Map<PeerId | undefined, Piece>();
-        bySubject.set(peer, pieces.set(by, piece));
-        file(piece);
+      const chosen = choose(budget);
+      for (const rumor of chosen) {
+        drop(rumor);
+        rumor.told += 1;
+        if (rumor.told >= repeats) continue;
+        const { peer, by } = rumor.update;
+        const rumors = bySubject.get(peer) ?? new Map<PeerId | undefined, Piece>();
+        bySubject.set(peer, rumors.set(by, rumor));
+        file(rumor);
       }
       return chosen.map(({ update }) => update);
     },

@@ -55,7 +55,11 @@ export interface FailureDetector {
    * Probes this peer now, because its link was lost or somebody suspects it. `patience` multiplies its time to answer
    * when a link has to be opened first; default 1.
    */
-  readonly probe: (peer: PeerId, nowMs: number, patience?: number) => readonly DetectorEffect[];
+  readonly probe: (
+    peer: PeerId,
+    nowMs: number,
+    timeoutFactor?: number,
+  ) => readonly DetectorEffect[];
   /** Call this when a ping was already sent as a frame, because datagrams do not pass. */
   readonly fellBack: (seq: number) => void;
   /** Call this when a ping could not even be sent. */
@@ -135,15 +139,15 @@ export function createFailureDetector(
 
   const start = (target: PeerId, nowMs: number, least = 1): readonly DetectorEffect[] => {
     if (probes.size >= PENDING_LIMIT || targets.has(target)) return [];
-    const patience = Math.max(least, isStarting(target) ? STARTING_TIMEOUT_FACTOR : 1);
+    const timeoutFactor = Math.max(least, isStarting(target) ? STARTING_TIMEOUT_FACTOR : 1);
     const seq = nextSeq++;
-    const timeoutMs = nowMs + scaled(timing.probeTimeoutMs) * patience;
+    const timeoutMs = nowMs + scaled(timing.probeTimeoutMs) * timeoutFactor;
     targets.add(target);
     probes.set(seq, {
       seq,
       target,
       timeoutMs,
-      deadlineAtMs: nowMs + scaled(timing.probeDeadlineMs) * patience,
+      deadlineAtMs: nowMs + scaled(timing.probeDeadlineMs) * timeoutFactor,
       helpers: [],
       asked: new Set(),
       stage: 'datagram',

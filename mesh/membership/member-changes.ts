@@ -82,12 +82,12 @@ export function applyClaims(
 export function applyUpdates(
   state: MeshState,
   from: PeerId,
-  news: readonly MemberUpdate[],
+  updates: readonly MemberUpdate[],
   ctx: MeshContext,
 ): void {
   const { self } = state.transport;
-  applyClaims(state, 'apply', news, ctx);
-  const isDoubted = news.some(({ peer, status }) => peer === self && status !== 'alive');
+  applyClaims(state, 'apply', updates, ctx);
+  const isDoubted = updates.some(({ peer, status }) => peer === self && status !== 'alive');
   if (!isDoubted) return;
   sendQuick(state, from, { type: 'news', news: [state.membership.claim(self)!] });
 }
@@ -165,8 +165,8 @@ function onFailed(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   if (state.membership.living.size() > 1 && reachable(state).length === 0) {
     state.detector.stranded();
   }
-  const patience = Math.min(TIMEOUT_FACTOR_LIMIT, 1 + state.detector.health());
-  const outcome = state.membership.suspect(peer, ctx.clock.monotonicMs(), patience);
+  const timeoutFactor = Math.min(TIMEOUT_FACTOR_LIMIT, 1 + state.detector.health());
+  const outcome = state.membership.suspect(peer, ctx.clock.monotonicMs(), timeoutFactor);
   applyOutcome(state, outcome, ctx);
   // The suspect is told first, since its answer is the best evidence.
   if (outcome.broadcast.length > 0 && state.links.up.has(peer)) {
@@ -191,8 +191,9 @@ export function canJudge(state: MeshState, peer: PeerId, nowMs: number): boolean
 function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void {
   const nowMs = ctx.clock.monotonicMs();
   const isObserver = state.overlay.observersOf(peer).includes(state.transport.self);
-  const looks = isObserver && canJudge(state, peer, nowMs) ? state.detector.probe(peer, nowMs) : [];
-  if (looks.length > 0) perform(state, looks, ctx);
+  const probes =
+    isObserver && canJudge(state, peer, nowMs) ? state.detector.probe(peer, nowMs) : [];
+  if (probes.length > 0) perform(state, probes, ctx);
   else if (state.links.up.has(peer)) {
     sendQuick(state, peer, { type: 'news', news: [state.membership.claim(peer)!] });
   }
@@ -200,13 +201,13 @@ function verifySuspicion(state: MeshState, peer: PeerId, ctx: MeshContext): void
 
 /** Sends some of the peers that are reported dead what is said of them, and checks whether they answer. */
 export function checkReportedDeaths(state: MeshState, ctx: MeshContext): void {
-  let looked = 0;
+  let checked = 0;
   for (const [peer, claim] of state.questions) {
-    if (looked === DEATH_CHECKS_PER_ROUND) return;
+    if (checked === DEATH_CHECKS_PER_ROUND) return;
     const record = state.membership.get(peer);
     const isOpen = record?.status === 'alive' && record.incarnation <= claim.incarnation;
     if (isOpen) {
-      looked += 1;
+      checked += 1;
       probeStranger(state, peer, ctx);
     }
     state.questions.delete(peer);
@@ -264,8 +265,12 @@ export function detectPartition(state: MeshState, ctx: MeshContext): void {
   const outlook = state.outlook.judge(alive, ctx.clock.monotonicMs());
   if (outlook.state !== before) {
     const { state: now, silent } = outlook;
-    if (now === 'partitioned') ctx.log.warn('many fell silent at once', { alive, silent });
-    else ctx.log.info('the mesh is whole again', { alive, silent });
+    if (now === 'partitioned')
+      ctx.log.warn('many peers became unreachable at once; assuming a partition', {
+        alive,
+        silent,
+      });
+    else ctx.log.info('the partition has healed', { alive, silent });
     membership.setCautious(now === 'partitioned');
   }
   view.putOutlook(outlook);

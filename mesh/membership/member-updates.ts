@@ -20,8 +20,8 @@ export function sendUpdates(state: MeshState, ctx: MeshContext): void {
   const size = state.membership.size();
   const { gossipFanout, gossipIntervalMs } = state.timing;
   for (const peer of gossipPartners(state, gossipFanout, ctx)) {
-    const news: readonly MemberUpdate[] = state.news.take(size, NEWS_IN_ROUND);
-    if (news.length > 0) sendQuick(state, peer, { type: 'news', news });
+    const updates: readonly MemberUpdate[] = state.news.take(size, NEWS_IN_ROUND);
+    if (updates.length > 0) sendQuick(state, peer, { type: 'news', news: updates });
   }
   if (state.news.isEmpty()) return;
   state.isNewsTimed = true;

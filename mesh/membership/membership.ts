@@ -83,7 +83,7 @@ export interface Membership {
    */
   readonly compare: (update: MemberUpdate, nowMs: number) => MembershipOutcome;
   /** Call this when this peer cannot reach `peer`. An unhealthy peer gives it `patience` times as long to refute. */
-  readonly suspect: (peer: PeerId, nowMs: number, patience: number) => MembershipOutcome;
+  readonly suspect: (peer: PeerId, nowMs: number, timeoutFactor: number) => MembershipOutcome;
   /** Declares suspects dead whose time is over. */
   readonly expire: (nowMs: number) => MembershipOutcome;
   /** When `expire` has to be called next; undefined when there is nothing to wait for. */
@@ -274,13 +274,13 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
     return isBelieved ? { ...outcome, questioned: [update] } : outcome;
   };
 
-  const suspect = (peer: PeerId, nowMs: number, patience: number): MembershipOutcome => {
+  const suspect = (peer: PeerId, nowMs: number, timeoutFactor: number): MembershipOutcome => {
     const known = members.get(peer);
     // Nobody answers a peer that has left, so their silence proves nothing.
     if (own.status === 'left') return NOTHING;
     if (known === undefined || peer === self || !isHere(known.status)) return NOTHING;
     const outcome = apply(toUpdate({ ...known, status: 'suspect' }, self), nowMs);
-    suspicions.stretch(peer, patience);
+    suspicions.stretch(peer, timeoutFactor);
     return { ...outcome, doubted: [] };
   };
 

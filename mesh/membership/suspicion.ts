@@ -42,7 +42,7 @@ export interface Suspicions {
    */
   readonly toldDead: (peer: PeerId, nowMs: number) => boolean;
   /** Gives the suspect at least this many times as long to refute. */
-  readonly stretch: (peer: PeerId, patience: number) => void;
+  readonly stretch: (peer: PeerId, timeoutFactor: number) => void;
   readonly end: (peer: PeerId) => void;
   readonly due: (nowMs: number) => readonly PeerId[];
   readonly nextDeadlineMs: () => number | undefined;
@@ -71,13 +71,13 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
     const maxMs = timing.suspicionMaxMs * Math.max(1, Math.log10(size));
     if (isCautious) return maxMs;
     const confirmed = Math.min(observers - 1, needed);
-    const share = needed === 0 ? 1 : Math.log(confirmed + 1) / Math.log(needed + 1);
-    return Math.max(timing.suspicionMinMs, maxMs - (maxMs - timing.suspicionMinMs) * share);
+    const fraction = needed === 0 ? 1 : Math.log(confirmed + 1) / Math.log(needed + 1);
+    return Math.max(timing.suspicionMinMs, maxMs - (maxMs - timing.suspicionMinMs) * fraction);
   };
 
   const time = (suspicion: Suspicion): void => {
-    const { startedMs, excusedMs, patience, observers, isToldDead } = suspicion;
-    const patientMs = lastsMs(observers.size) * patience;
+    const { startedMs, excusedMs, patience: timeoutFactor, observers, isToldDead } = suspicion;
+    const patientMs = lastsMs(observers.size) * timeoutFactor;
     // The peer that reports the death has already waited long enough.
     const lasts = isToldDead ? Math.min(patientMs, timing.hearsayMs) : patientMs;
     suspicion.deadlineAtMs = startedMs + excusedMs + lasts;
@@ -100,10 +100,10 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
       [...suspicions].filter(([, { observers }]) => observers.has(by)).map(([peer]) => peer),
     begin: (peer, by, nowMs) => {
       const observers = new Set([by]);
-      const patience = 1 + refutationsOf(peer, nowMs);
+      const timeoutFactor = 1 + refutationsOf(peer, nowMs);
       const suspicion: Suspicion = {
         startedMs: nowMs,
-        patience,
+        patience: timeoutFactor,
         excusedMs: 0,
         observers,
         isToldDead: false,
@@ -136,10 +136,10 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
       time(suspicion);
       return suspicion.deadlineAtMs <= nowMs;
     },
-    stretch: (peer, patience) => {
+    stretch: (peer, timeoutFactor) => {
       const suspicion = suspicions.get(peer);
-      if (suspicion === undefined || patience <= suspicion.patience) return;
-      suspicion.patience = patience;
+      if (suspicion === undefined || timeoutFactor <= suspicion.patience) return;
+      suspicion.patience = timeoutFactor;
       time(suspicion);
     },
     end: (peer) => {

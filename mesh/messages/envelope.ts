@@ -103,7 +103,7 @@ export function decodeEnvelope(
   resolve: (address: Address) => ActorRef<never>,
 ): Result<Envelope> {
   if (frame[0] !== ENVELOPE_V2) {
-    return failed(new SkeinError('unsupported', `message format ${frame[0]} is not known here`));
+    return failed(new SkeinError('unsupported', `unsupported message format ${frame[0]}`));
   }
   if (frame.length - 1 > ENVELOPE_LIMIT_BYTES) {
     return failed(new SkeinError('too-large', `a message of ${frame.length - 1} bytes`));
@@ -170,5 +170,5 @@ function addressOnWire(from: PeerId, text: string): Address {
 
 function checkedAddress(text: string): Address {
   if (text.length <= ADDRESS_LIMIT && parseAddress(text) !== undefined) return text as Address;
-  throw new SkeinError('corrupt', `no address: ${text.slice(0, ADDRESS_LIMIT)}`);
+  throw new SkeinError('corrupt', `invalid address: ${text.slice(0, ADDRESS_LIMIT)}`);
 }

@@ -111,7 +111,7 @@ export function createFrameReader(
       if (length > limitBytes) {
         throw new SkeinError(
           'too-large',
-          `a frame of ${length} bytes is over the limit of ${limitBytes}: the other side speaks another protocol or is at fault`,
+          `a frame of ${length} bytes is over the limit of ${limitBytes}: the other side uses another protocol or is faulty`,
           { length, limitBytes },
         );
       }

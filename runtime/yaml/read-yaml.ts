@@ -68,7 +68,7 @@ function targetsOf({ events, text }: ParsedYaml): ReadonlyMap<number, number> {
     const name = text.slice(event.anchorStart, event.anchorEnd);
     if (event.type !== EVENT_ID.ALIAS) anchors.set(name, index);
     else if (anchors.has(name)) targets.set(index, anchors.get(name)!);
-    else throw invalidYaml(`the alias *${name} means nothing`);
+    else throw invalidYaml(`the alias *${name} has no anchor`);
   });
   return targets;
 }
@@ -92,7 +92,8 @@ function scalarOf(text: string, tag: string | undefined, isPlain: boolean): Scal
     bool: typeof read === 'boolean',
     null: read === null,
   };
-  if (!fits[tag as keyof typeof fits]) throw invalidYaml(`${JSON.stringify(text)} is no !!${tag}`);
+  if (!fits[tag as keyof typeof fits])
+    throw invalidYaml(`${JSON.stringify(text)} is not a valid !!${tag}`);
   return read;
 }
 
@@ -109,14 +110,14 @@ function countAliased(reading: Reading, size: number): void {
   if (reading.open.size === 0) return;
   reading.aliased += size;
   if (reading.aliased <= ALIASED_LIMIT) return;
-  throw invalidYaml(`its aliases open to too much: over ${ALIASED_LIMIT} values and characters`);
+  throw invalidYaml(`its aliases expand to more than ${ALIASED_LIMIT} values and characters`);
 }
 
 function countValue(reading: Reading): void {
   const { values, aliasedValues } = reading.limits;
   if (++reading.values > values) throw tooManyValues(values);
   if (reading.open.size > 0 && ++reading.aliasedValues > aliasedValues) {
-    throw invalidYaml(`its aliases stand for more than ${aliasedValues} values`);
+    throw invalidYaml(`its aliases expand to more than ${aliasedValues} values`);
   }
   countAliased(reading, 1);
 }
@@ -134,7 +135,7 @@ function expand<T>(reading: Reading, read: () => T): T {
   const target = reading.targets.get(at)!;
   if (reading.open.has(target)) {
     const { anchorStart, anchorEnd } = reading.events[at] as AliasEvent;
-    throw invalidYaml(`the anchor &${text.slice(anchorStart, anchorEnd)} holds itself`);
+    throw invalidYaml(`the anchor &${text.slice(anchorStart, anchorEnd)} contains itself`);
   }
   reading.open.add(target);
   reading.at = target;
@@ -241,7 +242,7 @@ function valueOf(reading: Reading): unknown {
   const text = getScalarValue(reading.text, event);
   const value = scalarOf(text, tagOf(reading.text, event), event.style === SCALAR_STYLE.PLAIN);
   if (typeof value !== 'number' || Number.isFinite(value)) return value;
-  throw invalidYaml(`${text} is a number that JSON does not know`);
+  throw invalidYaml(`the number ${text} cannot be represented in JSON`);
 }
 
 function describeRepetitions({ text, repetitions }: Reading): readonly string[] {

@@ -46,7 +46,7 @@ export function decodeText(bytes: Uint8Array): Result<string> {
       return failed(
         new SkeinError(
           'invalid',
-          `the text is not whole ${encoding.toUpperCase()}: save it as UTF-8`,
+          `the text is not valid ${encoding.toUpperCase()}: save it as UTF-8`,
         ),
       );
     }

@@ -67,7 +67,7 @@ export function parseYaml(given: string, valuesLimit: number): ParsedYaml {
   if (control >= 0) {
     const code = text.charCodeAt(control).toString(16).padStart(4, '0');
     const line = text.slice(0, control).split('\n').length;
-    throw invalidYaml(`line ${line} holds the control character U+${code}: is it a text?`);
+    throw invalidYaml(`line ${line} holds the control character U+${code}: is this a text file?`);
   }
   const first = parse(text, valuesLimit);
   if ('events' in first) return first;

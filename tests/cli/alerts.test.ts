@@ -66,7 +66,7 @@ describe('alerts from the command line', () => {
 
   it('are sent to an address, whose secrets only a Secret has, and tried at once', async () => {
     const made = await skein('to', 'https://anna:word@ntfy.test/office');
-    assert.match(made, /alertreceiver.skein.dev\/ntfy created\nntfy was sent a test/);
+    assert.match(made, /alertreceiver.skein.dev\/ntfy created\nSent a test notification to ntfy/);
     const { receiver, notice } = told[0]!;
     assert.deepEqual(
       [receiver.type, receiver.url.href, receiver.username, receiver.password],
@@ -75,7 +75,7 @@ describe('alerts from the command line', () => {
     assert.match(notice!.title, /^\[office\] This is a test/);
     const { out } = await api.skein(['get', 'alertreceivers', '-o', 'yaml']);
     assert.ok(out.includes('ntfy.test') && !out.includes('word'), out);
-    assert.match(await skein('to', 'https://ntfy.test/other'), /There is a receiver ntfy/);
+    assert.match(await skein('to', 'https://ntfy.test/other'), /The receiver ntfy or its Secret already exists/);
     assert.match(await skein('to', 'https://away.test/'), /webhook was not told: nobody there/);
     assert.match(await skein('test', 'nobody'), /there is no AlertReceiver "nobody"/);
   });
@@ -106,7 +106,7 @@ describe('alerts from the command line', () => {
 
   it('are silenced for a while, with a reason, until somebody ends that', async () => {
     const set = await skein('silence', 'machine-lost', 'p3', '--for', '2h', '--why', 'new disk');
-    const [, id = ''] = /^silence (\w+) holds until/.exec(set) ?? [];
+    const [, id = ''] = /^silence (\w+) is active until/.exec(set) ?? [];
     assert.match(await skein(), /nobody \(.*: new disk\)/);
     assert.match(await skein('silence'), new RegExp(`${id} +machine-lost +p3`));
     assert.match(await skein('silence', 'all', '--for', '2h'), /--why TEXT/);

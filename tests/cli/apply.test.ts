@@ -64,7 +64,7 @@ describe('skein apply', function () {
     const extra = { apiVersion: 'monitoring.example/v1', kind: 'Monitor', metadata: { name: 'm' } };
     const ran = await apply(text(extra, configMap('fine', { a: 'b' })));
     assert.deepEqual([ran.code, ran.out], [1, 'configmap/fine created\n']);
-    assert.match(ran.err, /document 1: no kind "Monitor" in version "monitoring.example\/v1"/);
+    assert.match(ran.err, /document 1: the cluster has no kind "Monitor" in version "monitoring.example\/v1"/);
   });
 
   it('applies a kind and its objects from one file', async () => {

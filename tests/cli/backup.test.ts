@@ -131,7 +131,7 @@ describe('backups from the command line', () => {
     assert.equal(statSync(join(api.directory, 'new.backup')).mode & 0o777, 0o600);
     const environment = { SKEIN_BACKUP_PASSPHRASE: ran.out.trim() };
     const asked = await up({ environment }, '--restore=new.backup');
-    assert.match(asked.err, /Nobody is here to say that the old machines are gone: add --yes/);
+    assert.match(asked.err, /without a terminal: add --yes if the old machines are gone/);
   });
 
   it('come from a peer that holds the keys, if the one that was asked does not', async () => {
@@ -202,10 +202,10 @@ describe('backups from the command line', () => {
     assert.equal(await skein(['get', 'services', '-n', 'shop', '-o', 'name']), '');
     const restored = await skein(restore);
     assert.deepEqual(restored.trim().split('\n').sort(), [
-      'configmap/settings is there, and is left as it is',
+      'configmap/settings already exists, left unchanged',
       'job.batch/once restored',
-      'namespace/shop is there, and is left as it is',
-      'persistentvolumeclaim/data is there, and is left as it is',
+      'namespace/shop already exists, left unchanged',
+      'persistentvolumeclaim/data already exists, left unchanged',
       'service/web restored',
     ]);
     const colour = ['get', 'cm', 'settings', '-n', 'shop', '-o', 'jsonpath={.data.colour}'];
@@ -356,11 +356,11 @@ spec:
     assert.match(damaged.err, /is damaged at offset \d+: it ends early/);
     writeFileSync(path, whole);
     const joining = await up({}, ...file, '--join=127.0.0.1:1', '--token=t');
-    assert.match(joining.err, /leave out --join/);
+    assert.match(joining.err, /omit --join/);
     const no = await up({ isInteractive: true, input: 'no\n' }, ...file.slice(0, 2));
     assert.match(
       no.err,
-      /Cluster skein-1 begins again.*old 192\.0\.2\.1:7460.*Are all of them gone.*Nothing was changed/s,
+      /Cluster skein-1 will be restored.*old 192\.0\.2\.1:7460.*Are all of them permanently gone.*Nothing was changed/s,
     );
     for (const { code } of [wrong, damaged, joining, no]) assert.notEqual(code, 0);
     assert.ok(!existsSync(join(api.directory, 'data')));

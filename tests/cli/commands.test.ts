@@ -90,7 +90,7 @@ describe('commands at a peer', function () {
     const cases: readonly (readonly [string, RegExp])[] = [
       ['[]', /standard input: a manifest must be an object .* not a list/],
       ['kind: Pod', /standard input: apiVersion is missing/],
-      ['{kind: 3, apiVersion: v1}', /kind is 3; it must be a text/],
+      ['{kind: 3, apiVersion: v1}', /kind is 3; it must be a non-empty string/],
       ['{kind: Pod, apiVersion: v1}', /Pod has no metadata/],
       ['{kind: Pod, apiVersion: v1, metadata: {}}', /metadata.name is missing/],
       ['a: [', /standard input is not valid YAML: .*line/],
@@ -241,7 +241,7 @@ describe('commands at a peer', function () {
     await created(pod('tagged'));
     assert.match((await api.skein(['label', 'pod', 'tagged', 'a=1'])).out, /labeled/);
     const refused = await api.skein(['label', 'pod', 'tagged', 'a=2']);
-    assert.match(refused.err, /pod\/tagged has a=1 already. Give --overwrite/);
+    assert.match(refused.err, /pod\/tagged has a=1 already. Use --overwrite/);
     assert.equal(refused.code, 1);
     assert.equal((await api.skein(['label', 'pod', 'tagged', 'a=2', '--overwrite'])).code, 0);
     assert.match((await api.skein(['label', 'pod', 'tagged', 'a=2'])).out, /not labeled/);
@@ -277,7 +277,7 @@ describe('commands at a peer', function () {
     writeFileSync(nobody, kubeconfigText(anonymous, [anonymous]));
     const unknown = await api.skein(['get', 'pods', '--kubeconfig', nobody]);
     assert.equal(unknown.code, 1);
-    assert.match(unknown.err, /does not know who you are/);
+    assert.match(unknown.err, /rejected your credentials/);
     const other = await startApiServer();
     try {
       const foreign = await api.skein(['get', 'pods', '--peer', other.server]);
@@ -295,10 +295,10 @@ describe('commands at a peer', function () {
     writeFileSync(path, kubeconfigText(dead, [dead, own!]));
     const moved = await api.skein(['get', 'ns', 'default', '-o', 'name', '--kubeconfig', path]);
     assert.deepEqual([moved.code, moved.out], [0, 'namespace/default\n']);
-    assert.match(moved.err, /Cannot reach dead .*connection refused\); asking the next peer/);
+    assert.match(moved.err, /Cannot reach dead .*connection refused; trying the next peer/);
     const named = await api.skein(['get', 'ns', '--peer', 'dead', '--kubeconfig', path]);
     assert.deepEqual([named.code, named.out], [3, '']);
-    assert.match(named.err, /^skein: Cannot reach dead .* --peer URL\.\n$/);
+    assert.match(named.err, /^skein: Cannot reach dead .* --peer URL to try another\.\n$/);
   });
 });
 

@@ -88,7 +88,7 @@ describe('copies in several zones, for a person', () => {
     const plan = await run('evacuate', 'paris', '--plan');
     match(plan, /default\/web +8 +aws 8 +\+0\.18\n/);
     match(plan, /blog\/wiki +only this zone has its namespace: skein spread blog/);
-    match(plan, /Nothing is stopped before its replacement is ready/);
+    match(plan, /No replica is stopped before its replacement is ready/);
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);
     await run('evacuate', 'paris');
     equal(charterOf(store.view)?.zones['paris']?.isDrained, true);
@@ -120,6 +120,6 @@ describe('copies in several zones, for a person', () => {
     const { err, code } = await api.skein(['evacuate', 'rome', '--plan']);
     equal(code === 0, false);
     match(err, /no zone is named "rome": skein zones lists them/);
-    match((await api.skein(['evacuate'])).err, /Name one zone/);
+    match((await api.skein(['evacuate'])).err, /Specify one zone/);
   });
 });

@@ -120,7 +120,7 @@ describe('images from a file', () => {
     const { 'c.json': _config, ...without } = saved;
     const outside = await load(await archive(without, false, '/etc/hostname'));
     assert.notEqual(outside.code, 0);
-    assert.match((await load(await archive({ notes: '' }))).err, /no archive of images/);
+    assert.match((await load(await archive({ notes: '' }))).err, /not an image archive/);
   });
 
   it('stop on their way when the user wants it, and leave nothing unpacked', async () => {

@@ -69,8 +69,8 @@ describe('skein logs', () => {
     };
     const ran = await api.skein(['logs', 'deploy/web', '--since', '2h', '--tail', '50']);
     const out = 'web-0/main one\nweb-1/main skein: a gap\n';
-    const copy = 'What n2 wrote until 2026-01-01T14:03:20Z comes from n3.';
-    assert.deepEqual(ran, { code: 0, out, err: `n2 did not answer: it is dead.\n${copy}\n` });
+    const copy = 'Logs of n2 until 2026-01-01T14:03:20Z come from the replica on n3.';
+    assert.deepEqual(ran, { code: 0, out, err: `n2 did not respond: it is dead.\n${copy}\n` });
     const { owner, namespace, limit, sinceMs } = asked[0]!;
     assert.deepEqual(
       [owner, namespace, limit],
@@ -114,7 +114,7 @@ describe('skein logs', () => {
   it('has what a pod wrote that is gone, or says that there is none', async () => {
     found = { ...none, lines: [line('old', 'last words')] };
     const ran = await api.skein(['logs', 'old']);
-    const err = 'old is gone: this is what it wrote.\n';
+    const err = 'old no longer exists; these are its retained logs.\n';
     assert.deepEqual(ran, { code: 0, out: 'last words\n', err });
     assert.equal(asked[0]!.pod, 'old');
     found = none;

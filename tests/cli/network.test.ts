@@ -28,7 +28,7 @@ describe('the networks of a cluster', () => {
     const { out } = await api.skein(['network']);
     assert.match(out, /^Services +10\.96\.0\.0\/12$/m);
     assert.match(out, /^API, DNS +10\.96\.0\.1, 10\.96\.0\.10$/m);
-    assert.match(out, /^Pods +10\.244\.0\.0\/16; room for 255 more machines$/m);
+    assert.match(out, /^Pods +10\.244\.0\.0\/16; ranges left for 255 more machines$/m);
     assert.match(out, /^peer-3 +10\.244\.3\.0\/24$/m);
     const { code, err } = await api.skein(['network', 'set', '--pod-port', '8472']);
     assert.equal(code, 1);
@@ -39,7 +39,7 @@ describe('the networks of a cluster', () => {
     put(levelKey, '2');
     const words = ['--pool', '192.0.2.50-192.0.2.60', '--trusted-lan', 'yes', '--pod-port', '8472'];
     const { out, err } = await api.skein(['network', 'set', ...words]);
-    assert.match(out, /UDP port 8472, in the clear/, err);
+    assert.match(out, /UDP port 8472, unencrypted/, err);
     const shown = await api.skein(['network', '-o', 'json']);
     const { spec } = JSON.parse(shown.out) as { spec: Record<string, unknown> };
     assert.deepEqual(spec['pool'], ['192.0.2.50-192.0.2.60']);
@@ -53,7 +53,7 @@ describe('the networks of a cluster', () => {
     [['--pod-port', '65534'], /podPort/],
     [['--load-balancers', 'nobody'], /loadBalancers/],
     [['--trusted-lan', 'perhaps'], /is not yes or no/],
-    [[], /Say with a flag/],
+    [[], /Specify the change with a flag/],
   ];
   for (const [words, why] of refused) {
     it(`are not set with ${words.join(' ') || 'nothing'}`, async () => {

@@ -204,7 +204,7 @@ describe('commands about peers', function () {
       '--zone',
       'west',
     ]);
-    assert.deepEqual(ran, { code: 0, out: 'a.b.c\n', err: 'Good until 2026-11-23T00:00:00Z.\n' });
+    assert.deepEqual(ran, { code: 0, out: 'a.b.c\n', err: 'Valid until 2026-11-23T00:00:00Z.\n' });
     assert.deepEqual(asked.at(-1), { ttlSeconds: 5_400, uses: 2, zone: 'west' });
     await api.skein(['token', 'create', '--admin']);
     assert.deepEqual(asked.at(-1), { admin: true });
@@ -246,7 +246,7 @@ describe('commands about peers', function () {
     assert.deepEqual(await api.skein(['leave']), {
       code: 0,
       out: 'peer-1 left\n',
-      err: 'peer-1 is leaving: its pods move, then it ends…\n',
+      err: 'peer-1 is leaving: its pods are moved, then it exits…\n',
     });
   });
 

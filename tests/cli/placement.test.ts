@@ -126,14 +126,14 @@ describe('the placement of a pod', () => {
       assert.equal(code, 0, err);
       return out;
     };
-    assert.match(await asked(), /^Pods stay where they are\.\n0 would gain by a move\.\n$/);
-    assert.match(await asked('--plan'), /^No pod would gain by a move\.\n$/);
+    assert.match(await asked(), /^Pods stay where they are\.\n0 would benefit from a move\.\n$/);
+    assert.match(await asked('--plan'), /^No pod would benefit from a move\.\n$/);
     assert.match(await asked('--on'), /^Pods are moved to better nodes, one at a time\./);
     assert.match(await asked('-o', 'json'), /"enabled": true/);
     assert.match(await asked('--off'), /^Pods stay where they are\./);
     const { err, code } = await api.skein(['rebalance', '--on', '--off']);
     assert.notEqual(code, 0);
-    assert.match(err, /Say one of --plan, --on and --off/);
+    assert.match(err, /Specify at most one of --plan, --on and --off/);
   });
 
   it('can be decided by a scheduler of 50 lines that sees what is free', async () => {

@@ -16,20 +16,20 @@ const survey = (epoch: string): RegExp =>
       `Epoch: {9}${epoch}`,
       'Term: {10}2',
       'Last entry: {4}term 2, index 12',
-      'Committed: {5}up to index 10, as far as it knows',
+      'Committed: {5}up to index 10, as far as this replica knows',
       'Revision: {6}\\d+',
       'Objects: {7}0 \\(8 keys\\)',
       'Voters: {8}a \\(this one\\), replica 78, replica 79',
       'Learners: {6}none',
-      'Authority: {5}not here: a zone that goes on from this peer can let nobody new in and renew no certificate; recover where it is here, if such a peer is left',
-      'Secrets: {7}can be opened here',
-      'Last write: {4}\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z, by its files',
+      'Authority: {5}not here: a zone recovered from this peer cannot admit members or renew certificates; recover on a peer that has the certificate authority, if one is left',
+      'Secrets: {7}can be decrypted here',
+      'Last write: {4}\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z, from file timestamps',
       '',
-      'Kept: all it has\\. Of that, 2 entries it does not know to be committed: they may have been',
-      'acknowledged, so they are kept\\.',
+      'Kept: all entries of this replica, including 2 entries not known to be committed, which may',
+      'have been acknowledged\\.',
       '',
-      'Lost: whatever the others acknowledged after this replica was last in touch\\. replica 78, replica 79',
-      'could do so without it\\.',
+      'Lost: any writes that the others acknowledged after their last contact with this replica\\. replica 78, replica 79',
+      'formed a quorum without it\\.',
     ].join('\n'),
   );
 
@@ -55,7 +55,7 @@ describe('a stopped peer', () => {
     const ran = await skein(['recover', '--dry-run']);
     assert.equal(ran.code, 0, ran.err);
     assert.match(ran.out, survey('1'));
-    assert.match(ran.out, /recover at one only: the one whose last entry has the greatest\nterm/);
+    assert.match(ran.out, /recover on only one: the peer whose last entry has the highest\nterm/);
     assert.deepEqual(contents(), before);
   });
 
@@ -63,16 +63,16 @@ describe('a stopped peer', () => {
     const before = contents();
     const nobody = await skein(['recover']);
     assert.equal(nobody.code, 2);
-    assert.match(nobody.err, /Nobody is here to agree: say so with --yes/);
+    assert.match(nobody.err, /Cannot ask for confirmation without a terminal: add --yes/);
     const no = await skein(['recover'], { isInteractive: true, input: 'no\n' });
     assert.equal(no.code, 1);
-    assert.match(no.out, /shut out for ever.*Type yes: /s);
+    assert.match(no.out, /fenced permanently.*Type yes: /s);
     assert.match(no.err, /Nothing was changed/);
     assert.deepEqual(contents(), before);
     const yes = await skein(['recover'], { isInteractive: true, input: 'yes\n' });
     assert.equal(yes.code, 0, yes.err);
     assert.match(yes.out, survey('1'));
-    const [, epoch] = /goes on in epoch (2-[0-9a-f]{8}), from this peer alone/.exec(yes.out) ?? [];
+    const [, epoch] = /recovered in epoch (2-[0-9a-f]{8}), with this peer as its only voter/.exec(yes.out) ?? [];
     const { out } = await skein(['recover', '--dry-run']);
     assert.match(out, new RegExp(`^Epoch: +${epoch}$`, 'm'));
     assert.match(out, /^Voters: +a \(this one\)$/m);
@@ -82,17 +82,17 @@ describe('a stopped peer', () => {
   it('is told apart from a directory that is none, and from one without a log', async () => {
     const none = await runAs({}, ['recover', '--data=/nowhere/at/all']);
     assert.equal(none.code, 1);
-    assert.match(none.err, /There is no data directory \/nowhere\/at\/all: say with --data/);
+    assert.match(none.err, /There is no data directory \/nowhere\/at\/all: specify .* with --data/);
     rmSync(log, { recursive: true });
     const empty = await skein(['recover', '--dry-run']);
     assert.equal(empty.code, 1);
-    assert.match(empty.err, /there is no log of a zone in .*log: say with --data/);
+    assert.match(empty.err, /there is no Raft log in .*log: specify .* with --data/);
   });
 
   it('gives its log up when it is told to rejoin', async () => {
     const ran = await skein(['rejoin']);
     assert.equal(ran.code, 0, ran.err);
-    assert.match(ran.out, /is given up\. `skein up` sets it aside there/);
+    assert.match(ran.out, /is marked as discarded\. `skein up` sets it aside/);
     assert.ok(readdirSync(log).includes('fenced'));
   });
 
@@ -100,7 +100,7 @@ describe('a stopped peer', () => {
     for (const command of ['recover', 'rejoin']) {
       const ran = await runAs({}, [command, data]);
       assert.equal(ran.code, 2);
-      assert.match(ran.err, /Name the data directory with --data DIR/);
+      assert.match(ran.err, /Specify the data directory with --data DIR/);
     }
   });
 });

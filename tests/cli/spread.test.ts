@@ -69,7 +69,7 @@ describe('spreading from the command line', function () {
   it('makes what is missing, and says in one sentence what holds now', async () => {
     const { out, err, code } = await api.skein(['spread', 'shop']);
     const sentence =
-      'written in paris, followed by office; cheapest first, a copy in at least 2 zones';
+      'written in paris, followed by office; cheapest first, a replica in at least 2 zones';
     assert.deepEqual([out, err, code], [`shop: ${sentence}\n`, '', 0]);
     const { view } = api.fixture.options.objects;
     const binding = view.get('RoleBinding', 'shop', 'zone-administrators');
@@ -86,7 +86,7 @@ describe('spreading from the command line', function () {
   it('names what it cannot do, and the remedy', async () => {
     const refused = await api.skein(['spread', 'shop', '--over', 'rome']);
     assert.deepEqual([refused.code, refused.out], [1, '']);
-    assert.match(refused.err, /no zone "rome": there is office, paris/);
+    assert.match(refused.err, /no zone "rome"\. Known zones: office, paris/);
     assert.equal((await api.skein(['spread'])).code, 2);
     const nothing = await api.skein(['zones', 'accept', 'shop']);
     assert.match(nothing.err, /keeps nothing of shop/);

@@ -19,7 +19,7 @@ describe('skein upgrade', () => {
   it('shows each peer, what the upgrade brings, and the next step', () => {
     const text = upgradeText({ status });
     assert.match(text, /ada +off +0\.1\.0 +1\nbob +alive +0\.2\.0 +2\n/);
-    assert.match(text, /level 1 and can rise to 2, which brings:\n- More is possible\.\n/);
+    assert.match(text, /level 1 and can be raised to 2, which adds:\n- More is possible\.\n/);
     assert.match(text, /Next: install the new version on ada\.\n$/);
   });
 

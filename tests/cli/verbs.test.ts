@@ -115,7 +115,7 @@ describe('verbs that hands know', function () {
     for (const [line, out] of cases) {
       const ran = await api.skein([...line, '-f', '-'], file);
       assert.deepEqual([ran.code, ran.out], [1, out], line[0]);
-      assert.match(ran.err, /document 1: no kind "Strange" in version "example.org\/v1" is served/);
+      assert.match(ran.err, /document 1: the cluster has no kind "Strange" in version "example.org\/v1"/);
     }
   });
 
@@ -128,7 +128,7 @@ describe('verbs that hands know', function () {
       assert.deepEqual([code, out], [verb === 'diff' ? 2 : 1, ''], verb);
       assert.match(
         err,
-        /Pod has metadata.generateName and no name. Only `skein create` makes names/,
+        /Pod has metadata.generateName and no name. Use `skein create` to generate a name/,
       );
     }
   });
@@ -214,14 +214,14 @@ describe('verbs that hands know', function () {
     assert.equal(await replicas(), '5');
     const failing = await edit('false');
     assert.equal(failing.code, 1);
-    assert.match(failing.err, /The editor ended with 1: false/);
+    assert.match(failing.err, /The editor exited with code 1: false/);
   });
 
   it('edit opens again with the reason, and keeps a text that was refused twice', async () => {
     const editor = "sed -i 's/replicas: 5/replicas: many/'";
     const ran = await withEnvironment(['edit', 'deploy/web'], { KUBE_EDITOR: editor });
     assert.equal(ran.code, 1);
-    const [, kept = ''] = /Your text is kept in (.*)\.$/m.exec(ran.err) ?? [];
+    const [, kept = ''] = /Your edits are saved in (.*)\.$/m.exec(ran.err) ?? [];
     const content = readFileSync(kept, 'utf8');
     rmSync(join(kept, '..'), { recursive: true });
     assert.match(content, /^# .*many/m);
@@ -240,8 +240,8 @@ describe('verbs that hands know', function () {
     await api.skein(['scale', 'deploy/web', '--replicas=7']);
     writeFileSync(other, 'done');
     const ran = await editing;
-    assert.match(ran.err, /Somebody else has changed \/spec\/replicas meanwhile/);
-    const [, kept = ''] = /Your text is kept in (.*)\.$/m.exec(ran.err) ?? [];
+    assert.match(ran.err, /\/spec\/replicas was changed by another writer/);
+    const [, kept = ''] = /Your edits are saved in (.*)\.$/m.exec(ran.err) ?? [];
     rmSync(join(kept, '..'), { recursive: true });
     assert.equal(
       (await api.skein(['get', 'deploy/web', '-o', 'jsonpath={.spec.replicas}'])).out,
@@ -262,7 +262,7 @@ describe('verbs that hands know', function () {
     symlinkSync('/etc', join(inside, 'new', 'out'));
     const back = await copy(`box:${inside}/new`, 'back');
     assert.equal(back.code, 0, back.err);
-    assert.match(back.err, /^Left out: .*out is a symbolic link\.\n$/);
+    assert.match(back.err, /^Skipped .*out: it is a symbolic link\.\n$/);
     assert.deepEqual(readdirSync(join(api.directory, 'back')), ['a b']);
     assert.equal(readFileSync(join(api.directory, 'back', odd), 'utf8'), 'odd');
     assert.equal((await copy(`box:${inside}/big`, 'back')).code, 0);
@@ -293,7 +293,7 @@ describe('verbs that hands know', function () {
     assert.deepEqual(answers, ['seen /a', 'seen /b']);
     await assert.rejects(fetch(`http://127.0.0.1:${closed}/`));
     const taken = await api.skein(['port-forward', 'box', `${port}:1`, '--address=127.0.0.1']);
-    assert.match(taken.err, /Cannot listen on 127\.0\.0\.1:\d+: something else listens there/);
+    assert.match(taken.err, /Cannot listen on 127\.0\.0\.1:\d+: the port is in use/);
     interrupt.abort();
     const ran = await running;
     assert.equal(ran.code, 0, ran.err);
@@ -351,34 +351,34 @@ red \u001b[31m\nnext
       ['get pods -o jsonpath={.a', /lacks its closing brace/],
       ['get pods -o jsonpath=.kind', /jsonpath='\{\.kind\}'/],
       ['get pods -o custom-columns=A', /"A" is not NAME:PATH/],
-      ['get pods -o go-template=x', /not a format: take wide, json, yaml/],
+      ['get pods -o go-template=x', /not a format: use wide, json, yaml/],
       ['create deployment web', /needs --image/],
-      ['create deployment a b --image=x', /Give one NAME, not 2/],
-      ['create secret odd x', /"odd" is not known: take one of generic, tls, docker-registry/],
+      ['create deployment a b --image=x', /Specify one NAME, not 2/],
+      ['create secret odd x', /Unknown type "odd". Use one of generic, tls, docker-registry/],
       ['create pod x', /makes no "pod" from flags.*-f FILE/],
       [
         'create ns x --dry-run=maybe',
-        /--dry-run=maybe is not known: take one of none, client, server/,
+        /--dry-run=maybe is invalid: use one of none, client, server/,
       ],
       ['run x', /needs --image/],
       ['run x --image=a sleep 1', /Put -- before its arguments: -- sleep 1/],
-      ['run x --image=a --rm', /give -i or --attach too/],
+      ['run x --image=a --rm', /needs -i or --attach/],
       ['run x --image=a --restart=Sometimes', /not one of Always, OnFailure, Never/],
-      ['expose deploy/web', /names no port: say which with --port/],
-      ['expose deploy', /Name which of the deployments: deployment\/NAME/],
+      ['expose deploy/web', /declares no port: specify one with --port/],
+      ['expose deploy', /Specify deployments by name: deployment\/NAME/],
       ['expose pod/box --port=http', /--port "http" is not a port/],
-      ['patch deploy/web', /with -p PATCH or --patch-file/],
+      ['patch deploy/web', /with either -p PATCH or --patch-file/],
       ['patch deploy/web -p {"a":1} --type=odd', /--type odd is not one of strategic, merge, json/],
       ['patch deploy/web -p [{"op":"add"}]', /needs --type json/],
-      ['wait deploy/web', /Say what to wait for: --for condition=NAME/],
-      ['wait deploy/web --for=ready', /--for ready is not known/],
-      ['wait pods --for=create', /Name which pods, or choose with -l SELECTOR or --all/],
+      ['wait deploy/web', /Specify what to wait for: --for condition=NAME/],
+      ['wait deploy/web --for=ready', /--for ready is invalid/],
+      ['wait pods --for=create', /Specify pods by name, with -l SELECTOR, or with --all/],
       ['events deploy web', /--for deploy\/web/],
       ['events --types=Bad', /--types Bad is not one of Normal, Warning/],
       ['explain deploy.spec.replica', /no field "replica": deployment\.spec has: .*replicas/],
-      ['top services', /Say nodes or pods/],
+      ['top services', /Specify nodes or pods/],
       ['cp a b', /must be in a pod: POD:FILE/],
-      ['port-forward box', /which ports: POD 8080:80/],
+      ['port-forward box', /a pod and ports: POD 8080:80/],
       ['port-forward box 80:90000', /"80:90000" is not \[LOCAL:\]PORT/],
       ['completion tcsh', /one of bash, zsh, fish, not "tcsh"/],
     ];

@@ -26,7 +26,7 @@ describe('lost zones, for a person', () => {
   it('goes on alone only when that is said twice, and most voting zones are silent', async () => {
     const unsure = await api.skein(['zones', 'recover']);
     equal(unsure.code, 2);
-    match(unsure.err, /say so with --yes/);
+    match(unsure.err, /confirm with --yes/);
     const needless = await api.skein(['zones', 'recover', '--yes']);
     equal(needless.code, 1);
     match(needless.err, /most voting zones answer, so nothing is lost/);

@@ -313,6 +313,6 @@ describe('an actor system that stops', () => {
     const stopped = system.stop();
     await pass(0);
     await stopped;
-    assert.equal(log.lines().at(-1)?.message, 'actor failed while it stopped');
+    assert.equal(log.lines().at(-1)?.message, 'actor failed while stopping');
   });
 });

@@ -133,12 +133,12 @@ describe('a ref to an actor on another peer', () => {
     here.linkLost('there');
     await simulation.run({ untilMs: 21 });
     assert.equal(error!.code, 'timeout');
-    assert.match(error!.message, /lost before it answered: it may or may not have been done/);
+    assert.match(error!.message, /lost before it answered: the request may or may not have taken effect/);
   });
 
   it('needs an address', () => {
     const { system } = createWorld();
-    assert.throws(() => system.ref('nonsense' as Address), /is no address: use skein:/);
+    assert.throws(() => system.ref('nonsense' as Address), /is not an address: use skein:/);
   });
 });
 
@@ -165,7 +165,7 @@ describe('the door for messages of other peers', () => {
     const ref = system.spawn('private', diarist('private', diary), undefined);
     assert.match(
       system.deliver('there', ref.address, 'hello')!,
-      /takes no messages of other peers/,
+      /accepts no messages from other peers/,
     );
     await pass(0);
     assert.deepEqual(diary, ['private start']);
@@ -177,12 +177,12 @@ describe('the door for messages of other peers', () => {
     const { address } = system.spawn('open', open, undefined);
     assert.equal(system.deliver('there', address, 'one'), undefined);
     assert.match(system.deliver('there', address, 'two')!, /mailbox is full/);
-    assert.match(system.deliver('there', `${address}9` as Address, 'x')!, /no actor lives at/);
+    assert.match(system.deliver('there', `${address}9` as Address, 'x')!, /there is no actor at/);
     assert.match(
       system.deliver('there', 'skein://there/open' as Address, 'x')!,
-      /no address on here/,
+      /not an address on here/,
     );
-    assert.match(system.deliver('there', 'nonsense' as Address, 'x')!, /no address on here/);
+    assert.match(system.deliver('there', 'nonsense' as Address, 'x')!, /not an address on here/);
     assert.deepEqual(system.counters(), {
       deadLetters: 2,
       refusedMessages: 2,
@@ -205,14 +205,14 @@ describe('the door for messages of other peers', () => {
     const keeper = at<{ readonly replyTo: ActorRef<number> }>(system, 'keeper', 'there');
     void system.ask(keeper, (replyTo) => ({ replyTo }), 100).then((outcome) => (value = outcome));
     assert.match(place, /^skein:\/\/here\/ask\/[0-9a-f]{16}-1$/);
-    assert.match(system.deliver('there', 'skein://here/ask/1' as Address, 666)!, /nobody waits/);
+    assert.match(system.deliver('there', 'skein://here/ask/1' as Address, 666)!, /no request is pending/);
     assert.match(
       system.deliver('elsewhere', place, 666)!,
-      /elsewhere answers a question that was put to there/,
+      /elsewhere replied to a request that was sent to there/,
     );
     assert.equal(system.counters().refusedMessages, 1);
     assert.equal(system.deliver('there', place, 42), undefined);
-    assert.match(system.deliver('there', place, 43)!, /nobody waits/);
+    assert.match(system.deliver('there', place, 43)!, /no request is pending/);
     await pass(0);
     assert.deepEqual(value, { ok: true, value: 42 });
   });
@@ -231,7 +231,7 @@ describe('the door for messages of other peers', () => {
     const ref = system.spawn('keeper', keeper, undefined);
     void system.ask(ref, (replyTo) => ({ replyTo }), 100).then((outcome) => (value = outcome));
     await pass(0);
-    assert.match(system.deliver('there', place, 666)!, /was put to here/);
+    assert.match(system.deliver('there', place, 666)!, /was sent to here/);
     at<number>(system, place.slice('skein://here/'.length)).tell(42);
     await pass(0);
     assert.deepEqual(value, { ok: true, value: 42 });
@@ -252,7 +252,7 @@ describe('the door for messages of other peers', () => {
     const { address } = system.spawn('signed', signed, undefined);
     assert.match(
       system.deliver('there', address, { from: 'elsewhere' })!,
-      /there speaks as elsewhere/,
+      /there claims to be elsewhere/,
     );
     assert.equal(system.deliver('there', address, { from: 'there' }), undefined);
     // Names nobody: the schema lets it in, and it claims nothing.
@@ -274,7 +274,7 @@ describe('the door for messages of other peers', () => {
     // Any peer may name an actor, but the reply address of a request is usable only by the peer that was asked.
     assert.equal(refFrom('skein://elsewhere/a').address, 'skein://elsewhere/a');
     assert.equal(refFrom('skein://there/ask/1').address, 'skein://there/ask/1');
-    assert.throws(() => refFrom('skein://elsewhere/ask/1'), /only the peer that was asked/);
-    assert.throws(() => refFrom('nonsense'), /is no address/);
+    assert.throws(() => refFrom('skein://elsewhere/ask/1'), /only the recipient of the request/);
+    assert.throws(() => refFrom('nonsense'), /is not an address/);
   });
 });

@@ -123,7 +123,7 @@ describe('a simulated peer that crashes', () => {
   it('lives again as a new peer with chance of its own', () => {
     const simulation = createSimulation(1);
     const first = simulation.peer('a');
-    assert.throws(() => simulation.peer('a'), /two living peers/);
+    assert.throws(() => simulation.peer('a'), /two running peers/);
     first.crash();
     const second = simulation.peer('a');
     assert.equal(second.status(), 'running');

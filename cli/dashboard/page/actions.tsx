@@ -28,25 +28,25 @@ const current = signal<Step | undefined>(undefined);
 const failures = signal<readonly Failure[]>([]);
 
 /** Another action may have been started meanwhile, and continues. */
-async function carryOut(deed: Action): Promise<void> {
-  const { method, path, body, type } = deed;
-  const step: Step = { type: 'underway', deed };
-  if (current.value?.deed === deed) current.value = step;
-  failures.value = failures.value.filter((one) => !isSameAction(one.deed, deed));
+async function carryOut(action: Action): Promise<void> {
+  const { method, path, body, type } = action;
+  const step: Step = { type: 'underway', deed: action };
+  if (current.value?.deed === action) current.value = step;
+  failures.value = failures.value.filter((one) => !isSameAction(one.deed, action));
   try {
     await ask(path, { method, ...(body !== undefined && { body }), ...(type && { type }) });
-    if (current.value === step) current.value = { type: 'done', deed };
+    if (current.value === step) current.value = { type: 'done', deed: action };
   } catch (error) {
     if (current.value === step) current.value = undefined;
-    failures.value = [...failures.value, { deed, why: (error as Error).message }];
+    failures.value = [...failures.value, { deed: action, why: (error as Error).message }];
   }
 }
 
 /** If another action is waiting, it runs at once. */
-export function begin(deed: Action): void {
+export function begin(action: Action): void {
   const before = current.value;
-  current.value = { type: 'waiting', deed };
-  if (before?.type === 'waiting' && !isSameAction(before.deed, deed)) void carryOut(before.deed);
+  current.value = { type: 'waiting', deed: action };
+  if (before?.type === 'waiting' && !isSameAction(before.deed, action)) void carryOut(before.deed);
 }
 
 function Waiting({ deed }: { deed: Action }): VNode {
@@ -64,7 +64,7 @@ function Waiting({ deed }: { deed: Action }): VNode {
         <b>{deed.doing}</b> <span aria-hidden="true">in {seconds} s</span>
       </p>
       <button type="button" class="strong" onClick={() => (current.value = undefined)}>
-        Take it back
+        Cancel
       </button>
       <button type="button" onClick={() => void carryOut(deed)}>
         Now

@@ -50,7 +50,7 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
         <section>
           <Heading>There is no such page</Heading>
           <p>
-            <a href="#/">Show me how the cluster is</a>
+            <a href="#/">Go to the overview</a>
           </p>
         </section>
       );
@@ -96,8 +96,7 @@ function Frame({ cluster }: { cluster: Cluster }): VNode {
       </header>
       {isLost && (
         <p class="lost" role="alert">
-          No peer answers.{cluster.isKnown.value && ' What you see was true before that.'} This page
-          goes on asking.
+          No peer responds.{cluster.isKnown.value && ' The data shown may be stale.'} Retrying…
         </p>
       )}
       <main>
@@ -131,7 +130,7 @@ export function App(): VNode {
   if ('cluster' in entry) return <Frame cluster={entry.cluster} />;
   return (
     <main>
-      <h1>The cluster does not answer</h1>
+      <h1>The cluster does not respond</h1>
       <p role="alert">{entry.trouble}</p>
       <button type="button" onClick={() => location.reload()}>
         Try again

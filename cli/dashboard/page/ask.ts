@@ -22,35 +22,38 @@ export interface ApiRequest {
 /** A refused WebSocket closes with this code plus the HTTP status. */
 const REFUSED_BASE = 4_000;
 
-async function send(path: string, question: ApiRequest): Promise<Response> {
-  const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = question;
+async function send(path: string, request: ApiRequest): Promise<Response> {
+  const { method = 'GET', body, type = 'application/json', accept = 'application/json' } = request;
   const headers: Record<string, string> = { accept };
   if (token.value !== '') headers['authorization'] = `Bearer ${token.value}`;
   if (body !== undefined) headers['content-type'] = type;
-  const answer = await fetch(path, {
+  const response = await fetch(path, {
     method,
     headers,
     cache: 'no-store',
     ...(body !== undefined && { body: JSON.stringify(body) }),
-    ...(question.signal !== undefined && { signal: question.signal }),
+    ...(request.signal !== undefined && { signal: request.signal }),
   }).catch((error: unknown) => {
-    throw new Refused(0, error instanceof Error ? error.message : 'no answer');
+    throw new Refused(0, error instanceof Error ? error.message : 'no response');
   });
-  if (answer.ok) return answer;
-  const said = (await answer.json().catch(() => ({}))) as { readonly message?: string };
-  throw new Refused(answer.status, said.message ?? `${answer.status} ${answer.statusText}`);
+  if (response.ok) return response;
+  const errorBody = (await response.json().catch(() => ({}))) as { readonly message?: string };
+  throw new Refused(
+    response.status,
+    errorBody.message ?? `${response.status} ${response.statusText}`,
+  );
 }
 
-export const ask = async <T>(path: string, question: ApiRequest = {}): Promise<T> =>
-  (await send(path, question)).json() as Promise<T>;
+export const ask = async <T>(path: string, request: ApiRequest = {}): Promise<T> =>
+  (await send(path, request)).json() as Promise<T>;
 
-export const askText = async (path: string, question: ApiRequest = {}): Promise<string> =>
-  (await send(path, question)).text();
+export const askText = async (path: string, request: ApiRequest = {}): Promise<string> =>
+  (await send(path, request)).text();
 
 /** Streams over HTTP/2, which allows many long requests. */
 async function* fetchedPieces(path: string, signal: AbortSignal): AsyncGenerator<string> {
-  const answer = await send(path, { signal, accept: '*/*' });
-  const reader = answer.body!.pipeThrough(new TextDecoderStream()).getReader();
+  const response = await send(path, { signal, accept: '*/*' });
+  const reader = response.body!.pipeThrough(new TextDecoderStream()).getReader();
   try {
     for (;;) {
       const { value, done } = await reader.read();
@@ -66,11 +69,11 @@ async function* fetchedPieces(path: string, signal: AbortSignal): AsyncGenerator
 async function* socketPieces(path: string, signal: AbortSignal): AsyncGenerator<string> {
   const address = new URL(path, location.href).href.replace(/^http/, 'ws');
   const socket = new WebSocket(address, ['skein.lines', `skein.token.${token.value}`]);
-  const pieces: string[] = [];
+  const chunks: string[] = [];
   let wake = (): void => undefined;
   let code = 0;
   socket.addEventListener('message', ({ data }) => {
-    pieces.push(String(data));
+    chunks.push(String(data));
     wake();
   });
   socket.addEventListener('close', (event) => {
@@ -81,8 +84,8 @@ async function* socketPieces(path: string, signal: AbortSignal): AsyncGenerator<
   signal.addEventListener('abort', stop);
   try {
     while (!signal.aborted) {
-      const piece = pieces.shift();
-      if (piece !== undefined) yield piece;
+      const chunk = chunks.shift();
+      if (chunk !== undefined) yield chunk;
       else if (code !== 0) break;
       else await new Promise<void>((resolve) => (wake = resolve));
     }
@@ -91,15 +94,15 @@ async function* socketPieces(path: string, signal: AbortSignal): AsyncGenerator<
     socket.close();
   }
   if (code > REFUSED_BASE) throw new Refused(code - REFUSED_BASE, 'refused');
-  if (code === 1_006 || code === 1_011) throw new Refused(0, 'the connection broke');
+  if (code === 1_006 || code === 1_011) throw new Refused(0, 'the connection was lost');
 }
 
 /** Lines until the answer ends. Throws Refused. */
 export async function* linesOf(path: string, signal: AbortSignal): AsyncGenerator<string> {
   let rest = '';
-  const pieces = isLocal ? socketPieces(path, signal) : fetchedPieces(path, signal);
-  for await (const piece of pieces) {
-    const lines = (rest + piece).split('\n');
+  const chunks = isLocal ? socketPieces(path, signal) : fetchedPieces(path, signal);
+  for await (const chunk of chunks) {
+    const lines = (rest + chunk).split('\n');
     rest = lines.pop() ?? '';
     yield* lines;
   }

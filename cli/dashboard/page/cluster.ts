@@ -51,7 +51,7 @@ export interface Cluster {
 
 const UNSEEN: Verdict = {
   health: 'attention',
-  sentence: 'You may not see what runs here: ask for a role, such as view.',
+  sentence: 'You may not list workloads: ask for a role, such as view.',
 };
 
 const REVIEWS = '/apis/authorization.k8s.io/v1';
@@ -64,11 +64,11 @@ export async function may(attributes: Readonly<Record<string, string>>): Promise
     spec: { resourceAttributes: attributes },
   };
   const path = `${REVIEWS}/selfsubjectaccessreviews`;
-  const answer = await ask<{ readonly status?: { readonly allowed?: boolean } }>(path, {
+  const review = await ask<{ readonly status?: { readonly allowed?: boolean } }>(path, {
     method: 'POST',
     body,
   });
-  return answer.status?.allowed === true;
+  return review.status?.allowed === true;
 }
 
 interface SelfReview {

@@ -20,17 +20,17 @@ interface Explanation {
 
 /** The scheduler's explanation for a pending pod: why it fits on no node, and what would help. */
 function Waiting({ of }: { of: NonNullable<Finding['waiting']> }): VNode | null {
-  const [said, setSaid] = useState<Explanation['status'] | undefined>(undefined);
+  const [explanation, setExplanation] = useState<Explanation['status'] | undefined>(undefined);
   const path = `/apis/skein.dev/v1/namespaces/${of.namespace}/explanations/pods.${of.name}`;
   useEffect(() => {
     const left = new AbortController();
     ask<Explanation>(path, { signal: left.signal }).then(
-      ({ status }) => setSaid(status),
+      ({ status }) => setExplanation(status),
       () => undefined,
     );
     return () => left.abort();
   }, [path]);
-  const remedies = (said?.nodes ?? []).filter(({ remedy }) => remedy !== undefined);
+  const remedies = (explanation?.nodes ?? []).filter(({ remedy }) => remedy !== undefined);
   if (remedies.length === 0) return null;
   return (
     <ul class="remedies">
@@ -62,7 +62,7 @@ export function FindingCard({ finding, nowMs }: { finding: Finding; nowMs: numbe
         )}
         {silencedBy !== undefined && (
           <p class="soft">
-            Nobody is told: <Words text={silencedBy} />
+            No notifications: <Words text={silencedBy} />
           </p>
         )}
         {why !== undefined && (

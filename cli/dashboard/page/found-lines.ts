@@ -23,15 +23,15 @@ interface Answer {
   readonly end: LogEnd;
 }
 
-async function search(question: URLSearchParams, signal: AbortSignal): Promise<Answer> {
+async function search(query: URLSearchParams, signal: AbortSignal): Promise<Answer> {
   const lines: LogLine[] = [];
-  for await (const text of linesOf(`${PATH}?${question.toString()}`, signal)) {
+  for await (const text of linesOf(`${PATH}?${query.toString()}`, signal)) {
     if (text === '') continue;
-    const said = JSON.parse(text) as LogLine | LogEnd;
-    if ('end' in said) return { lines, end: said };
-    lines.push(said);
+    const parsed = JSON.parse(text) as LogLine | LogEnd;
+    if ('end' in parsed) return { lines, end: parsed };
+    lines.push(parsed);
   }
-  throw new Error('the answer broke off');
+  throw new Error('the response was interrupted');
 }
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -43,9 +43,9 @@ export interface Search extends Found {
 export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Search {
   const [found, setFound] = useState<Found>({ lines: [], isSearching: true });
   const [until, setUntil] = useState<string | undefined>(undefined);
-  const question = logSearchQuery({ typed, since });
-  question.set('limit', String(LIMIT));
-  const asked = question.toString();
+  const query = logSearchQuery({ typed, since });
+  query.set('limit', String(LIMIT));
+  const asked = query.toString();
 
   useEffect(() => {
     const left = new AbortController();
@@ -53,13 +53,13 @@ export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Sea
     setFound({ lines: [], isSearching: true });
     setUntil(undefined);
     const run = async (): Promise<void> => {
-      const first = await search(question, signal);
+      const first = await search(query, signal);
       setFound({ ...first, isSearching: false });
       let newest = first.lines.at(-1)?.time;
       while (isLive && !signal.aborted) {
         await pause(AGAIN_MS);
         if (document.hidden || signal.aborted) continue;
-        const next = new URLSearchParams(question);
+        const next = new URLSearchParams(query);
         if (newest !== undefined) next.set('since', newest);
         const { lines, end } = await search(next, signal);
         newest = lines.at(-1)?.time ?? newest;
@@ -72,8 +72,9 @@ export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Sea
       }
     };
     run().catch((error: unknown) => {
-      const trouble = (error as Error).message;
-      if (!signal.aborted) setFound((before) => ({ ...before, isSearching: false, trouble }));
+      const failure = (error as Error).message;
+      if (!signal.aborted)
+        setFound((before) => ({ ...before, isSearching: false, trouble: failure }));
     });
     return () => left.abort();
   }, [asked, isLive]);
@@ -81,7 +82,7 @@ export function useFoundLines({ typed, since }: LogSearch, isLive: boolean): Sea
   useEffect(() => {
     if (until === undefined) return undefined;
     const left = new AbortController();
-    const earlier = new URLSearchParams(question);
+    const earlier = new URLSearchParams(query);
     earlier.set('until', until);
     search(earlier, left.signal).then(
       ({ lines, end }) =>

@@ -53,7 +53,7 @@ export function Keys(): VNode {
         </button>
       </footer>
       <dialog ref={dialog} aria-labelledby="keys">
-        <h2 id="keys">Keys on this page</h2>
+        <h2 id="keys">Keyboard shortcuts</h2>
         <dl>
           {known.map(([key, name]) => (
             <div key={key}>
@@ -70,7 +70,7 @@ export function Keys(): VNode {
             checked={!isOff}
             onChange={({ currentTarget }) => turn(!currentTarget.checked)}
           />
-          Single keys work
+          Enable single-key shortcuts
         </label>
         <form method="dialog">
           <button type="submit">Close</button>

@@ -18,14 +18,14 @@ interface Said {
 }
 
 function useLines(path: string): Said {
-  const [said, setSaid] = useState<Said>({ lines: [] });
+  const [output, setOutput] = useState<Said>({ lines: [] });
   useEffect(() => {
     const left = new AbortController();
     let lines: string[] = [];
     let timer: ReturnType<typeof setTimeout> | undefined;
     const show = (): void => {
       timer = undefined;
-      setSaid({ lines });
+      setOutput({ lines });
     };
     const read = async (): Promise<void> => {
       for await (const line of linesOf(path, left.signal)) {
@@ -33,16 +33,16 @@ function useLines(path: string): Said {
         timer ??= setTimeout(show, GATHER_MS);
       }
     };
-    setSaid({ lines });
+    setOutput({ lines });
     read().catch((error: unknown) => {
-      if (!left.signal.aborted) setSaid({ lines, trouble: (error as Error).message });
+      if (!left.signal.aborted) setOutput({ lines, trouble: (error as Error).message });
     });
     return () => {
       left.abort();
       clearTimeout(timer);
     };
   }, [path]);
-  return said;
+  return output;
 }
 
 interface Props {
@@ -75,7 +75,7 @@ export function LastLines({ namespace, pods, all }: Props): VNode | null {
       </div>
       <PodLines key={shown.name} namespace={namespace} pod={shown} />
       <p class="more">
-        <a href={all}>Lines of all its pods, those that are gone too</a>
+        <a href={all}>Logs of all its pods, including deleted ones</a>
       </p>
     </section>
   );
@@ -98,7 +98,7 @@ function PodLines({ namespace, pod }: { namespace: string; pod: SeenPod }): VNod
   return (
     <>
       {lines.length === 0 ? (
-        <p class="soft">{trouble ?? 'It has said nothing yet.'}</p>
+        <p class="soft">{trouble ?? 'No log output yet.'}</p>
       ) : (
         <pre ref={box} class="lines" tabIndex={0} role="log" aria-label={`Log of ${pod.name}`}>
           {lines.join('\n')}

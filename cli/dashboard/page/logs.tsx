@@ -42,8 +42,8 @@ function Row({ line, contains, narrow }: RowProps): VNode {
         {gone === true && <span class="tag">gone</span>}
       </span>
       <code class="text">
-        {piecesOf(plainText(text), contains).map((piece, index) =>
-          piece.isMeant ? <mark key={index}>{piece.text}</mark> : piece.text,
+        {piecesOf(plainText(text), contains).map((segment, index) =>
+          segment.isMeant ? <mark key={index}>{segment.text}</mark> : segment.text,
         )}
       </code>
     </li>
@@ -55,12 +55,12 @@ function Missing({ end }: { end: LogEnd }): VNode | null {
   const { silent = [], late = [], copies = [] } = end;
   if (silent.length + late.length + copies.length === 0) return null;
   const words = [
-    ...silent.map(({ node, why }) => `${node} did not answer: ${why}.`),
+    ...silent.map(({ node, why }) => `${node} did not respond: ${why}.`),
     ...copies.map(
       ({ node, from, until }) =>
-        `What ${node} wrote until ${new Date(until).toLocaleTimeString(undefined, { hour12: false })} comes from ${from}.`,
+        `Logs of ${node} until ${new Date(until).toLocaleTimeString(undefined, { hour12: false })} come from the replica on ${from}.`,
     ),
-    ...late.map(({ node }) => `${node} had not enough time for all of its lines.`),
+    ...late.map(({ node }) => `The search on ${node} timed out, so some of its lines are missing.`),
   ];
   return (
     <p class="lost" role="alert">
@@ -82,12 +82,12 @@ function useNewest(lines: readonly LogLine[]): RefObject<HTMLOListElement> {
     goToEnd();
     // Rows get their true height when they are first seen.
     requestAnimationFrame(goToEnd);
-    const look = (): void => {
+    const update = (): void => {
       const below = current.scrollHeight - current.scrollTop - current.clientHeight;
       isAtEnd.current = below < NEAR_END;
     };
-    current.addEventListener('scroll', look, { passive: true });
-    return () => current.removeEventListener('scroll', look);
+    current.addEventListener('scroll', update, { passive: true });
+    return () => current.removeEventListener('scroll', update);
   }, [lines]);
   return box;
 }
@@ -104,8 +104,8 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
     const timer = setTimeout(() => go(text, since), TYPING_MS);
     return () => clearTimeout(timer);
   }, [text]);
-  const question = logSearchQuery({ typed, since });
-  const contains = question.getAll('contains');
+  const query = logSearchQuery({ typed, since });
+  const contains = query.getAll('contains');
   const narrow = (word: string): string => {
     const words = typed.split(/\s+/).filter((one) => one !== '' && !one.startsWith('pod:'));
     return logsLink([...words, word].join(' '), since);
@@ -129,7 +129,7 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
           onInput={({ currentTarget }) => setText(currentTarget.value)}
         />
         <select
-          aria-label="How far back"
+          aria-label="Time range"
           value={since}
           onChange={({ currentTarget }) => go(text, currentTarget.value)}
         >
@@ -142,9 +142,9 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
         </select>
       </search>
       <details class="notes" id="syntax">
-        <summary>How to ask</summary>
+        <summary>Search syntax</summary>
         <p>
-          <Words text="All words must be there. `-word` must not, and `/5\d\d/` is an expression. `deploy/web`, `namespace:shop`, `pod:web-0`, `node:peer-1` and `label:app=web` say whose lines." />
+          <Words text="Lines must contain all words. `-word` excludes a word, and `/5\d\d/` is a regular expression. `deploy/web`, `namespace:shop`, `pod:web-0`, `node:peer-1` and `label:app=web` select the pods." />
         </p>
       </details>
       <p class="soft live">
@@ -176,7 +176,7 @@ export function LogsPage({ typed, since }: { typed: string; since: string }): VN
           ))}
         </ol>
       )}
-      <Command line={searchLine(question)} />
+      <Command line={searchLine(query)} />
     </section>
   );
 }

@@ -7,8 +7,8 @@ import type { Health } from '../health.ts';
 type Mark = Health | Finding['health'] | 'off';
 
 const WORDS: Readonly<Record<Mark, string>> = {
-  well: 'Well',
-  busy: 'On the way',
+  well: 'Healthy',
+  busy: 'In progress',
   attention: 'Needs attention',
   fault: 'Fault',
   note: 'Note',

@@ -83,7 +83,7 @@ export function NowPage({ cluster }: { cluster: Cluster }): VNode {
     return (
       <section class="verdict" aria-busy="true">
         <HealthMark of="busy" isSaid />
-        <Heading>Looking…</Heading>
+        <Heading>Loading…</Heading>
       </section>
     );
   }
@@ -96,8 +96,8 @@ export function NowPage({ cluster }: { cluster: Cluster }): VNode {
         <div>
           <Heading>{sentence}</Heading>
           <p class="soft" role="status">
-            {isExamining ? 'The doctor is still asking the machines.' : ''}
-            {namespace === '' ? '' : ` This is what you may see: the namespace ${namespace}.`}
+            {isExamining ? 'The doctor is still checking the machines.' : ''}
+            {namespace === '' ? '' : ` Your access is limited to the namespace ${namespace}.`}
           </p>
         </div>
       </section>

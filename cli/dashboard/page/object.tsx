@@ -16,14 +16,14 @@ function lineFor(path: string): string {
 
 export function ObjectPage({ path }: { path: string }): VNode {
   const [text, setText] = useState<string | undefined>(undefined);
-  const [trouble, setTrouble] = useState('');
+  const [failure, setFailure] = useState('');
   useEffect(() => {
     const left = new AbortController();
     setText(undefined);
-    setTrouble('');
+    setFailure('');
     askText(path, { accept: 'application/yaml', signal: left.signal }).then(
       (yaml) => setText(withoutManagedFields(yaml)),
-      (error: unknown) => left.signal.aborted || setTrouble((error as Error).message),
+      (error: unknown) => left.signal.aborted || setFailure((error as Error).message),
     );
     return () => left.abort();
   }, [path]);
@@ -31,7 +31,7 @@ export function ObjectPage({ path }: { path: string }): VNode {
     <section class="object">
       <Heading>{decodeURIComponent(path.split('/').at(-1) ?? '')}</Heading>
       <Command line={lineFor(path)} />
-      {trouble !== '' && <p role="alert">{trouble}</p>}
+      {failure !== '' && <p role="alert">{failure}</p>}
       {text !== undefined && (
         <pre tabIndex={0} aria-label="YAML">
           {text}

@@ -18,9 +18,9 @@ export function keepToken(next: string): void {
 
 /** Exchanges the link's one-time code for a token, and removes the code from the URL. */
 export async function redeemLink(): Promise<void> {
-  const word = /^#word=([\w-]+)$/.exec(location.hash)?.[1];
-  if (word === undefined) return;
+  const nonce = /^#word=([\w-]+)$/.exec(location.hash)?.[1];
+  if (nonce === undefined) return;
   history.replaceState(null, '', `${location.pathname}#/`);
-  const answer = await fetch('session', { method: 'POST', body: word });
-  if (answer.ok) keepToken(await answer.text());
+  const response = await fetch('session', { method: 'POST', body: nonce });
+  if (response.ok) keepToken(await response.text());
 }

@@ -8,7 +8,7 @@ import { Command, Heading } from './parts.tsx';
 
 const UsedLink = (): VNode => (
   <>
-    <Heading>This link was used</Heading>
+    <Heading>This link was already used</Heading>
     <p>
       Each link of <code>skein dashboard</code> opens one tab. Press Enter in its terminal for
       another.
@@ -24,7 +24,7 @@ function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
   };
   return (
     <form onSubmit={enter}>
-      <Heading>Who are you?</Heading>
+      <Heading>Sign in</Heading>
       <label for="token">Token</label>
       <input
         id="token"
@@ -36,10 +36,12 @@ function TokenForm({ wasRefused }: { wasRefused: boolean }): VNode {
         onInput={({ currentTarget }) => setText(currentTarget.value)}
         aria-describedby="help"
       />
-      {wasRefused && <p role="alert">The cluster does not know this token, or its time is over.</p>}
+      {wasRefused && <p role="alert">This token is invalid or has expired.</p>}
       <button type="submit">Show me the cluster</button>
       <div id="help">
-        <p>This tab forgets the token when it is closed. A terminal with a kubeconfig gives one:</p>
+        <p>
+          This tab forgets the token when it is closed. To create one, run this with a kubeconfig:
+        </p>
         <Command line="skein create token NAME --duration 12h" />
       </div>
     </form>

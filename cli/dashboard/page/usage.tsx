@@ -19,16 +19,16 @@ export function useUsage(): Known {
   useEffect(() => {
     const left = new AbortController();
     const { signal } = left;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       if (document.hidden) return;
       const [cpu, memory] = usagePaths(Date.now()).map((path) =>
         ask<RangeAnswer>(path, { signal }).then(podValues),
       );
       setKnown([await cpu!, await memory!]);
     };
-    const lookAgain = (): void => void look().catch(() => undefined);
-    lookAgain();
-    const timer = setInterval(lookAgain, POLL_INTERVAL_MS);
+    const pollAgain = (): void => void poll().catch(() => undefined);
+    pollAgain();
+    const timer = setInterval(pollAgain, POLL_INTERVAL_MS);
     return () => {
       left.abort();
       clearInterval(timer);

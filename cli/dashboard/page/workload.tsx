@@ -53,7 +53,7 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
 function Events({ events, nowMs }: { events: readonly ShownEvent[]; nowMs: number }): VNode | null {
   return events.length === 0 ? null : (
     <section aria-labelledby="events">
-      <h2 id="events">What happened</h2>
+      <h2 id="events">Events</h2>
       <ol class="changes">
         {events.map(({ time, reason, message, count }) => (
           <li key={`${reason} ${message}`}>
@@ -77,7 +77,7 @@ export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }):
     const isAsking = !cluster.isKnown.value;
     return (
       <section aria-busy={isAsking}>
-        <Heading>{isAsking ? 'Looking…' : `${name} is gone`}</Heading>
+        <Heading>{isAsking ? 'Loading…' : `${name} is gone`}</Heading>
         <p>
           <a href="#/workloads">All workloads</a>
         </p>
@@ -99,10 +99,9 @@ export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }):
           <Heading>{name}</Heading>
         </div>
         <p>
-          {kind}, {word === 'ready' ? 'well' : word}
+          {kind}, {word === 'ready' ? 'healthy' : word}
           {word !== 'done' && `: ${ready} of ${wanted} ready`}
-          {renewed !== undefined && `, ${renewed} of the newest version`}.{' '}
-          <code>{images.join(', ')}</code>
+          {renewed !== undefined && `, ${renewed} up to date`}. <code>{images.join(', ')}</code>
         </p>
         <ActionButtons key={id} workload={workload} />
         {finding !== undefined && (
@@ -114,7 +113,7 @@ export function WorkloadPage({ cluster, id }: { cluster: Cluster; id: string }):
       <Pods workload={workload} nowMs={nowMs} />
       <LastLines namespace={namespace} pods={workload.pods} all={logsLink(allLines)} />
       <Events events={eventsAbout(workload, cluster.events.value)} nowMs={nowMs} />
-      <section aria-label="The whole truth">
+      <section aria-label="Full details">
         {yaml !== undefined && (
           <p>
             <a href={yaml} aria-keyshortcuts="y">

@@ -60,7 +60,7 @@ export function decodeConfChange(data: Uint8Array): ConfChange {
     throw new SkeinError('corrupt', 'the data of a config entry is not JSON', {}, error);
   }
   if (!isConfChange(value)) {
-    throw new SkeinError('corrupt', 'the data of a config entry is no configuration change', {
+    throw new SkeinError('corrupt', 'the data of a config entry is not a configuration change', {
       data: JSON.stringify(value).slice(0, 200),
     });
   }

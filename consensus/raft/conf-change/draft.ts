@@ -57,7 +57,7 @@ export function confOf(draft: Draft): ConfState {
 /** Throws when `conf` violates an invariant of all configurations. */
 export function checkConf(conf: ConfState): void {
   for (const id of conf.learnersNext) {
-    assert(conf.votersOutgoing.includes(id), `next learner ${id} is no outgoing voter`);
+    assert(conf.votersOutgoing.includes(id), `next learner ${id} is not an outgoing voter`);
   }
   for (const id of conf.learners) {
     assert(!isVoter(conf, id), `learner ${id} is a voter as well`);

@@ -27,7 +27,7 @@ describe('the changes of the last hour', () => {
     const changes = changesOf({ workloads, nodes, peers: [], events: [] }, NOW_MS);
     deepEqual(
       changes.map((change) => `${whoText(change)} ${didText(change)}`),
-      ['lost went away', 'back came back', 'new joined', 'cart and web were created'],
+      ['lost became unavailable', 'back became ready', 'new joined', 'cart and web were created'],
     );
   });
 });

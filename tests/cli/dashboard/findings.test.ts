@@ -87,16 +87,16 @@ describe('the verdict of the dashboard', () => {
   it('is one sentence when all is well, whatever there is', () => {
     const [web, cart] = [deployment('web', 2, 2), deployment('cart', 1, 1)];
     const well = (scene: Scene): string => look(scene).sentence;
-    equal(well({ deployments: [web, cart] }), 'All 2 machines and 2 workloads are well.');
-    equal(well({ deployments: [web] }), 'All 2 machines and the workload are well.');
-    equal(well({ nodes: [node('a')] }), 'The machine is well, and nothing runs yet.');
+    equal(well({ deployments: [web, cart] }), 'All 2 machines and 2 workloads are healthy.');
+    equal(well({ deployments: [web] }), 'All 2 machines and the workload are healthy.');
+    equal(well({ nodes: [node('a')] }), 'The machine is healthy, and nothing runs yet.');
     equal(well({ nodes: [] }), 'Nothing runs here yet.');
   });
 
   it('is calm while something starts, and names what does not run, with why and what to do', () => {
     const web = deployment('web', 1, 0);
     const calm = look({ deployments: [web], pods: [podOf('web', starting)] });
-    deepEqual([calm.health, calm.sentence], ['busy', 'All is well, and web is on the way.']);
+    deepEqual([calm.health, calm.sentence], ['busy', 'No problems; web is rolling out.']);
 
     const broken = look({ deployments: [web], pods: [podOf('web', crashing)] });
     equal(broken.sentence, 'web in shop does not run.');
@@ -128,10 +128,10 @@ describe('the verdict of the dashboard', () => {
       deployments: [deployment('cart', 2, 1), deployment('web', 1, 0)],
       pods: [podOf('cart', unplaced), podOf('web', crashing)],
     });
-    equal(sentence, 'The machine b is away, and 2 more things need you.');
+    equal(sentence, 'The machine b is unavailable, and 2 more problems need attention.');
     deepEqual(
       findings.map(({ title }) => title),
-      ['The machine b is away', 'web in shop does not run', 'cart in shop runs 1 of 2 pods'],
+      ['The machine b is unavailable', 'web in shop does not run', 'cart in shop runs 1 of 2 pods'],
     );
     deepEqual(findings[2]?.waiting, { namespace: 'shop', name: 'cart-5d-x' });
   });
@@ -147,7 +147,7 @@ describe('the verdict of the dashboard', () => {
     deepEqual(
       findings.map(({ title, command }) => [title, command]),
       [
-        ['The machine b is away', 'skein peers'],
+        ['The machine b is unavailable', 'skein peers'],
         ['The disk of a is full', 'skein cordon a'],
         ['No datagrams', undefined],
       ],

@@ -44,7 +44,7 @@ describe('the page Logs', function () {
     await page.getByRole('searchbox', { name: 'Search all logs' }).fill('timeout');
     await page.getByText('2 lines').waitFor();
     equal(new URL(page.url()).hash, '#/logs?find=timeout&since=1h');
-    await page.getByText('peer-9 did not answer: it is dead.').waitFor();
+    await page.getByText('peer-9 did not respond: it is dead.').waitFor();
     deepEqual(await page.locator('.log .text').allTextContents(), [
       'timeout after 2 s',
       'timeout <b>again</b>',

@@ -36,7 +36,7 @@ describe('the page Now', function () {
   it('gives its verdict to whoever has a token, changes with the cluster, and leads to the whole truth', async () => {
     const { page, troubles } = await openPage(browser, cluster.nowMs);
     await signIn(page, cluster.server, ADMIN_TOKEN);
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     await assertAccessible(page);
 
     await cluster.addDeployment({
@@ -57,7 +57,7 @@ describe('the page Now', function () {
     await assertAccessible(page);
     await cluster.removeDeployment('default', 'mail', 1);
     await page.getByRole('link', { name: 'Now' }).click();
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     deepEqual(troubles, []);
     await page.context().close();
   });
@@ -74,7 +74,7 @@ describe('the page Now', function () {
     await page.getByRole('textbox', { name: 'Token' }).fill('');
     await page.keyboard.type(ADMIN_TOKEN);
     await page.keyboard.press('Enter');
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     const remedy = 'it asks for 12Gi, and 3Gi is free';
     cluster.told.explanation = { summary: 'It waits.', nodes: [{ node: 'peer-1', remedy }] };
     const pod = () => waitingPod('0/3 nodes are available: 3 Insufficient memory.');
@@ -97,12 +97,12 @@ describe('the page Now', function () {
       running = runAs(person, ['dashboard', '--no-browser']);
     });
     await page.goto(link.trim());
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     equal(new URL(page.url()).hash, '#/');
     await cluster.patch(`${WEB}/status`, { status: { readyReplicas: 1 } });
-    await verdict(page, 'All is well, and web is on the way.');
+    await verdict(page, 'No problems; web is rolling out.');
     await cluster.patch(`${WEB}/status`, { status: { readyReplicas: 2 } });
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
     deepEqual(troubles, []);
     ended.abort();
     await running;
@@ -113,14 +113,14 @@ describe('the page Now', function () {
     const { page } = await openPage(browser, cluster.nowMs);
     await page.route(LISTS, (route) => route.abort());
     await signIn(page, cluster.server, ADMIN_TOKEN);
-    await page.getByText('No peer answers.').waitFor();
-    await verdict(page, 'Looking…');
+    await page.getByText('No peer responds.').waitFor();
+    await verdict(page, 'Loading…');
     await page.unroute(LISTS);
-    await verdict(page, 'All 3 machines and 2 workloads are well.');
+    await verdict(page, 'All 3 machines and 2 workloads are healthy.');
 
     await page.route(LISTS, (route) => route.fulfill({ status: 403, json: { message: 'no' } }));
     await page.reload();
-    await verdict(page, 'You may not see what runs here: ask for a role, such as view.');
+    await verdict(page, 'You may not list workloads: ask for a role, such as view.');
     await page.context().close();
   });
 

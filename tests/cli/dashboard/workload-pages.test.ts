@@ -126,7 +126,7 @@ describe('the pages of workloads', function () {
     await scale();
     await assertAccessible(page);
     await assertFits(page);
-    await page.getByRole('button', { name: 'Take it back' }).click();
+    await page.getByRole('button', { name: 'Cancel' }).click();
     equal((await cart())['replicas'], 1);
     await scale();
     await page.getByRole('button', { name: 'Now' }).click();
@@ -140,7 +140,7 @@ describe('the pages of workloads', function () {
     await roll(3, 'cart:1.4');
     await page.getByRole('button', { name: 'Undo last change' }).click();
     await page.getByRole('button', { name: 'Now' }).click();
-    await page.getByText('cart goes back to revision 2.').waitFor();
+    await page.getByText('cart is rolling back to revision 2.').waitFor();
     const { template } = (await cart()) as { readonly template: JsonObject };
     const now = template['spec'] as { readonly containers: readonly JsonObject[] };
     deepEqual(
@@ -196,7 +196,7 @@ describe('the pages of workloads', function () {
     await page.getByRole('heading', { level: 1, name: 'web' }).waitFor();
     await reviewed;
     await assertAccessible(page);
-    equal(await page.getByRole('group', { name: 'What you can do' }).count(), 0);
+    equal(await page.getByRole('group', { name: 'Actions' }).count(), 0);
     await page.context().close();
   });
 });

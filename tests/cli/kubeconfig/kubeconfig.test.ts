@@ -72,7 +72,7 @@ describe('the kubeconfig', () => {
     put(join(directory, '.skein/kubeconfig'));
     assert.throws(
       () => chooseKubeconfig('missing', surroundings),
-      /--kubeconfig names .*missing, and there is no such file/,
+      /--kubeconfig is set to .*missing, which does not exist/,
     );
     const environment = { SKEIN_KUBECONFIG: 'gone' };
     assert.throws(
@@ -105,7 +105,7 @@ describe('the kubeconfig', () => {
     const text = put(join(directory, 'text'), 'a: [');
     assert.throws(() => readKubeconfig(text), /text is not YAML/);
     const list = put(join(directory, 'list'), '[]');
-    assert.throws(() => readKubeconfig(list), /list holds no contexts/);
+    assert.throws(() => readKubeconfig(list), /list has no contexts/);
     const lost = put(join(directory, 'lost'), 'contexts: [{name: a, context: {cluster: b}}]');
     assert.throws(() => readKubeconfig(lost), /context "a" of .* names no cluster/);
     assert.throws(() => readKubeconfig(directory), /Cannot read/);
@@ -159,7 +159,7 @@ describe('the peer', () => {
     assert.equal(serverOf('[::1]:80'), 'https://[::1]:80');
     assert.equal(serverOf('https://a.b:1/path'), 'https://a.b:1');
     assert.equal(serverOf('peer-1'), undefined);
-    assert.throws(() => serverOf('http://a.b'), /peers speak https only/);
+    assert.throws(() => serverOf('http://a.b'), /peers serve only HTTPS/);
     assert.throws(() => serverOf('a.b:c:d'), /is not an address/);
   });
 });
@@ -217,7 +217,7 @@ describe('several kubeconfigs', () => {
     const file = readKubeconfig(path);
     assert.throws(
       () => choosePeers(file, {}),
-      /has no current context. Name one with --context: a/,
+      /has no current context. Specify one with --context: a/,
     );
     assert.equal(choosePeers(file, { context: 'a' }).peers[0]!.name, 'a');
   });
@@ -264,6 +264,6 @@ describe('several kubeconfigs', () => {
       (await withCredentials(choosePeers(file, { context: name }).peers, terminal))[0]?.token;
     assert.equal(await tokenOf('file'), 'from-a-file');
     assert.equal(await tokenOf('program'), 'from-a-program');
-    await assert.rejects(tokenOf('broken'), /asks for credentials, ended with code 3. Get it./);
+    await assert.rejects(tokenOf('broken'), /credential program .* exited with code 3. Get it./);
   });
 });

@@ -57,7 +57,7 @@ describe('the plan of an installation', () => {
   it('refuses the flags that a member would ignore', () => {
     assert.throws(() => plan('member', '--name two'), /called one.* to two/);
     assert.throws(() => plan('member', '--pod-range 10.1.0.0/16'), /--pod-range applies only/);
-    assert.throws(() => plan('member', '--restore backup'), /data of its own/);
+    assert.throws(() => plan('member', '--restore backup'), /with its own data/);
     assert.throws(() => plan('member', '', '--witness'), /witness cannot become/);
     assert.equal(plan('member', '--pod-range 10.1.0.0/16', '--pod-range 10.1.0.0/16'), 'keep');
   });

@@ -150,7 +150,7 @@ describe('the flags of a peer', () => {
       [['up', '--driver', 'docker'], 2, /--driver "docker" is not one of cri, process/],
       [['up', '--price', 'much'], 2, /--price "much" is not an amount/],
       [['up', 'here'], 2, /takes no argument "here"/],
-      [['up', '--token', 'x'], 2, /say whom with --join/],
+      [['up', '--token', 'x'], 2, /specify a member with --join/],
       [['join', '192.0.2.1'], 2, /Joining 192\.0\.2\.1 needs a token/],
       [['join', '192.0.2.1', '--token', '-'], 1, /Standard input holds no token/],
       [
@@ -159,7 +159,7 @@ describe('the flags of a peer', () => {
         /Cannot read the token from \/nowhere\/t/,
       ],
       [['join', '192.0.2.1', '--token', 'x', '--token-file', 'y'], 2, /not both/],
-      [['join'], 2, /Give the address of one member/],
+      [['join'], 2, /Specify the address of one member/],
       [['up', '--log-level', 'loud'], 2, /--log-level loud is not one of/],
       [['up', '--network', 'moon'], 2, /--network "moon" is not one of lan, wan/],
     ];
@@ -191,8 +191,8 @@ describe('small texts', () => {
       words: ['node', 'peer-1'],
       changes: { a: 'b', c: '', d: null },
     });
-    wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets, KEY- removes/);
-    wrong(() => parseChanges(['node', 'a=b', 'peer-1'], 'label'), /objects come first/);
+    wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets a key, KEY- removes/);
+    wrong(() => parseChanges(['node', 'a=b', 'peer-1'], 'label'), /list the objects first/);
     wrong(() => parseChanges(['node', 'x', 'a=b', 'a-'], 'label'), /a is changed twice/);
   });
 
@@ -203,7 +203,7 @@ describe('small texts', () => {
     assert.equal(exitCodeOf(JSON.stringify({ ...ended, details: { causes } })), 7);
     assert.throws(
       () => exitCodeOf('{"status":"Failure","message":"no such file"}'),
-      /no such file/,
+      /does not exist/,
     );
   });
 

@@ -73,7 +73,7 @@ describe('a log that rots', () => {
     await run(boot.remove(path));
     const file = await run(boot.open(path, 'write'));
     await run(file.write(0, content.subarray(0, 2048)));
-    await assert.rejects(open(), refusal('corrupt', 'cut short'));
+    await assert.rejects(open(), refusal('corrupt', 'truncated'));
   });
 
   it('is refused by name when its format version is unknown', async () => {

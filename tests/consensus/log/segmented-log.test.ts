@@ -93,7 +93,7 @@ describe('a log', () => {
     const options = { directory: '/log', replicaId: 7, segmentBytes: 4096 };
     const { log } = await run(openLog(copying, options));
     isFull = true;
-    await assert.rejects(run(log.append({ entries: [entry(1)] })), refusal('stopped', 'no room'));
+    await assert.rejects(run(log.append({ entries: [entry(1)] })), refusal('stopped', 'the disk filled up'));
     isFull = false;
     await assert.rejects(run(log.append({ entries: [entry(1)] })), refusal('stopped'));
   });

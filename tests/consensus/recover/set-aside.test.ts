@@ -106,6 +106,6 @@ describe('a log that is given up', () => {
   it('is not one of which nothing can be read', async () => {
     const stopped = await stoppedLog(1);
     for (const path of logFiles(stopped, directory)) stopped.disk.rot(path, 20);
-    await assert.rejects(rejoin(stopped), refusal('forbidden', 'nothing tells who the voters are'));
+    await assert.rejects(rejoin(stopped), refusal('forbidden', 'the voters are unknown'));
   });
 });

@@ -305,7 +305,7 @@ describe('a zone with full disks', function () {
     const isShort = () => fullDisks(zone).length > 0;
     await write(zone, () => leaderOf(zone), 400, written, isShort);
     assert.equal(snapshots(), before);
-    assert.match(zone.lines(), /no room for a snapshot/);
+    assert.match(zone.lines(), /too full for a Raft snapshot/);
     empty(zone, ['a']);
     await expectHealed(zone, written);
     await until(zone, () => snapshots() !== before);

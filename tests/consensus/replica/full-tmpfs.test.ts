@@ -96,7 +96,7 @@ describe('a full tmpfs', function () {
     assert.ok(written > 100);
     assert.equal(answer.error.code, 'overloaded', answer.error.message);
     assert.equal(answer.error.details['reason'], 'disk-full');
-    assert.match(answer.error.message, /free some space at a$/);
+    assert.match(answer.error.message, /free some space on a$/);
     assert.deepEqual(store.status().fullDisks, ['a']);
 
     const healed = new Promise<void>((resolve) => {

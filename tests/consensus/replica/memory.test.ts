@@ -38,7 +38,7 @@ describe('a zone in little memory', () => {
     let last = await put('a/0');
     while (last.ok) last = await put(`a/${++count}`);
     assert.equal(last.error.code, 'overloaded');
-    assert.match(last.error.message, /memory of a has room for \d+: delete what is not needed/);
+    assert.match(last.error.message, /a has memory for \d+ MB: delete what is not needed/);
     assert.ok(count * mebibyte <= may && (count + 2) * mebibyte > may, `${count}`);
     assert.ok((await put('a/0', 10)).ok);
     assert.ok((await write({ type: 'delete', key: 'a/1' })).ok);

@@ -80,7 +80,7 @@ describe('a replica and a peer that lies', () => {
     assert.match(deliver('liar', leave)!, /liar speaks as b/);
     const vote = { type: 'timeout-now', from: 5, to: 1, term: 9 };
     const raft = { type: 'raft', from: liar, messages: [vote] };
-    assert.match(deliver('liar', raft)!, /no messages of its sender/);
+    assert.match(deliver('liar', raft)!, /not from their sender/);
     assert.equal(victim.system.counters().refusedMessages, 2);
   });
 

@@ -45,7 +45,7 @@ describe('a replica whose directory is an old copy', () => {
       await settled(zone, zone.start(victim));
       await until(zone, () => zone.fenced.length === 1);
       assert.equal(zone.fenced[0]!.name, victim);
-      assert.match(zone.fenced[0]!.why, /old copy: the zone knows of a later start of it/);
+      assert.match(zone.fenced[0]!.why, /old copy: the zone has seen a later start of this replica/);
       await settled(zone, zone.start(leader));
       await until(zone, () => isWhole(zone, 5));
     });

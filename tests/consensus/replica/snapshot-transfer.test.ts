@@ -241,14 +241,14 @@ describe('a disturbed snapshot transfer', () => {
     const data = Buffer.from('a');
     const chunk = { type: 'snapshot-chunk', from, meta, chunk: 0, data, isLast: false };
     assert.equal(faultOf({ ...chunk, announcement: announcing(7) }), undefined);
-    assert.equal(faultOf({ ...chunk, announcement: announcing(8) }), 'no chunk');
-    assert.equal(faultOf({ ...chunk, meta: undefined }), 'no chunk');
+    assert.equal(faultOf({ ...chunk, announcement: announcing(8) }), 'invalid chunk');
+    assert.equal(faultOf({ ...chunk, meta: undefined }), 'invalid chunk');
   });
 
   it('takes no write without a command from anybody', () => {
     const writes = (command: Uint8Array) => [{ sequence: 1, command }];
     const message = { type: 'hand-over', from };
     assert.equal(faultOf({ ...message, writes: writes(Buffer.from('x')) }), undefined);
-    assert.equal(faultOf({ ...message, writes: writes(Buffer.alloc(0)) }), 'no writes');
+    assert.equal(faultOf({ ...message, writes: writes(Buffer.alloc(0)) }), 'invalid writes');
   });
 });

@@ -185,7 +185,7 @@ describe('the log of a zone', () => {
       if (each.type === 'snapshot-chunk' && each.chunk === 1 && isBad) each.data.fill(0xc1);
     });
     const { zone: log } = await settled(zone, zone.start(away));
-    await until(zone, () => /a snapshot of the zone was refused/.test(zone.lines()));
+    await until(zone, () => /rejected a Raft snapshot/.test(zone.lines()));
     const disk = zone.disks.get(away)!;
     const snapshots = disk.paths().filter((path) => path.endsWith('.snap'));
     await zone.simulation.run({ untilMs: zone.simulation.nowMs() + 5_000 });
@@ -312,7 +312,7 @@ describe('the log of a zone', () => {
     await until(zone, () => refused.length > 0);
     const [refusal] = refused;
     assert.ok(refusal?.type === 'refused' && refusal.code === 'unsupported');
-    assert.match(refusal.message, /: update all peers/);
+    assert.match(refusal.message, /: upgrade all peers/);
     assert.deepEqual(refusal.sequences, [99]);
     const written = await settled(zone, put(other!.zone.store, '/k', 'v'));
     assert.ok(written.ok);

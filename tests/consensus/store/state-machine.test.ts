@@ -353,7 +353,7 @@ describe('a snapshot', () => {
     const [chunk] = [...machine.snapshot()];
     const early = machine.restore();
     early.add(chunk!.subarray(0, -1));
-    assert.throws(() => early.finish(1), refusal('corrupt', 'ends early'));
+    assert.throws(() => early.finish(1), refusal('corrupt', 'is truncated'));
     const newer = Buffer.from(chunk!);
     // Length of the block, array of rows, array of the head, its type: then the version.
     newer[newer.indexOf(Buffer.from([0x94, 0, 1])) + 2] = 8;

@@ -97,6 +97,6 @@ describe('a lane with a connection of its own', () => {
   it('ends the link when the other side says that it heard what was never sent', () => {
     const world = moved();
     world.lanes.a.over(1);
-    deepEqual(world.faults, ['the other side says that it has heard 1 frames: never sent']);
+    deepEqual(world.faults, ['the other side acknowledged 1 frames, which does not match the frames sent']);
   });
 });

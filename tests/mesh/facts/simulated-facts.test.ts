@@ -110,7 +110,7 @@ describe('a member that lies about the facts of another', () => {
     await world.pass(2_000);
     equal(reader.mesh.counters().factsRefused, 1);
     deepEqual(reader.mesh.member(victim.id)!.facts, truth);
-    const named = reader.log.lines().filter(({ message }) => message.startsWith('facts refused'));
+    const named = reader.log.lines().filter(({ message }) => message.startsWith('rejected facts'));
     deepEqual(
       named.map(({ fields }) => [fields['from'], fields['of']]),
       [[liar.id, victim.id]],

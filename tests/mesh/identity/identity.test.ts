@@ -203,7 +203,7 @@ describe('an address', () => {
 
   it('that is none is named', () => {
     for (const bad of ['', 'a:b', 'a:99999', '/ip4/1.2.3.4/udp/1', '/ip4/1.2.3.4']) {
-      throws(() => parseHostPort(bad), new RegExp(`"${bad}" is no address`));
+      throws(() => parseHostPort(bad), new RegExp(`"${bad}" is not an address`));
     }
   });
 });

@@ -114,9 +114,9 @@ describe('a stranger', () => {
     const own = generateIdentity();
     const attempts: [Uint8Array, string][] = [
       [createTestAuthority().certify(own.peer), 'another cluster'],
-      [authority.certify(peer.identity.peer), 'shows the membership of'],
-      [authority.certify(own.peer, 0, 1000), 'holds from'],
-      [new Uint8Array([1, 2, 3]), 'no membership certificate'],
+      [authority.certify(peer.identity.peer), 'presented the membership of'],
+      [authority.certify(own.peer, 0, 1000), 'is valid from'],
+      [new Uint8Array([1, 2, 3]), 'malformed membership certificate'],
     ];
     const node = await startStranger(own);
     try {

@@ -84,7 +84,7 @@ describe('a relay', () => {
       const greeted = createGreetedStream(stream, never);
       greeted.write({ for: target });
       const said = await greeted.read(answer);
-      equal('refused' in said ? said.refused : 'ready', 'no direct link to it');
+      equal('refused' in said ? said.refused : 'ready', 'the relay has no direct link to the target');
     }
   });
 

@@ -125,7 +125,7 @@ describe('zones over real sockets', () => {
       return know(office, [known]).dial('paris', known.addresses);
     };
     const stranger = await dial([]);
-    match(stranger.ok ? '' : stranger.error.message, /no zone of this charter/);
+    match(stranger.ok ? '' : stranger.error.message, /not a zone of this federation/);
     const forged = { ...knownZone(office), membershipKeys: [paris.authority.keys.membershipKey] };
     const refused = await dial([forged]);
     match(refused.ok ? '' : refused.error.message, /signed by the authority of another cluster/);

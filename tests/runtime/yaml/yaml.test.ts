@@ -109,8 +109,8 @@ describe('reading YAML', () => {
     const bomb = ['l0: &l0 text', ...Array.from({ length: 9 }, (_, index) => level(index + 1))];
     const ladder = Array.from({ length: 300 }, (_, index) => `${' '.repeat(index)}a:`);
     for (const [text, why] of [
-      [bomb.join('\n'), /aliases open to too much/],
-      ['a: &a [*a]', /&a holds itself/],
+      [bomb.join('\n'), /aliases expand to more than \d+ values and characters/],
+      ['a: &a [*a]', /&a contains itself/],
       ['['.repeat(100_000), /nested more than 200 levels deep/],
       ['- '.repeat(100_000), /nested more than 200 levels deep/],
       [ladder.join('\n'), /nested more than 200 levels deep/],
@@ -125,7 +125,7 @@ describe('reading YAML', () => {
       ['a: 1\nb: [', /line 2/],
       ['a: 1\nb: \u0000', /line 2 holds the control character U\+0000/],
       ['~: 1', /null cannot be a key: put it in quotes/],
-      ['a: .inf', /a number that JSON does not know/],
+      ['a: .inf', /cannot be represented in JSON/],
     ] as const) {
       const read = readYaml(text);
       assert.match(read.ok ? 'it was read' : read.error.message, why);
