@@ -42,7 +42,7 @@ export interface ActorSystem {
   readonly ref: <M>(address: Address) => ActorRef<M>;
   /**
    * Sends a request from code outside actors, such as an HTTP handler or a test. The outcomes are those of
-   * `Context.ask`; it rejects only if `question` throws.
+   * `Context.ask`; it rejects only if `request` throws.
    */
   readonly ask: <const Q, R = ReplyOf<Q>>(
     to: ActorRef<Q>,

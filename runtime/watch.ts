@@ -38,6 +38,6 @@ function watchRemote(cell: Cell, address: Address, notifyEnd: () => void): void 
     notifyEnd();
     return;
   }
-  // `tellEnd` may be called at once. That is safe: its signal is handled in a later turn, when the entry exists.
+  // `notifyEnd` may run at once. That is safe: its signal is handled in a later turn, when the entry exists.
   cell.watching.set(address, resolver.watch(address, notifyEnd));
 }

@@ -19,7 +19,7 @@ export interface ExecStreams {
   readonly input: NodeJS.ReadableStream | undefined;
   readonly out: NodeJS.WritableStream;
   readonly err: NodeJS.WritableStream;
-  /** Calls `tell` now and whenever the terminal's size changes. Returns a function that stops it. */
+  /** Calls `onResize` now and whenever the terminal's size changes. Returns a function that stops it. */
   readonly onSize?: (onResize: (columns: number, rows: number) => void) => () => void;
   readonly interrupted: AbortSignal;
 }

@@ -45,7 +45,7 @@ function rawInput({ input }: Terminal): () => void {
   return () => void keyboard.setRawMode(false);
 }
 
-/** Runs until the process ends, and resolves with its exit code. `words` is the command of a new process. */
+/** Runs until the process ends, and resolves with its exit code. `argv` is the command of a new process. */
 export async function joinTerminal(
   peer: PeerAccess,
   terminal: Terminal,

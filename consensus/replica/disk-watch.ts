@@ -16,7 +16,7 @@ export interface DiskWatch {
   readonly writeStarted: () => void;
   /** Returns the duration of the write if `tick` has asked for a warning about it. */
   readonly writeEnded: (nowMs: number) => number | undefined;
-  /** True when a warning is due. A write that waits for free space is not slow, so pass `hasRoom`. */
+  /** True when a warning is due. A write that waits for free space is not slow, so pass `hasSpace`. */
   readonly tick: (hasSpace: boolean, nowMs: number) => boolean;
   /** How long the current write has taken if it is slow, otherwise 0. */
   readonly hangingMs: () => number;

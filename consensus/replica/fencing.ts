@@ -44,7 +44,7 @@ export function decideEpoch(own: number, theirs: number, holdsNothing: boolean):
   return holdsNothing ? 'adopt' : 'stop';
 }
 
-/** Whether a replica recorded with start number `recorded` can now have number `heard` without having lost data. */
+/** Whether a replica recorded with start number `recorded` can now have number `seen` without having lost data. */
 export function isIncarnationCredible(recorded: number | undefined, seen: number): boolean {
   if (recorded === undefined || seen === recorded) return true;
   return startsOf(seen) > startsOf(recorded);

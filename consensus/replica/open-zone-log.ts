@@ -94,7 +94,7 @@ export interface ZoneLog {
 }
 
 /**
- * Only tests pass `parts`. Errors: those of openLog; overloaded when there is not enough memory for the state; corrupt
+ * Only tests pass `deps`. Errors: those of openLog; overloaded when there is not enough memory for the state; corrupt
  * when the disk has lost data that this replica acknowledged.
  */
 export async function openZoneLog(

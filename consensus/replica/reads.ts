@@ -42,7 +42,7 @@ export interface QuorumRounds {
   readonly close: () => void;
 }
 
-/** `life` differs for each start, so that an answer to an earlier start's request does not match one of this start. */
+/** `incarnation` differs for each start, so that a response to an earlier start's request matches none of this one. */
 export function createQuorumRounds(self: ReplicaId, incarnation: number): QuorumRounds {
   const waiting = new Set<Waiting>();
   const byContext = new Map<number, Waiting>();

@@ -12,7 +12,7 @@ interface Heard {
 /** A round trip is published again when it has changed by this factor. */
 const NOTABLE = 2;
 
-/** Returns a function that takes the current reachability, and calls `tell` with the fact when that has changed. */
+/** Returns a function that takes the current reachability, and calls `publish` with the fact when it has changed. */
 export function createReachabilityPublisher(
   publish: (published: Readonly<Record<string, PublishedReachability>> | undefined) => void,
 ): (reachable: readonly Heard[]) => void {

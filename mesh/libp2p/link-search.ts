@@ -57,7 +57,7 @@ export interface SearchOptions {
 
 export interface Search {
   /**
-   * Resolves when there is nothing more to try now, with or without success; `wish` records the reasons. Never rejects.
+   * Resolves when there is nothing more to try now, successful or not; `wanted` records the reasons. Never rejects.
    * Calls `answered` when something responds at one of the addresses.
    */
   readonly find: (peer: PeerId, wanted: WantedLink, answered: () => void) => Promise<void>;

@@ -52,7 +52,7 @@ export interface FailureDetector {
   /** Starts the next round, which probes one of `subjects`, each in its turn. */
   readonly round: (subjects: readonly PeerId[], nowMs: number) => readonly DetectorEffect[];
   /**
-   * Probes this peer now, because its link was lost or somebody suspects it. `patience` multiplies its time to answer
+   * Probes this peer now, because its link was lost or somebody suspects it. `timeoutFactor` scales its time to answer
    * when a link has to be opened first; default 1.
    */
   readonly probe: (

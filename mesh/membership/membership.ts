@@ -82,7 +82,7 @@ export interface Membership {
    * first.
    */
   readonly compare: (update: MemberUpdate, nowMs: number) => MembershipOutcome;
-  /** Call this when this peer cannot reach `peer`. An unhealthy peer gives it `patience` times as long to refute. */
+  /** Call when this peer cannot reach `peer`. An unhealthy peer gives it `timeoutFactor` times as long to refute. */
   readonly suspect: (peer: PeerId, nowMs: number, timeoutFactor: number) => MembershipOutcome;
   /** Declares suspects dead whose time is over. */
   readonly expire: (nowMs: number) => MembershipOutcome;

@@ -64,7 +64,7 @@ describe('alerts from the command line', () => {
     return out + err;
   };
 
-  it('are sent to an address, whose secrets only a Secret has, and tried at once', async () => {
+  it('get a receiver whose credentials are stored only in a Secret, and which is tested at once', async () => {
     const made = await skein('to', 'https://anna:word@ntfy.test/office');
     assert.match(made, /alertreceiver.skein.dev\/ntfy created\nSent a test notification to ntfy/);
     const { receiver, notice } = told[0]!;
@@ -75,12 +75,15 @@ describe('alerts from the command line', () => {
     assert.match(notice!.title, /^\[office\] This is a test/);
     const { out } = await api.skein(['get', 'alertreceivers', '-o', 'yaml']);
     assert.ok(out.includes('ntfy.test') && !out.includes('word'), out);
-    assert.match(await skein('to', 'https://ntfy.test/other'), /The receiver ntfy or its Secret already exists/);
+    assert.match(
+      await skein('to', 'https://ntfy.test/other'),
+      /The receiver ntfy or its Secret already exists/,
+    );
     assert.match(await skein('to', 'https://away.test/'), /webhook was not told: nobody there/);
     assert.match(await skein('test', 'nobody'), /there is no AlertReceiver "nobody"/);
   });
 
-  it('are shown with since when, why, what to do and who was told', async () => {
+  it('are listed with their age, cause, remedy and notified receivers', async () => {
     assert.match(await skein(), /^No alerts\./);
     put(firingKey(idOf(lost)), JSON.stringify(lost));
     const shown = await skein();
@@ -104,7 +107,7 @@ describe('alerts from the command line', () => {
     assert.match(await shownWith('of-an-earlier-one'), /^No alerts\./);
   });
 
-  it('are silenced for a while, with a reason, until somebody ends that', async () => {
+  it('are silenced for a while, with a reason, until the silence is removed', async () => {
     const set = await skein('silence', 'machine-lost', 'p3', '--for', '2h', '--why', 'new disk');
     const [, id = ''] = /^silence (\w+) is active until/.exec(set) ?? [];
     assert.match(await skein(), /nobody \(.*: new disk\)/);

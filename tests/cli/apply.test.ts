@@ -60,11 +60,14 @@ describe('skein apply', function () {
     );
   });
 
-  it('applies what is served when another kind is not, and ends with 1', async () => {
+  it('applies known kinds when another kind is unknown, and exits with 1', async () => {
     const extra = { apiVersion: 'monitoring.example/v1', kind: 'Monitor', metadata: { name: 'm' } };
     const ran = await apply(text(extra, configMap('fine', { a: 'b' })));
     assert.deepEqual([ran.code, ran.out], [1, 'configmap/fine created\n']);
-    assert.match(ran.err, /document 1: the cluster has no kind "Monitor" in version "monitoring.example\/v1"/);
+    assert.match(
+      ran.err,
+      /document 1: the cluster has no kind "Monitor" in version "monitoring.example\/v1"/,
+    );
   });
 
   it('applies a kind and its objects from one file', async () => {
@@ -99,7 +102,7 @@ describe('skein apply', function () {
     assert.equal((await apply(large)).out, 'configmap/large unchanged\n');
   });
 
-  it('goes on for who applied from the client’s side: what the manifest drops goes, what others wrote stays', async () => {
+  it('migrates from client-side apply: removes fields that the manifest drops, and keeps those of others', async () => {
     const first = configMap('before', { kept: '1', dropped: '1' }, { labels: { old: 'x' } });
     const annotations = { [LAST_APPLIED]: JSON.stringify(first) };
     const metadata = { ...(first['metadata'] as object), annotations };
@@ -125,7 +128,7 @@ describe('skein apply', function () {
     );
   });
 
-  it('leaves to others what they manage when it is told --server-side, unless it is forced', async () => {
+  it('with --server-side, leaves fields to their managers unless it is forced', async () => {
     await apply(text(configMap('shared', { a: '1' })));
     const type = { 'content-type': 'application/merge-patch+json' };
     await api.fixture.json(
@@ -229,7 +232,7 @@ describe('skein apply', function () {
     }
   });
 
-  it('names the line that applies a kustomization', async () => {
+  it('prints the command that applies a kustomization', async () => {
     const ran = await api.skein(['apply', '-k', 'overlays/test']);
     assert.equal(ran.code, 2);
     assert.match(ran.err, /kubectl kustomize overlays\/test \| skein apply -f -/);
@@ -243,7 +246,7 @@ describe('skein apply', function () {
     assert.deepEqual((await get('configmaps/wide'))['data'], { city: 'Zürich' });
   });
 
-  it('prints what the server warns of, and goes on', async () => {
+  it('prints server warnings, and continues', async () => {
     const pod = {
       apiVersion: 'v1',
       kind: 'Pod',

@@ -162,7 +162,7 @@ describe('backups from the command line', () => {
     );
   });
 
-  it('are given up when nobody reads on, and then make room for others', async () => {
+  it('are aborted when the client stops reading, which frees their slot', async () => {
     const [access] = readKubeconfig(join(api.directory, 'kubeconfig')).peers;
     const client = clientOf(access!);
     const body = { spec: { lock: await lockFor(PASSPHRASE) } };
@@ -181,7 +181,7 @@ describe('backups from the command line', () => {
     client.close();
   });
 
-  it('give back what was deleted, and leave alone what is there', async () => {
+  it('restore deleted objects, and leave existing ones alone', async () => {
     const skein = async (line: readonly string[], input = ''): Promise<string> => {
       const ran = await api.skein(line, input);
       assert.equal(ran.code, 0, ran.err);
@@ -217,7 +217,7 @@ describe('backups from the command line', () => {
     assert.match(missing.err, /does not have Secret none in namespace shop\. Nothing was changed/);
   });
 
-  it('give back what was stored before a rule came, and say what is wrong with it', async () => {
+  it('restore objects that predate a validation rule, and report the violation', async () => {
     const containers = [{ name: 'main', image: 'none', restartPolicy: 'never' }];
     const ephemeralContainers = [{ name: 'look', image: 'none' }];
     const metadata = { name: 'old', namespace: 'earlier' };
@@ -284,7 +284,7 @@ spec:
     assert.match((await saving).err, /Not saved, claim shop\/used/);
   });
 
-  it('let no program begin without its data', async () => {
+  it('let no pod start without its data', async () => {
     const restore = ['restore', 'shop.backup', '--passphrase-file=passphrase', '-n', 'shop'];
     const deleted = await api.skein(['delete', 'pvc,jobs', '--all', '-n', 'shop', '--wait=false']);
     assert.equal(deleted.code, 0, deleted.err);

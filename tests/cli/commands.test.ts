@@ -108,7 +108,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['apply', 'web.yaml'])).code, 2);
   });
 
-  it('apply goes on after a refused object and ends with 1', async () => {
+  it('apply continues after a rejected object and exits with 1', async () => {
     const bad = pod('Bad_Name');
     const ran = await api.skein(['apply', '-f', '-'], text(bad, pod('good')));
     assert.equal(ran.code, 1);
@@ -157,7 +157,7 @@ describe('commands at a peer', function () {
     assert.match(lines[4]!, /^pod\/mixed /);
   });
 
-  it('get shows what it finds and ends with 1 when a part is missing', async () => {
+  it('get shows what it finds and exits with 1 when some objects are missing', async () => {
     await created(pod('there'));
     const ran = await api.skein(['get', 'pod', 'there', 'gone']);
     assert.match(ran.out, /there/);
@@ -170,7 +170,7 @@ describe('commands at a peer', function () {
     assert.deepEqual(ran, { code: 0, out: '', err: 'No resources found in default namespace.\n' });
   });
 
-  it('get refuses words that do not fit together', async () => {
+  it('get refuses conflicting arguments', async () => {
     for (const line of [
       ['get'],
       ['get', 'pods', '-A', 'x'],
@@ -181,7 +181,7 @@ describe('commands at a peer', function () {
     }
   });
 
-  it('get --watch goes on with changes until it is interrupted', async () => {
+  it('get --watch prints changes until it is interrupted', async () => {
     await created(pod('watched'));
     const interrupt = new AbortController();
     const environment = { SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig') };
@@ -208,7 +208,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['get', 'pod', 'doomed'])).code, 1);
   });
 
-  it('delete ends with 1 for what is not there, unless that is fine', async () => {
+  it('delete exits with 1 for a missing object, unless that is ignored', async () => {
     const missing = await api.skein(['delete', 'pod', 'nobody']);
     assert.match(missing.err, /pods "nobody" not found/);
     assert.equal(missing.code, 1);
@@ -216,7 +216,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['delete', 'pods'])).code, 2, 'never all of a kind by mistake');
   });
 
-  it('scale says how many, and can insist on how many there are', async () => {
+  it('scale sets the replicas, and can require the current number', async () => {
     await created(deployment('scaled', 2));
     assert.equal(
       (await api.skein(['scale', 'deploy/scaled', '--replicas', '5'])).out,
@@ -248,7 +248,7 @@ describe('commands at a peer', function () {
     assert.match((await api.skein(['annotate', 'pod', 'tagged', 'note=x y'])).out, /annotated/);
   });
 
-  it('describe tells metadata, the kind’s own facts and events', async () => {
+  it('describe shows metadata, the details of the kind and events', async () => {
     await created(pod('told'));
     const ran = await api.skein(['describe', 'pod', 'told']);
     assert.match(ran.out, /^Name: +told$/m);
@@ -288,7 +288,7 @@ describe('commands at a peer', function () {
     }
   });
 
-  it('goes on to the next peer when none was named, and says so', async () => {
+  it('tries the next peer when none was specified, and reports that', async () => {
     const [own] = readKubeconfig(join(api.directory, 'kubeconfig')).peers;
     const dead = { ...own!, name: 'dead', server: 'https://127.0.0.1:1' };
     const path = join(api.directory, 'two');

@@ -46,7 +46,7 @@ describe('the doctor', function () {
   });
   after(() => api.close());
 
-  it('says of a healthy cluster that it is, with counts, and a note changes nothing of that', async () => {
+  it('reports a healthy cluster with counts, even if there is a note', async () => {
     status = { ...healthy, findings: [note] };
     const { code, out } = await api.skein(['doctor']);
     equal(code, 0);
@@ -56,7 +56,7 @@ describe('the doctor', function () {
     ]);
   });
 
-  it('ends with 1 for a fault, which it names with its remedy', async () => {
+  it('exits with 1 for a fault, and prints it with its remedy', async () => {
     status = { ...healthy, direct: 1, relayed: 1, answered: 2, findings: [fault, note] };
     const { code, out } = await api.skein(['doctor']);
     equal(code, 1);
@@ -67,7 +67,7 @@ describe('the doctor', function () {
     ]);
   });
 
-  it('gives the same as values', async () => {
+  it('prints the same diagnosis as structured data', async () => {
     status = { ...healthy, findings: [fault] };
     const { code, out } = await api.skein(['doctor', '-o', 'json']);
     equal(code, 1);

@@ -30,7 +30,7 @@ const shares = {
   prices: { aws: 0.031, office: 0, paris: 0.009 },
 };
 
-describe('copies in several zones, for a person', () => {
+describe('replicas in several zones, from the command line', () => {
   const store = createMemoryStore();
   const objects = createObjects(store);
   let api: ApiServer;
@@ -84,7 +84,7 @@ describe('copies in several zones, for a person', () => {
     match(out, /paris +8 +0 +0\.009 +aws \+8/);
   });
 
-  it('leave a zone that is emptied, once somebody has seen what that means', async () => {
+  it('leave an evacuated zone, after the plan was shown', async () => {
     const plan = await run('evacuate', 'paris', '--plan');
     match(plan, /default\/web +8 +aws 8 +\+0\.18\n/);
     match(plan, /blog\/wiki +only this zone has its namespace: skein spread blog/);
@@ -116,7 +116,7 @@ describe('copies in several zones, for a person', () => {
     match(await run('why', 'deployment/web'), /do not fail over/);
   });
 
-  it('are not asked for in a zone that nobody knows', async () => {
+  it('cannot be evacuated from an unknown zone', async () => {
     const { err, code } = await api.skein(['evacuate', 'rome', '--plan']);
     equal(code === 0, false);
     match(err, /no zone is named "rome": skein zones lists them/);

@@ -123,7 +123,7 @@ describe('images from a file', () => {
     assert.match((await load(await archive({ notes: '' }))).err, /not an image archive/);
   });
 
-  it('stop on their way when the user wants it, and leave nothing unpacked', async () => {
+  it('stop loading on an interrupt, and leave no unpacked files', async () => {
     const path = await archive(layout('registry.test/stopped:1'));
     const { TMPDIR: usual } = process.env;
     const temporary = mkdtempSync(join(directory, 'temporary-'));
@@ -139,7 +139,7 @@ describe('images from a file', () => {
     }
   });
 
-  it('are only whole with the right bytes, and go on where they stopped', async () => {
+  it('are complete only with the right bytes, and resume where they stopped', async () => {
     const digest = digestOf('whole');
     assert.equal(valueOf(await kept.add(digest, 0, Buffer.from('wh'))), 2);
     const late = await kept.add(digest, 0, Buffer.from('wh'));

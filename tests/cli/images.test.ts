@@ -56,7 +56,7 @@ describe('the images of a cluster', () => {
   });
   after(() => api.close());
 
-  it('are shown with the peers that have them, and who does not answer', async () => {
+  it('are listed with the peers that have them, and the peers that do not respond', async () => {
     const { out, err } = await api.skein(['images']);
     assert.match(out, /^app:1 +12\.3 MB +peer-1, peer-2$/m, err);
     assert.match(out, /^web:1 +12\.3 MB +peer-1$/m);

@@ -60,7 +60,7 @@ describe('skein logs', () => {
     found = none;
   });
 
-  it('has all pods of a workload with --since, and names who did not answer', async () => {
+  it('covers all pods of a workload with --since, and names the peers that did not respond', async () => {
     found = {
       ...none,
       lines: [line('web-0', 'one'), line('web-1', 'skein: a gap', { isGap: true })],
@@ -111,7 +111,7 @@ describe('skein logs', () => {
     assert.equal((await api.skein(['logs', '--all', '--since', 'soon'])).code, 2);
   });
 
-  it('has what a pod wrote that is gone, or says that there is none', async () => {
+  it('prints the logs of a deleted pod, or reports that there are none', async () => {
     found = { ...none, lines: [line('old', 'last words')] };
     const ran = await api.skein(['logs', 'old']);
     const err = 'old no longer exists; these are its retained logs.\n';
@@ -123,7 +123,7 @@ describe('skein logs', () => {
     assert.match(nobody.err, /pods "nobody" not found/);
   });
 
-  it('tells past events, although one of them was cut off by a full disk', async () => {
+  it('shows past events, although one of them was truncated by a full disk', async () => {
     const event = {
       metadata: { uid: 'e1', namespace: 'default' },
       type: 'Normal',

@@ -168,7 +168,7 @@ describe('commands about peers', function () {
     );
   });
 
-  it('status tells the peer and the services it serves', async () => {
+  it('status shows the peer and the services it serves', async () => {
     const { out } = await api.skein(['status']);
     assert.match(out, /^Voters: +peer-1, peer-2$/m);
     assert.doesNotMatch(out, /Full disks/);
@@ -233,7 +233,7 @@ describe('commands about peers', function () {
     );
   });
 
-  it('kubeconfig has a context for each peer, the asked one first in force', async () => {
+  it('kubeconfig has a context for each peer, with the queried peer as the current one', async () => {
     const { out } = await api.skein(['kubeconfig']);
     assert.match(out, /^current-context: peer-1$/m);
     assert.deepEqual(
@@ -250,7 +250,7 @@ describe('commands about peers', function () {
     });
   });
 
-  it('leave and drain name the claims whose data is on that peer only, and leave wants to be sure', async () => {
+  it('leave and drain name the claims whose data is on that peer only, and leave needs confirmation', async () => {
     const volume = (name: string, node: string): unknown => ({
       apiVersion: 'v1',
       kind: 'PersistentVolume',

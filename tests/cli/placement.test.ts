@@ -81,7 +81,7 @@ describe('the placement of a pod', () => {
     assert.match(other.err, /pods/);
   });
 
-  it('is explained for a whole Job, with its turn and who is before it', async () => {
+  it('is explained for a whole Job, with its position in the queue', async () => {
     const jobNamed = async (name: string, namespace: string, spec: object = {}): Promise<void> => {
       const resources = { requests: { cpu: '6' } };
       const containers = [{ name: 'a', image: 'x', resources }];
@@ -120,7 +120,7 @@ describe('the placement of a pod', () => {
     assert.match(wrong.err, /"yes": supported values: "false", "true"/);
   });
 
-  it('can change while it runs, once somebody switches that on', async () => {
+  it('can change while it runs, once rebalancing is on', async () => {
     const asked = async (...words: readonly string[]): Promise<string> => {
       const { out, err, code } = await api.skein(['rebalance', ...words]);
       assert.equal(code, 0, err);

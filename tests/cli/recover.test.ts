@@ -59,7 +59,7 @@ describe('a stopped peer', () => {
     assert.deepEqual(contents(), before);
   });
 
-  it('is recovered when somebody agrees, and not otherwise', async () => {
+  it('is recovered only after confirmation', async () => {
     const before = contents();
     const nobody = await skein(['recover']);
     assert.equal(nobody.code, 2);
@@ -72,14 +72,15 @@ describe('a stopped peer', () => {
     const yes = await skein(['recover'], { isInteractive: true, input: 'yes\n' });
     assert.equal(yes.code, 0, yes.err);
     assert.match(yes.out, survey('1'));
-    const [, epoch] = /recovered in epoch (2-[0-9a-f]{8}), with this peer as its only voter/.exec(yes.out) ?? [];
+    const [, epoch] =
+      /recovered in epoch (2-[0-9a-f]{8}), with this peer as its only voter/.exec(yes.out) ?? [];
     const { out } = await skein(['recover', '--dry-run']);
     assert.match(out, new RegExp(`^Epoch: +${epoch}$`, 'm'));
     assert.match(out, /^Voters: +a \(this one\)$/m);
     assert.match(out, /^Lost: nothing/m);
   });
 
-  it('is told apart from a directory that is none, and from one without a log', async () => {
+  it('is distinguished from a missing directory, and from one without a Raft log', async () => {
     const none = await runAs({}, ['recover', '--data=/nowhere/at/all']);
     assert.equal(none.code, 1);
     assert.match(none.err, /There is no data directory \/nowhere\/at\/all: specify .* with --data/);
@@ -89,7 +90,7 @@ describe('a stopped peer', () => {
     assert.match(empty.err, /there is no Raft log in .*log: specify .* with --data/);
   });
 
-  it('gives its log up when it is told to rejoin', async () => {
+  it('discards its Raft log on rejoin', async () => {
     const ran = await skein(['rejoin']);
     assert.equal(ran.code, 0, ran.err);
     assert.match(ran.out, /is marked as discarded\. `skein up` sets it aside/);

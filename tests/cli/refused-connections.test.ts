@@ -50,13 +50,13 @@ describe('a connection between pods', () => {
     ],
   ];
   for (const [words, answer] of answers) {
-    it(`is judged by skein why ${words}`, async () => {
+    it(`is evaluated by skein why ${words}`, async () => {
       const { out, err } = await api.skein(['why', '-n', 'x', ...words.split(' ')]);
       assert.equal(out.trim(), answer, err);
     });
   }
 
-  it('is judged only if it can be understood', async () => {
+  it('is evaluated only if the arguments are valid', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
       ['pod/a --from nobody', /no pod "nobody" in namespace x: say POD, NAMESPACE\/POD/],
       ['pod/a --from b --port 99999', /"99999" is no port: say 80 or 53\/UDP/],

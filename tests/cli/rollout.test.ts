@@ -18,7 +18,7 @@ describe('a rollout', function () {
   before(async () => (api = await startApiServer()));
   after(() => api.close());
 
-  it('is told by the numbers of each kind', () => {
+  it('reports progress from the status of each kind', () => {
     const rolling = { updateStrategy: { type: 'RollingUpdate' } };
     const cases: [RolledKind, object, object, string | undefined][] = [
       [
@@ -72,7 +72,7 @@ describe('a rollout', function () {
     assert.throws(() => rolloutProgress('DaemonSet', byHand, 'ds/x'), /OnDelete/);
   });
 
-  it('goes back to a kept template, also of a daemon set', async () => {
+  it('rolls back to a stored template, also for a DaemonSet', async () => {
     const create = async (...objects: object[]): Promise<void> => {
       const input = objects.map((one) => JSON.stringify(one)).join('\n---\n');
       const ran = await api.skein(['create', '-f', '-'], input);

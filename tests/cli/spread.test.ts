@@ -66,7 +66,7 @@ describe('spreading from the command line', function () {
 
   const placement = () => api.fixture.options.objects.view.get('Placement', 'shop', PLACEMENT_NAME);
 
-  it('makes what is missing, and says in one sentence what holds now', async () => {
+  it('creates what is missing, and prints the result in one sentence', async () => {
     const { out, err, code } = await api.skein(['spread', 'shop']);
     const sentence =
       'written in paris, followed by office; cheapest first, a replica in at least 2 zones';
@@ -92,7 +92,7 @@ describe('spreading from the command line', function () {
     assert.match(nothing.err, /keeps nothing of shop/);
   });
 
-  it('accepts a loss where copies are kept', async () => {
+  it('accepts deletions in a zone that mirrors the namespace', async () => {
     const lacking = ['/registry/configmaps/shop/a'];
     const { key, value = '' } = conflictChange('paris', 'shop', { lacking });
     put(key, value);

@@ -31,7 +31,7 @@ import { podProcesses } from './pod-processes.ts';
 const text = (...objects: readonly unknown[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n---\n');
 
-describe('verbs that hands know', function () {
+describe("kubectl's verbs", function () {
   this.timeout(30_000);
   let api: ApiServer;
   const inside = mkdtempSync(join(tmpdir(), 'skein-pod-'));
@@ -115,7 +115,10 @@ describe('verbs that hands know', function () {
     for (const [line, out] of cases) {
       const ran = await api.skein([...line, '-f', '-'], file);
       assert.deepEqual([ran.code, ran.out], [1, out], line[0]);
-      assert.match(ran.err, /document 1: the cluster has no kind "Strange" in version "example.org\/v1"/);
+      assert.match(
+        ran.err,
+        /document 1: the cluster has no kind "Strange" in version "example.org\/v1"/,
+      );
     }
   });
 
@@ -148,7 +151,7 @@ describe('verbs that hands know', function () {
     assert.equal((await api.skein(['get', 'pod', 'never'])).code, 1);
   });
 
-  it('patch reads YAML as apply does, and names what is none', async () => {
+  it('patch reads YAML as apply does, and reports invalid input', async () => {
     const patched = (fields: string) =>
       api.skein(['patch', 'deploy/web', '-p', fields, '--dry-run=server', '-o', 'yaml']);
     assert.match((await patched('spec: {replicas: 010}')).out, /^ {2}replicas: 8$/m);
@@ -157,7 +160,7 @@ describe('verbs that hands know', function () {
     assert.match(refused.err, /is neither JSON nor YAML: /);
   });
 
-  it('diff tells what apply would change, hides values of Secrets, and ends as kubectl’s does', async () => {
+  it('diff shows what apply would change, hides values of Secrets, and exits as kubectl does', async () => {
     await api.skein(['apply', '-f', '-'], text(pod('told')));
     assert.deepEqual(await api.skein(['diff', '-f', '-'], text(pod('told'))), {
       code: 0,
@@ -272,7 +275,7 @@ describe('verbs that hands know', function () {
     assert.match(missing.err, /^skein: Cannot copy box:.*nothing: tar: /);
   });
 
-  it('port-forward leads to a pod until it is interrupted, and says what cannot be reached', async () => {
+  it('port-forward forwards to a pod until it is interrupted, and reports what cannot be reached', async () => {
     const server = createServer((request, response) => response.end(`seen ${request.url}`));
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
     const { port } = server.address() as AddressInfo;
@@ -355,7 +358,7 @@ red \u001b[31m\nnext
       ['create deployment web', /needs --image/],
       ['create deployment a b --image=x', /Specify one NAME, not 2/],
       ['create secret odd x', /Unknown type "odd". Use one of generic, tls, docker-registry/],
-      ['create pod x', /makes no "pod" from flags.*-f FILE/],
+      ['create pod x', /cannot create "pod" from flags.*-f FILE/],
       [
         'create ns x --dry-run=maybe',
         /--dry-run=maybe is invalid: use one of none, client, server/,
@@ -389,7 +392,7 @@ red \u001b[31m\nnext
     }
   });
 
-  it('verbs that stay with kubectl are answered with its line', async () => {
+  it('verbs that skein lacks print the kubectl command line', async () => {
     const file = join(api.directory, 'kubeconfig');
     const cases: readonly (readonly [readonly string[], string])[] = [
       [
@@ -431,7 +434,7 @@ red \u001b[31m\nnext
 });
 
 describe('small texts of verbs', () => {
-  it('places are in a pod or here', () => {
+  it('paths of cp are in a pod or local', () => {
     assert.deepEqual(parseLocation('ns/web:/a:b'), { namespace: 'ns', pod: 'web', path: '/a:b' });
     assert.deepEqual(parseLocation('./a:b'), { path: './a:b' });
     assert.throws(() => parseLocation(':x'), /is not \[NAMESPACE\/\]POD:PATH/);

@@ -7,7 +7,7 @@ import { createTiedDesks, entryOf } from '../actors/zone/federation/charter/char
 import { startApiServer } from './api-server.ts';
 import type { ApiServer } from './api-server.ts';
 
-describe('lost zones, for a person', () => {
+describe('lost zones, from the command line', () => {
   const zones = createTiedDesks(['paris', 'office']);
   const charter = zones.desks.get('paris')!;
   let api: ApiServer;
@@ -23,7 +23,7 @@ describe('lost zones, for a person', () => {
 
   after(() => api.close());
 
-  it('goes on alone only when that is said twice, and most voting zones are silent', async () => {
+  it('recovers alone only with confirmation, and if most voting zones are unreachable', async () => {
     const unsure = await api.skein(['zones', 'recover']);
     equal(unsure.code, 2);
     match(unsure.err, /confirm with --yes/);
@@ -32,7 +32,7 @@ describe('lost zones, for a person', () => {
     match(needless.err, /most voting zones answer, so nothing is lost/);
   });
 
-  it('takes a zone out by its name', async () => {
+  it('removes a zone by name', async () => {
     const unknown = await api.skein(['zones', 'remove', 'rome']);
     equal(unknown.code, 1);
     match(unknown.err, /no zone is named "rome"/);

@@ -42,8 +42,8 @@ const progress = (revision: number): Heard => ({ type: 'progress', revision });
 const kindsIn = (...heard: readonly Heard[]): readonly string[] =>
   checkWatch(history, { range, heard }).map(({ kind }) => kind);
 
-describe('the judge of watches', () => {
-  it('finds nothing wrong with a watch that is told all, ends, and goes on elsewhere', () => {
+describe('the watch checker', () => {
+  it('accepts a watch that gets everything, ends, and resumes elsewhere', () => {
     const heard: Heard[] = [
       began,
       events(2),
@@ -112,14 +112,14 @@ describe('the judge of watches', () => {
     assert.deepEqual(kindsIn(began, events(2), events(3), events(5)), [], '4 is of no concern');
   });
 
-  it('finds a revision told twice, and a key twice in one', () => {
+  it('finds a revision delivered twice, and a key twice in one', () => {
     assert.deepEqual(kindsIn(began, events(2), events(2)), ['repeat']);
     const { events: two } = events(2);
     const twice: Heard = { type: 'events', revision: 2, events: [...two, two[0]!] };
     assert.deepEqual(kindsIn(began, twice), ['repeat']);
   });
 
-  it('finds a revision of which a part was told', () => {
+  it('finds a partly delivered revision', () => {
     const part: Heard = { type: 'events', revision: 2, events: events(2).events.slice(0, 1) };
     assert.deepEqual(kindsIn(began, part), ['torn revision']);
     assert.deepEqual(kindsIn(began, { type: 'events', revision: 2, events: [] }), [
@@ -136,14 +136,14 @@ describe('the judge of watches', () => {
     assert.deepEqual(kindsIn(began, progress(8)), ['from the future']);
   });
 
-  it('finds a watch that went on from where it had not been, or was told what it knew', () => {
+  it('finds a watch that resumed at the wrong revision, or got old events', () => {
     const skips: Heard = { type: 'began', after: 5, how: 'resumed' };
     assert.deepEqual(kindsIn(began, events(2), skips, events(6)), ['resumed wrongly']);
     const resumes: Heard = { type: 'began', after: 3, how: 'resumed' };
     assert.deepEqual(kindsIn(began, events(2), events(3), resumes, events(3)), ['resumed wrongly']);
   });
 
-  it('finds progress that is ahead of what was told, goes back, or is not kept to', () => {
+  it('finds progress that is ahead of the events, goes back, or is contradicted', () => {
     assert.deepEqual(kindsIn(began, events(2), progress(3)), ['false progress']);
     assert.deepEqual(kindsIn(began, events(2), events(3), progress(2)), ['false progress']);
     assert.deepEqual(kindsIn(began, progress(3), events(3)), ['false progress', 'false progress']);
@@ -195,7 +195,7 @@ describe('the judge of watches', () => {
     assert.deepEqual(kindsIn(began, events(2), ended), ['falsely compacted']);
   });
 
-  it('finds what is told after the end', () => {
+  it('finds events after the end', () => {
     const ended: Heard = { type: 'ended', reason: 'stopped' };
     assert.deepEqual(kindsIn(began, ended, events(2)), ['told after its end']);
     assert.deepEqual(kindsIn(began, ended, progress(1)), ['told after its end']);

@@ -11,7 +11,7 @@ function admitted(gate: GossipGate, peer: string, nowMs: number): number {
   return count;
 }
 
-describe('the gate of gossip', () => {
+describe('the gossip rate limit', () => {
   it('lets in a burst, and then so much a second, of each peer', () => {
     const gate = createGossipGate();
     equal(admitted(gate, 'a', 0), 1_000);

@@ -43,7 +43,7 @@ function askFrom({ system }: World, to: ActorRef<CounterMessage>): string[] {
   return diary;
 }
 
-describe('a question', () => {
+describe('a request', () => {
   it('gets its answer as a message', async () => {
     const world = createWorld();
     const ref = world.system.spawn('counter', counter, undefined);
@@ -92,7 +92,7 @@ describe('a question', () => {
     assert.equal(world.system.counters().deadLetters, 1);
   });
 
-  it('is unavailable at once when nobody lives there, or no route leads there', async () => {
+  it('is unavailable at once when there is no such actor or no route', async () => {
     const world = createWorld();
     const diary = askFrom(world, at(world.system, 'nobody'));
     await world.pass(0);
@@ -195,7 +195,7 @@ describe('a question', () => {
   });
 });
 
-describe('the table of questions', () => {
+describe('the table of pending requests', () => {
   it('holds a bounded number', () => {
     const table = createTable(2);
     const to = at<never>(createWorld().system, 'a').address;
@@ -235,7 +235,7 @@ describe('the table of questions', () => {
     assert.equal(open, 0);
   });
 
-  it('settles each question exactly once, whatever comes in whatever order', async () => {
+  it('settles each request exactly once, for any order of events', async () => {
     const moves = fc.array(fc.tuple(fc.constantFrom('answer', 'wait', 'drop'), fc.nat(9)), {
       maxLength: 60,
     });

@@ -142,7 +142,7 @@ describe('an actor', () => {
     assert.equal(log.lines()[0]?.level, 'warn');
   });
 
-  it('hears the system before the messages that wait', async () => {
+  it('handles system signals before queued messages', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const top = system.spawn('top', diarist('top', diary), undefined);
@@ -207,7 +207,7 @@ describe('an actor', () => {
 });
 
 describe('watching', () => {
-  it('tells once when the watched actor ends, however it ends', async () => {
+  it('notifies once when the watched actor stops, however it stops', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const watcher = system.spawn('w', diarist('w', diary), undefined);
@@ -230,7 +230,7 @@ describe('watching', () => {
     ]);
   });
 
-  it('tells at once when nobody lives there', async () => {
+  it('notifies at once when there is no such actor', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const watcher = system.spawn('w', diarist('w', diary), undefined);
@@ -243,7 +243,7 @@ describe('watching', () => {
     ]);
   });
 
-  it('tells nothing after unwatch, even when the word was on its way', async () => {
+  it('does not notify after unwatch, even if the notification was already queued', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const watcher = system.spawn('w', diarist('w', diary), undefined);

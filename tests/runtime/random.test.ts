@@ -9,7 +9,7 @@ import type { Random } from '../../runtime/index.ts';
 
 const draw = (random: Random): number[] => Array.from({ length: 8 }, () => random.float());
 
-describe('seeded chance', () => {
+describe('seeded randomness', () => {
   it('repeats for the same seed and differs for every other', () => {
     assert.deepEqual(draw(createSeededRandom('a')), draw(createSeededRandom('a')));
     assert.deepEqual(draw(createSeededRandom(7)), draw(createSeededRandom('7')));

@@ -118,7 +118,7 @@ describe('a ref to an actor on another peer', () => {
     assert.deepEqual(diary, ['w start', 'w terminated skein://there/greeter']);
   });
 
-  it('tells who waits for an answer that the link is lost, and of no other peer', async () => {
+  it('fails the pending requests to a peer whose link is lost, and no others', async () => {
     const { simulation, here, there } = createPair();
     const greet = (replyTo: ActorRef<string>) => ({ type: 'greet', name: 'you', replyTo }) as const;
     there.spawn('silent', { ...greeter, receive: (state) => state }, undefined);
@@ -133,7 +133,10 @@ describe('a ref to an actor on another peer', () => {
     here.linkLost('there');
     await simulation.run({ untilMs: 21 });
     assert.equal(error!.code, 'timeout');
-    assert.match(error!.message, /lost before it answered: the request may or may not have taken effect/);
+    assert.match(
+      error!.message,
+      /lost before it answered: the request may or may not have taken effect/,
+    );
   });
 
   it('needs an address', () => {
@@ -142,7 +145,7 @@ describe('a ref to an actor on another peer', () => {
   });
 });
 
-describe('the door for messages of other peers', () => {
+describe('delivery of messages from other peers', () => {
   it('lets in only what the schema of the actor allows', async () => {
     const { system, pass } = createWorld();
     const ref = system.spawn('greeter', greeter, undefined);
@@ -171,7 +174,7 @@ describe('the door for messages of other peers', () => {
     assert.deepEqual(diary, ['private start']);
   });
 
-  it('says when nobody lives there, when the mailbox is full, and when the address is not its own', () => {
+  it('reports a missing actor, a full mailbox, and an address of another peer', () => {
     const { system } = createWorld();
     const open = { ...diarist('open', []), schema: () => undefined, mailboxLimit: 1 };
     const { address } = system.spawn('open', open, undefined);
@@ -205,7 +208,10 @@ describe('the door for messages of other peers', () => {
     const keeper = at<{ readonly replyTo: ActorRef<number> }>(system, 'keeper', 'there');
     void system.ask(keeper, (replyTo) => ({ replyTo }), 100).then((outcome) => (value = outcome));
     assert.match(place, /^skein:\/\/here\/ask\/[0-9a-f]{16}-1$/);
-    assert.match(system.deliver('there', 'skein://here/ask/1' as Address, 666)!, /no request is pending/);
+    assert.match(
+      system.deliver('there', 'skein://here/ask/1' as Address, 666)!,
+      /no request is pending/,
+    );
     assert.match(
       system.deliver('elsewhere', place, 666)!,
       /elsewhere replied to a request that was sent to there/,
@@ -217,7 +223,7 @@ describe('the door for messages of other peers', () => {
     assert.deepEqual(value, { ok: true, value: 42 });
   });
 
-  it('lets no other peer answer a question that was put to an actor here', async () => {
+  it('lets no other peer answer a request that was sent to a local actor', async () => {
     const { system, pass } = createWorld();
     let place = '' as Address;
     const keeper: Actor<{ readonly replyTo: ActorRef<number> }, undefined> = {
@@ -237,7 +243,7 @@ describe('the door for messages of other peers', () => {
     assert.deepEqual(value, { ok: true, value: 42 });
   });
 
-  it('lets nobody speak as another peer', async () => {
+  it('lets no peer impersonate another', async () => {
     const { system, pass } = createWorld();
     const heard: string[] = [];
     const signed: Actor<{ readonly from: string }, undefined> = {
@@ -262,7 +268,7 @@ describe('the door for messages of other peers', () => {
     assert.equal(system.counters().refusedMessages, 1);
   });
 
-  it('stands before what is told to a ref that another peer sent', async () => {
+  it('also checks messages to a ref that another peer sent', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const { address } = system.spawn('private', diarist('private', diary), undefined);

@@ -120,7 +120,7 @@ describe('a simulated peer that crashes', () => {
     assert.deepEqual(done, []);
   });
 
-  it('lives again as a new peer with chance of its own', () => {
+  it('restarts as a new peer with its own random stream', () => {
     const simulation = createSimulation(1);
     const first = simulation.peer('a');
     assert.throws(() => simulation.peer('a'), /two running peers/);

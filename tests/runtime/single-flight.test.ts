@@ -3,7 +3,7 @@ import { describe, it } from 'mocha';
 import { createSingleFlight } from '../../runtime/index.ts';
 
 describe('work that many ask for at once', () => {
-  it('is done once for each key, and anew for who asks after it ended', async () => {
+  it('is done once for each key, and again for calls after it ended', async () => {
     const once = createSingleFlight<string>();
     let count = 0;
     const work = async (): Promise<string> => `answer ${++count}`;

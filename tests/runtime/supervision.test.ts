@@ -155,7 +155,7 @@ describe('an actor that throws', () => {
     assert.deepEqual(failures, ['top: cannot bear it']);
   });
 
-  it('loses the timers, effects and answers of its earlier life, even those that wait in its mailbox', async () => {
+  it('loses the timers, effects and replies from before its restart, even those in its mailbox', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const aborted: boolean[] = [];
@@ -236,7 +236,7 @@ describe('the decision about a failure', () => {
     assert.deepEqual(delays, [100, 200, 400, 800, 1_600, 3_200, 3_200, 3_200, 3_200]);
   });
 
-  it('begins anew with the backoff after a window without failures', () => {
+  it('resets the backoff after a window without failures', () => {
     const first = decide(restart, noFailures, 0);
     assert(first.type === 'restart');
     const second = decide(restart, first.history, 60_000);

@@ -17,8 +17,8 @@ const workloadOf = (kind: string, namespace = 'shop') =>
     0,
   )[0]!;
 
-describe('the deeds of the dashboard', () => {
-  it('are requests with the right that they need and the line that does the same', () => {
+describe('the actions of the dashboard', () => {
+  it('are requests with the permission that they need and the equivalent command', () => {
     const web = workloadOf('Deployment');
     const scaled = scaleAction(web, 3);
     equal(scaled.path, '/apis/apps/v1/namespaces/shop/deployments/web/scale');

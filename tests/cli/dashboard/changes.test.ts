@@ -14,7 +14,7 @@ const node = (name: string, made: number, turned: number, status = 'True'): Node
 });
 
 describe('the changes of the last hour', () => {
-  it('stand together when they happened together, the newest first, and older ones are gone', () => {
+  it('are grouped by time, the newest first, without older ones', () => {
     const metadata = { namespace: 'default', creationTimestamp: ago(30) };
     const deployments = ['web', 'cart'].map((name) => ({ metadata: { ...metadata, name } }));
     const workloads = workloadsOf({ pods: [], controllers: { Deployment: deployments } }, NOW_MS);

@@ -6,7 +6,7 @@ import type { ClusterEvent, Pod } from '../../../cli/dashboard/objects.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
 describe('the events of a workload', () => {
-  it('are those of its pods and their owners, the newest first, and the same words once', () => {
+  it('are those of its pods and their owners, the newest first, without duplicates', () => {
     const pod = (name: string): Pod => ({
       metadata: {
         name,

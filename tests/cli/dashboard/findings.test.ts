@@ -83,8 +83,8 @@ function look({ nodes = [node('a'), node('b')], pods = [], told = [], ...scene }
   return { workloads, findings, ...verdict };
 }
 
-describe('the verdict of the dashboard', () => {
-  it('is one sentence when all is well, whatever there is', () => {
+describe('the summary of the dashboard', () => {
+  it('is one sentence when everything is healthy', () => {
     const [web, cart] = [deployment('web', 2, 2), deployment('cart', 1, 1)];
     const well = (scene: Scene): string => look(scene).sentence;
     equal(well({ deployments: [web, cart] }), 'All 2 machines and 2 workloads are healthy.');
@@ -93,7 +93,7 @@ describe('the verdict of the dashboard', () => {
     equal(well({ nodes: [] }), 'Nothing runs here yet.');
   });
 
-  it('is calm while something starts, and names what does not run, with why and what to do', () => {
+  it('reports no problem during a start, and names a failing workload with cause and remedy', () => {
     const web = deployment('web', 1, 0);
     const calm = look({ deployments: [web], pods: [podOf('web', starting)] });
     deepEqual([calm.health, calm.sentence], ['busy', 'No problems; web is rolling out.']);
@@ -101,11 +101,11 @@ describe('the verdict of the dashboard', () => {
     const broken = look({ deployments: [web], pods: [podOf('web', crashing)] });
     equal(broken.sentence, 'web in shop does not run.');
     const [finding] = broken.findings;
-    equal(finding?.why, 'It ended with code 3: no database (4 restarts).');
+    equal(finding?.why, 'It exited with code 3: no database (4 restarts).');
     equal(finding?.command, 'skein logs web-5d-x -n shop --previous');
   });
 
-  it('forgets pods that failed when there are others instead, and what other controllers have done', () => {
+  it('ignores failed pods that were replaced, and finished pods of other controllers', () => {
     const web = deployment('web', 1, 1);
     const replaced = look({
       deployments: [web],
@@ -136,7 +136,7 @@ describe('the verdict of the dashboard', () => {
     deepEqual(findings[2]?.waiting, { namespace: 'shop', name: 'cart-5d-x' });
   });
 
-  it('tells what the doctor says, but not twice that a machine is away', () => {
+  it("includes the doctor's findings, but reports an unavailable machine only once", () => {
     const remedy = 'free some space, or `skein cordon a`';
     const told: readonly DoctorFinding[] = [
       { severity: 'note', sentence: 'no datagrams' },
@@ -154,7 +154,7 @@ describe('the verdict of the dashboard', () => {
     );
   });
 
-  it('takes what somebody knows of for a note, and says who', () => {
+  it('shows a silenced problem as a note, with who silenced it', () => {
     const web = deployment('web', 1, 0);
     const { machines, workloads } = {
       machines: machinesOf([node('a'), node('b', 'Unknown')], [], new Map()),

@@ -22,7 +22,7 @@ const line = (time: string, text: string): LogLine => ({
 });
 
 describe('a search in logs', () => {
-  it('asks for words, texts, expressions and places, and leaves out what stands behind a minus', () => {
+  it('parses words, phrases, regular expressions, scopes and exclusions', () => {
     deepEqual(ask('timeout -health -"no route" /5\\d\\d/ http://a/b'), [
       ['contains', 'timeout'],
       ['not', 'health'],
@@ -39,7 +39,7 @@ describe('a search in logs', () => {
     ]);
   });
 
-  it('is a line for a terminal as well', () => {
+  it('has an equivalent command line', () => {
     const lineOf = (typed: string): string => searchLine(logSearchQuery({ typed, since: '1h' }));
     equal(
       lineOf('timeout -"it\'s"'),
@@ -49,7 +49,7 @@ describe('a search in logs', () => {
     equal(lineOf('pod:web-0 "-x"'), 'skein logs web-0 --all --since 1h --grep=-x');
   });
 
-  it('shows in each line what was asked for, whatever signs it has', () => {
+  it('highlights the matches in each line, including special characters', () => {
     const meant = piecesOf('GET /a?b=(1) get', ['get', '(1)']).filter(({ isMeant }) => isMeant);
     deepEqual(
       meant.map(({ text }) => text),
@@ -57,7 +57,7 @@ describe('a search in logs', () => {
     );
   });
 
-  it('puts new lines behind those that are there, none of them twice', () => {
+  it('appends new lines without duplicates', () => {
     const [a, b, c] = [line('1', 'a'), line('2', 'b'), line('2', 'c')];
     deepEqual(joinLines([a, b], [b, c], 10), [a, b, c]);
     deepEqual(joinLines([a, b], [b, c], 2), [b, c]);

@@ -37,7 +37,7 @@ describe('the page Logs', function () {
     await cluster?.close();
   });
 
-  it('shows what answers the question in the address, marks pods that are gone, and goes on', async () => {
+  it('shows the results of the query in the URL, marks deleted pods, and streams new lines', async () => {
     const { page } = await openPage(browser, cluster.nowMs, { viewport: PHONE });
     await signIn(page, cluster.server, ADMIN_TOKEN, '#/logs');
     await page.getByText('3 lines').waitFor();

@@ -33,7 +33,7 @@ describe('the page Now', function () {
     await cluster?.close();
   });
 
-  it('gives its verdict to whoever has a token, changes with the cluster, and leads to the whole truth', async () => {
+  it('shows the summary to a user with a token, updates live, and links to the YAML', async () => {
     const { page, troubles } = await openPage(browser, cluster.nowMs);
     await signIn(page, cluster.server, ADMIN_TOKEN);
     await verdict(page, 'All 3 machines and 2 workloads are healthy.');
@@ -62,7 +62,7 @@ describe('the page Now', function () {
     await page.context().close();
   });
 
-  it('fits a phone in the dark, and goes by keyboard alone', async () => {
+  it('fits a phone in dark mode, and works by keyboard alone', async () => {
     const options = { viewport: PHONE, colorScheme: 'dark', reducedMotion: 'reduce' } as const;
     const { page } = await openPage(browser, cluster.nowMs, options);
     await page.goto(`${cluster.server}/ui/`);
@@ -87,7 +87,7 @@ describe('the page Now', function () {
     await page.context().close();
   });
 
-  it('opens by the link of skein dashboard, which leaves nothing in the address, and is as live', async () => {
+  it('opens from the link of skein dashboard, removes the nonce from the URL, and updates live', async () => {
     const { page, troubles } = await openPage(browser, cluster.nowMs);
     const ended = new AbortController();
     const environment = { SKEIN_KUBECONFIG: `${cluster.directory}/kubeconfig` };
@@ -109,7 +109,7 @@ describe('the page Now', function () {
     await page.context().close();
   });
 
-  it('says nothing of a cluster that does not answer, or that the person may not see', async () => {
+  it('shows no summary for a cluster that does not respond, or that the user may not see', async () => {
     const { page } = await openPage(browser, cluster.nowMs);
     await page.route(LISTS, (route) => route.abort());
     await signIn(page, cluster.server, ADMIN_TOKEN);
@@ -124,7 +124,7 @@ describe('the page Now', function () {
     await page.context().close();
   });
 
-  it('shows and explains the first of many findings, and shows all to whoever asks', async () => {
+  it('shows and explains the first of many findings, and all of them on request', async () => {
     const pod = () => waitingPod('no machine has room');
     for (let at = 0; at < 21; at++) {
       const name = `late-${String(at).padStart(2, '0')}`;

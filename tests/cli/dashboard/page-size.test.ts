@@ -9,7 +9,7 @@ const FOLDER = 'dist/program/dashboard';
 const PACKED_LIMIT_BYTES = 60 * 1024;
 
 describe('the dashboard', () => {
-  it(`is at most ${PACKED_LIMIT_BYTES / 1024} KB when it is packed`, () => {
+  it(`is at most ${PACKED_LIMIT_BYTES / 1024} KB when compressed`, () => {
     const sizes = readdirSync(FOLDER).map(
       (name) => gzipSync(readFileSync(join(FOLDER, name))).length,
     );

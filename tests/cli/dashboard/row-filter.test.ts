@@ -5,7 +5,7 @@ import { isFound } from '../../../cli/dashboard/row-filter.ts';
 import { workloadsOf } from '../../../cli/dashboard/workloads.ts';
 
 describe('finding workloads', () => {
-  it('needs all words in any case, and none of those behind a minus', () => {
+  it('requires all words, ignoring case, and excludes those after a minus', () => {
     const metadata = (name: string, namespace: string) => ({ metadata: { name, namespace } });
     const all = [metadata('web', 'shop'), metadata('cart', 'shop'), metadata('web', 'test')];
     const workloads = workloadsOf({ pods: [], controllers: { Deployment: all } }, 0);

@@ -32,12 +32,12 @@ describe('what a workload used', () => {
     assert.equal(usageOf(workload, new Map(), new Map()).cpu, undefined);
   });
 
-  it('is drawn from nothing to the most', () => {
+  it('is drawn from zero to its maximum', () => {
     assert.equal(pathOf([0, 1, 2], 10, 8), 'M0.0 8.0L5.0 4.0L10.0 0.0');
     assert.equal(pathOf([0], 10, 8), 'M0.0 8.0L10.0 8.0');
   });
 
-  it('is asked for the same moments within two minutes', () => {
+  it('is queried at the same timestamps within two minutes', () => {
     assert.deepEqual(usagePaths(1_800_000_000_000), usagePaths(1_800_000_119_999));
     assert.match(usagePaths(1_800_000_000_000)[1], /start=1799996400&end=1800000000&step=120$/);
   });

@@ -20,7 +20,7 @@ interface Said {
 
 const NAMESPACES = '/api/v1/namespaces';
 
-describe('the door of skein dashboard', () => {
+describe('the local proxy of skein dashboard', () => {
   const peers: ApiServer[] = [];
   let client: Client;
   let door: LocalServer;
@@ -64,7 +64,7 @@ describe('the door of skein dashboard', () => {
     for (const peer of peers) await peer.close();
   });
 
-  it('opens once for each link, and only to whoever has it', async () => {
+  it('accepts each link once, and no client without one', async () => {
     const word = door.link().split('#word=')[1]!;
     const opened = await redeem(word);
     equal(opened.status, 200);
@@ -76,20 +76,20 @@ describe('the door of skein dashboard', () => {
     match(text, /"default"/);
   });
 
-  it('gives nothing but the files of the page to others', async () => {
+  it('serves only static files to unauthenticated clients', async () => {
     for (const way of ['..', '%2e%2e', '.%2E', 'x/../..']) {
       equal((await call(`/ui/${way}${NAMESPACES}`)).status, 401, way);
     }
     equal((await call(`/ui/..\\${NAMESPACES.slice(1)}`)).status, 401);
   });
 
-  it('is closed to other names that lead to it', async () => {
+  it('rejects other host names that resolve to it', async () => {
     const authorization = `Bearer ${await newToken()}`;
     const { status } = await call(NAMESPACES, { authorization, host: 'example.org' });
     equal(status, 421);
   });
 
-  it('tells watches, refusals too, and goes on with the next peer when one dies', async () => {
+  it('forwards watches and their errors, and fails over to the next peer', async () => {
     const token = await newToken();
     const open = (path: string): WebSocket =>
       new WebSocket(`${origin.replace('http', 'ws')}${path}`, [

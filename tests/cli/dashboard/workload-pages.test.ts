@@ -103,7 +103,7 @@ describe('the pages of workloads', function () {
     await page.close();
   });
 
-  it('lead by keyboard to a workload, which is changed unless somebody takes it back', async () => {
+  it('are navigable by keyboard, and apply an action unless it is cancelled', async () => {
     const { page } = await openPage(browser, cluster.nowMs, { viewport: PHONE });
     await signIn(page, cluster.server, ADMIN_TOKEN, '#/workloads');
     await page.getByText('2 workloads').waitFor();
@@ -150,7 +150,7 @@ describe('the pages of workloads', function () {
     await page.context().close();
   });
 
-  it('do all that somebody begins, and once what he clicks twice', async () => {
+  it('run every action that is started, and a double-clicked one once', async () => {
     const { page } = await openPage(browser, cluster.nowMs);
     const changes: string[] = [];
     page.on('request', (request) => {

@@ -41,7 +41,7 @@ describe('the kubeconfig', () => {
     return path;
   };
 
-  it('is the first that exists of the places, in their order', () => {
+  it('is the first existing file in the search order', () => {
     const surroundings = {
       environment: { KUBECONFIG: join(directory, 'variable') },
       directory: join(directory, 'here'),
@@ -77,7 +77,7 @@ describe('the kubeconfig', () => {
     const environment = { SKEIN_KUBECONFIG: 'gone' };
     assert.throws(
       () => chooseKubeconfig(undefined, { ...surroundings, environment }),
-      /SKEIN_KUBECONFIG names .*gone/,
+      /SKEIN_KUBECONFIG is set to .*gone/,
     );
   });
 
@@ -101,7 +101,7 @@ describe('the kubeconfig', () => {
     assert.deepEqual(readKubeconfig(path), { path, currentContext: 'peer-2', peers: [one, two] });
   });
 
-  it('refuses a file that is none, with its path', () => {
+  it('refuses a file that is not a kubeconfig, with its path', () => {
     const text = put(join(directory, 'text'), 'a: [');
     assert.throws(() => readKubeconfig(text), /text is not YAML/);
     const list = put(join(directory, 'list'), '[]');
@@ -121,7 +121,7 @@ describe('the peer', () => {
   const names = (choice: { readonly peers: readonly PeerAccess[] }): readonly string[] =>
     choice.peers.map(({ name }) => name);
 
-  it('is the current context, then its fellows of the same cluster', () => {
+  it('is the current context, then the other contexts of the same cluster', () => {
     const choice = choosePeers(file, {});
     assert.deepEqual(names(choice), ['b', 'a', 'c']);
     assert.equal(choice.isExplicit, false);
@@ -222,7 +222,7 @@ describe('several kubeconfigs', () => {
     assert.equal(choosePeers(file, { context: 'a' }).peers[0]!.name, 'a');
   });
 
-  it('may hold a context whose files are gone: it is missed only when it is asked for', () => {
+  it('may hold a context whose files are gone, which fails only when it is used', () => {
     const path = put('minikube', [
       'current-context: flock',
       'clusters:',

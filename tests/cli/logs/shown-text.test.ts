@@ -13,7 +13,7 @@ const KNOWN: readonly (readonly [string, string])[] = [
 ];
 
 describe('text of others on a terminal', () => {
-  it('passes colours and shows other control characters as signs', () => {
+  it('passes colours and shows other control characters as symbols', () => {
     for (const [written, shown] of KNOWN) assert.equal(shownText(written), shown);
     assert.equal(shownLine('\u001b[31mred'), '\u001b[31mred\u001b[0m');
   });

@@ -31,12 +31,12 @@ describe('skein query', () => {
     assert.equal((await api.skein(['query', '6 * 7'])).out, '42\n');
   });
 
-  it('shows how a value went', async () => {
+  it('shows the trend of a value', async () => {
     const { out } = await api.skein(['query', 'vector(time())', '--since', '1h']);
     assert.match(out, /^TREND +LEAST +MOST +LAST\n▁▁▁.+███ /);
   });
 
-  it('says what is wrong with a question', async () => {
+  it('reports errors in a query', async () => {
     const { code, err } = await api.skein(['query', 'sum(']);
     assert.equal(code, 1);
     assert.match(err, /1:5: expected a metric/);
@@ -46,7 +46,7 @@ describe('skein query', () => {
 });
 
 describe('a trend', () => {
-  it('is drawn between its least and its most, with holes', () => {
+  it('is drawn between its minimum and maximum, with gaps', () => {
     assert.equal(trendLine([0, 7, undefined, 14, NaN]), '▁▅ █ ');
     assert.equal(trendLine([5, 5, 5]), '▁▁▁');
     assert.equal(trendLine([]), '');

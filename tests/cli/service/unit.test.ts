@@ -24,7 +24,7 @@ describe('the unit of the service', () => {
     assert.ok(lines.includes(`RestartPreventExitStatus=${MEMBERSHIP_OVER_EXIT}`));
   });
 
-  it('has words as they were given, whatever systemd reads into them', () => {
+  it('escapes arguments that systemd would interpret', () => {
     const words = [
       'skein',
       'up',

@@ -68,7 +68,7 @@ describe('a command line', () => {
     );
   });
 
-  it('says where requests are recorded, and needs to know which', () => {
+  it('configures the audit log, which needs a policy', () => {
     const audit = (...words: readonly string[]) =>
       auditOf(parse('up', ...words), { directory: '/srv/ann' }, '/data');
     assert.equal(audit(), undefined);
@@ -103,7 +103,7 @@ describe('a command line', () => {
     for (const { name } of commands) assert.match(out, new RegExp(`^  ${name} `, 'm'));
   });
 
-  it('ends with 2 and a hint for what it does not know', async () => {
+  it('exits with 2 and a hint for unknown input', async () => {
     const unknown = await runAs({}, ['gte', 'pods']);
     assert.deepEqual([unknown.code, unknown.out], [2, '']);
     assert.match(unknown.err, /There is no command "gte"[\s\S]*skein --help/);
@@ -203,7 +203,7 @@ describe('small texts', () => {
     assert.equal(exitCodeOf(JSON.stringify({ ...ended, details: { causes } })), 7);
     assert.throws(
       () => exitCodeOf('{"status":"Failure","message":"no such file"}'),
-      /does not exist/,
+      /no such file/,
     );
   });
 

@@ -46,7 +46,7 @@ describe('the bundled program', () => {
     deepEqual(Object.keys((await loaded('--max-old-space-size=300')) as object), ['skein']);
   });
 
-  it('compiles anew where that code is damaged', async () => {
+  it('recompiles if the code cache is damaged', async () => {
     const path = join(folder, 'skein.cache');
     const bytes = readFileSync(path);
     writeFileSync(path, bytes.fill(0xff, bytes.length >> 1, (bytes.length >> 1) + 4_096));

@@ -216,7 +216,7 @@ describe('a log that loses power', () => {
 });
 
 describe('a log whose process ended while a write was under way', () => {
-  it('keeps what the next process found, once that has built on it', async () => {
+  it('keeps what the next process recovered, once that process has appended to it', async () => {
     let found = 0;
     for (let seed = 1; seed <= 60; seed++) {
       const random = seededRandom(seed);

@@ -88,7 +88,7 @@ describe('the simulated disk', () => {
     return { disk: disk.boot(), root: '/root', run };
   });
 
-  it('keeps what was synced over a crash, and sectors of the rest by chance', async () => {
+  it('keeps synced data across a crash, and random sectors of the rest', async () => {
     const { disk, run } = create();
     const before = disk.boot();
     await run(before.preallocate('/d/f', 64 * 512));

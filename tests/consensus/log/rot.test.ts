@@ -8,7 +8,7 @@ import { seededRandom } from './virtual-time.ts';
 
 const segments = (paths: readonly string[]) => paths.filter((path) => path.endsWith('.log'));
 
-describe('a log that rots', () => {
+describe('a corrupted log', () => {
   it('is refused, or nothing is missing, wherever one byte before the last write flips', async function () {
     let refused = 0;
     for (let seed = 1; seed <= 400; seed++) {
@@ -88,7 +88,7 @@ describe('a log that rots', () => {
     await assert.rejects(open(), refusal('unsupported', 'snapshot format version 5'));
   });
 
-  it('cuts a torn write from its end, and goes on', async () => {
+  it('truncates a torn write at its end, and continues', async () => {
     const { disk, open, run } = createLogFixture();
     const { log } = await open();
     await run(log.append({ entries: entries(1, 3) }));
@@ -108,7 +108,7 @@ describe('a log that rots', () => {
 describe('a broken snapshot', () => {
   const path = '/log/snapshot-0000000000000020-1.snap';
 
-  it('is passed over for the one before while the log still covers that', async () => {
+  it('is skipped in favour of the previous one while the log still covers that', async () => {
     const { disk, open, run } = createLogFixture();
     const { log } = await open();
     await run(
@@ -140,7 +140,7 @@ describe('a broken snapshot', () => {
     await assert.rejects(open(), refusal('corrupt', 'snapshot-0000000000000050-1.snap', 'offset'));
   });
 
-  it('is noticed while it is read when it rotted since it was written', async () => {
+  it('is detected during a read if it was corrupted after it was written', async () => {
     const { disk, open, run } = createLogFixture();
     const { log } = await open();
     await run(log.append({ entries: entries(1, 30) }));

@@ -8,7 +8,7 @@ import { openLog } from '../../../consensus/log/open-log.ts';
 import { createLogFixture, entries, entry, indexesOf, meta, refusal } from './log-fixture.ts';
 
 describe('a log', () => {
-  it('is born with the identity it is given, and keeps it', async () => {
+  it('is created with the given identity, and keeps it', async () => {
     const { open, run } = createLogFixture();
     const { log, recovered } = await open({ replicaId: 123_456_789_012 });
     assert.equal(recovered.replicaId, 123_456_789_012);
@@ -62,7 +62,7 @@ describe('a log', () => {
     await assert.rejects(log.append({ entries: [entry(2)] }), /entry 2 does not follow 0/);
   });
 
-  it('stops for good when a write fails, and when a sync does', async () => {
+  it('stops permanently when a write or a sync fails', async () => {
     for (const kind of ['write', 'sync'] as const) {
       const { disk, open, run } = createLogFixture();
       const { log } = await open();
@@ -77,7 +77,7 @@ describe('a log', () => {
     }
   });
 
-  it('stops for good when there is no room inside a segment: a part may be written', async () => {
+  it('stops permanently when the disk fills up inside a segment, because the write may be partial', async () => {
     const { disk, run } = createLogFixture();
     let isFull = false;
     const boot = disk.boot();
@@ -93,7 +93,10 @@ describe('a log', () => {
     const options = { directory: '/log', replicaId: 7, segmentBytes: 4096 };
     const { log } = await run(openLog(copying, options));
     isFull = true;
-    await assert.rejects(run(log.append({ entries: [entry(1)] })), refusal('stopped', 'the disk filled up'));
+    await assert.rejects(
+      run(log.append({ entries: [entry(1)] })),
+      refusal('stopped', 'the disk filled up'),
+    );
     isFull = false;
     await assert.rejects(run(log.append({ entries: [entry(1)] })), refusal('stopped'));
   });
@@ -173,7 +176,7 @@ describe('a log', () => {
   });
 });
 
-describe('a disk without room', () => {
+describe('a full disk', () => {
   it('is noticed half a segment before a batch has to wait', async () => {
     const { open, run } = createLogFixture(3, 4096 + 512);
     const { log } = await open();
@@ -198,7 +201,7 @@ describe('a disk without room', () => {
     assert.equal(again.hasRoom(), false);
   });
 
-  it('lets a batch wait, all behind it in order, and takes them once there is room', async () => {
+  it('queues batches in order, and writes them once there is space', async () => {
     const { disk, open, run } = createLogFixture(3, 3 * 4096);
     const { log } = await open();
     let last = 0;
@@ -252,7 +255,7 @@ describe('a disk without room', () => {
     await run(log.saveSnapshot(meta(9), chunks));
   });
 
-  it('has room again after a compaction, though batches wait for it', async () => {
+  it('has space again after a compaction, although batches are queued before it', async () => {
     const { open, run } = createLogFixture(3, 6 * 4096 + 2048);
     const { log } = await open();
     let last = 0;
@@ -275,7 +278,7 @@ describe('a disk without room', () => {
     assert.equal((await open()).recovered.entries.at(-1)?.index, last);
   });
 
-  it('refuses to start anew after a received snapshot, and nothing changes', async () => {
+  it('refuses to restart the log after a received snapshot, and nothing changes', async () => {
     const { disk, open, run } = createLogFixture(3, 4096 + 512);
     const { log } = await open();
     await run(log.append({ entries: entries(1, 3) }));

@@ -43,7 +43,7 @@ describe('section 5.1, terms', () => {
     assert.deepEqual({ role, term, leader }, { role: 'follower', term: 9, leader: 0 });
   });
 
-  it('a leader of a past term is told', () => {
+  it('a leader of a past term learns the current term', () => {
     const raft = createReplica(foundingState([1, 2, 3]));
     raft.step(heartbeat(5));
     pump(raft);
@@ -174,7 +174,7 @@ describe('section 5.3, replication', () => {
     assert.equal(raft.status().lastIndex, 4);
   });
 
-  it('a leader passes over whole terms while it feels for the common log', () => {
+  it('a leader skips whole terms while it probes for the matching index', () => {
     const cluster = createCluster({ random: seededRandom(3) }, []);
     const voters = [1, 2, 3];
     addReplica(cluster, 1, withLog(voters, [...Array<number>(50).fill(2), 6], 6));
@@ -270,7 +270,7 @@ describe('section 5.4, safety', () => {
     assert.equal(leaderOf(cluster)?.id, 5);
   });
 
-  it('were it, the checkers would notice', () => {
+  it('the checkers would detect such a commit', () => {
     const broken = { ...raftRules, mayCommitByCounting: () => true };
     assert.throws(() => playFigure8(broken), /leader completeness/);
   });

@@ -187,7 +187,7 @@ describe('a change of the configuration', () => {
 });
 
 describe('the log in memory', () => {
-  it('calls stable only what no write under way will go over', () => {
+  it('marks entries stable only if no pending write will overwrite them', () => {
     // A model of the disk: writes in order, each overwriting from its first entry on.
     const cut = fc.record({ back: fc.nat(3), count: fc.integer({ min: 1, max: 3 }) });
     const action = fc.oneof(cut, fc.constant('take' as const), fc.constant('written' as const));

@@ -41,11 +41,11 @@ describe('a reluctant replica', () => {
     return 0;
   };
 
-  it('lets another lead that can', () => {
+  it('lets another eligible replica lead', () => {
     for (let seed = 1; seed <= 100; seed++) assert.equal(heirOf(seed, [2], [2, 3]), 3);
   });
 
-  it('leads where nobody else wants to', () => {
+  it('leads if no other replica campaigns', () => {
     const heirs = new Set<number>();
     for (let seed = 1; seed <= 20; seed++) heirs.add(heirOf(seed, [2, 3], [2, 3]));
     assert.ok(heirs.has(2) && heirs.has(3) && heirs.size === 2);
@@ -90,7 +90,7 @@ describe('a suspected leader', () => {
     assert.equal(one.raft!.status().term, term);
   });
 
-  it('is given its whole time again as soon as it is heard', () => {
+  it('gets a full election timeout again as soon as a message from it arrives', () => {
     const raft = createReplica(foundingState([1, 2, 3]));
     raft.step(heartbeat(2));
     tickTimes(raft, 2);
@@ -103,7 +103,7 @@ describe('a suspected leader', () => {
     assert.equal(find(pump(raft), 'pre-vote').length, 2);
   });
 
-  it('hurries few campaigns: a slow disk must not make them endless', () => {
+  it('speeds up only a few campaigns, so that a slow disk cannot make them endless', () => {
     const raft = createReplica(foundingState([1, 2, 3]));
     raft.step(heartbeat(2));
     tickTimes(raft, 2);

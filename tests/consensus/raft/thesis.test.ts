@@ -17,7 +17,7 @@ import {
 import { createCluster, foundingState, leaderOf, stabilize, turn } from './cluster.ts';
 import { seededRandom } from './seeded-random.ts';
 
-describe('thesis 3.10, handing over', () => {
+describe('thesis 3.10, leadership transfer', () => {
   it('no proposal is taken meanwhile, and after an election timeout they are again', () => {
     const raft = createLeader();
     pump(raft);
@@ -30,7 +30,7 @@ describe('thesis 3.10, handing over', () => {
     assert.ok(raft.propose(command('a')).accepted);
   });
 
-  it('the heir is told to campaign once it has caught up, not before', () => {
+  it('the target is told to campaign once it has caught up, not before', () => {
     const raft = createLeader();
     pump(raft);
     raft.transferLeader(3);
@@ -131,7 +131,7 @@ describe('thesis 4.2.1, learners', () => {
     return find(sent, 'heartbeat').map(({ to }) => to);
   };
 
-  it('hear a heartbeat more seldom once they have the whole log, and voters do not', () => {
+  it('get fewer heartbeats than voters once they have the whole log', () => {
     const raft = createLeader(timing);
     pump(raft);
     raft.step({ ...accepted, from: 3, index: 2 });

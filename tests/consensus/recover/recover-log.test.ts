@@ -99,7 +99,7 @@ describe('the recovery of a log', () => {
     assert.ok(steps > 20 && seen.old > 20 && seen.new > 10, JSON.stringify({ steps, ...seen }));
   });
 
-  it('changes nothing when there is no room for it', async () => {
+  it('changes nothing when the disk is full', async () => {
     const stopped = await stoppedLog(1);
     stopped.disk.setCapacityBytes(0);
     await assert.rejects(recover(stopped, 1), isDiskFull);
@@ -126,7 +126,7 @@ describe('the recovery of a log', () => {
     assert.deepEqual(written, []);
   });
 
-  it('refuses a log that rots, and a directory without one', async () => {
+  it('refuses a corrupt log, and a directory without one', async () => {
     const stopped = await stoppedLog(1);
     const [segment] = stopped.disk.paths().filter((path) => path.includes('segment-'));
     stopped.disk.rot(segment!, 1_000);

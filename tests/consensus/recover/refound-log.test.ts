@@ -85,8 +85,8 @@ const refound = (disk: SimulatedDisk, state: Iterable<Uint8Array>) =>
     segmentBytes,
   });
 
-describe('the refounding of a log', () => {
-  it('has one moment of a zone that was written to meanwhile, without what leases held', async () => {
+describe('restoring a log from a backup', () => {
+  it('has a consistent state despite concurrent writes, without keys bound to leases', async () => {
     const bank = createBank(1, 4_000);
     const revision = bank.machine.view.revision();
     const { time, disk } = createMachine(1);
@@ -125,7 +125,7 @@ describe('the refounding of a log', () => {
     assert.ok(seen.nothing > 5 && seen.whole > 0, JSON.stringify(seen));
   });
 
-  it('writes nothing for a copy that breaks off, nor over another log', async () => {
+  it('writes nothing for a truncated backup, nor over another log', async () => {
     const state = [...createBank(3, 0).machine.snapshot()];
     const { time, disk } = createMachine(3);
     const brokenOff = function* () {

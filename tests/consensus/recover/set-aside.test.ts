@@ -28,7 +28,7 @@ const rejoin = ({ disk, time }: StoppedLog, force = false) =>
 const logFiles = ({ disk }: StoppedLog, where: string): readonly string[] =>
   disk.paths().filter((path) => path.startsWith(where) && /\.(log|snap)$/.test(path));
 
-describe('a log that is given up', () => {
+describe('a discarded log', () => {
   it('is set aside by the next start, which begins a blank one', async () => {
     const stopped = await stoppedLog(1);
     const files = logFiles(stopped, `${directory}/`).length;
@@ -77,7 +77,7 @@ describe('a log that is given up', () => {
     assert.equal(new Set(places).size, KEPT_ASIDE);
   });
 
-  it('may rot, where another voter is known', async () => {
+  it('may be corrupt, if another voter is known', async () => {
     const stopped = await stoppedLog(1);
     const [first] = stopped.disk.paths().filter((path) => path.includes('segment-'));
     // Behind the change to three voters.
@@ -92,7 +92,7 @@ describe('a log that is given up', () => {
     assert.equal(await openAnew(stopped, 5), 5);
   });
 
-  it('is not that of the only voter, unless somebody knows better', async () => {
+  it('cannot be that of the only voter, unless forced', async () => {
     const stopped = await stoppedLog(1, true);
     await assert.rejects(
       rejoin(stopped),
@@ -103,7 +103,7 @@ describe('a log that is given up', () => {
     assert.equal(await openAnew(stopped, 5), 5);
   });
 
-  it('is not one of which nothing can be read', async () => {
+  it('cannot be one that is completely unreadable', async () => {
     const stopped = await stoppedLog(1);
     for (const path of logFiles(stopped, directory)) stopped.disk.rot(path, 20);
     await assert.rejects(rejoin(stopped), refusal('forbidden', 'the voters are unknown'));

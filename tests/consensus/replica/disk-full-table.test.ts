@@ -5,8 +5,8 @@ import {
   lacksSpaceForQuorum,
 } from '../../../consensus/replica/disk-full-table.ts';
 
-describe('who has room', () => {
-  it('is everybody who did not say otherwise', () => {
+describe('the set of replicas with disk space', () => {
+  it('includes every replica that has not reported a full disk', () => {
     const table = createDiskFullTable();
     assert.deepEqual([...table.short(0)], []);
     table.told(3, false, 0);
@@ -16,7 +16,7 @@ describe('who has room', () => {
     assert.deepEqual([...table.short(1)], [1]);
   });
 
-  it('is again whoever fell silent', () => {
+  it('includes a replica again once its reports stop', () => {
     const table = createDiskFullTable();
     table.told(1, false, 0);
     table.told(2, false, 0);
@@ -26,7 +26,7 @@ describe('who has room', () => {
     assert.deepEqual([...table.short(9_001)], []);
   });
 
-  it('is enough for a quorum while a majority of the voters has some, in each configuration', () => {
+  it('is enough for a quorum while it has a majority of the voters in each configuration', () => {
     const lacks = (voters: number[], outgoing: number[], ...short: number[]): boolean =>
       lacksSpaceForQuorum({ ...emptyConf, voters, votersOutgoing: outgoing }, new Set(short));
     assert.equal(lacks([1], []), false);

@@ -29,7 +29,7 @@ describe('packed entries', () => {
     );
   });
 
-  it('are refused when they break off, whatever was cut', () => {
+  it('are rejected when truncated at any point', () => {
     const packed = packEntries(
       from(1, [
         { term: 3, type: 'normal', data: Buffer.from('one') },
@@ -43,7 +43,7 @@ describe('packed entries', () => {
     }
   });
 
-  it('are packed once for all who are sent the same, and anew after a change of the log', () => {
+  it('are packed once for all followers that get the same, and again after the log changes', () => {
     const pack = createEntryPacker();
     const entries = from(7, [
       { term: 1, type: 'normal', data: Buffer.from('a') },

@@ -12,7 +12,7 @@ import { createVirtualTime, seededRandom } from '../log/virtual-time.ts';
 
 const random = seededRandom(1);
 
-describe('the epoch of who speaks', () => {
+describe('the epoch of a sender', () => {
   const newer = nextEpoch(foundingEpoch, random);
 
   it('is acted on when it is the own one, or none yet', () => {
@@ -21,7 +21,7 @@ describe('the epoch of who speaks', () => {
     assert.equal(decideEpoch(BLANK_EPOCH, BLANK_EPOCH, true), 'act');
   });
 
-  it('ends the part of whoever is of an older one', () => {
+  it('fences the replica with the older epoch', () => {
     assert.equal(decideEpoch(newer, foundingEpoch, false), 'answer');
     assert.equal(decideEpoch(foundingEpoch, newer, false), 'stop');
   });
@@ -40,7 +40,7 @@ describe('the epoch of who speaks', () => {
   });
 });
 
-describe('the life of a replica', () => {
+describe('the incarnation of a replica', () => {
   const time = createVirtualTime();
   const disk = createSimulatedDisk({ clock: time.clock, random });
   const begin = async (): Promise<number> => {
@@ -58,7 +58,7 @@ describe('the life of a replica', () => {
     assert.ok(!isIncarnationCredible(second, first));
   });
 
-  it('is told from that of a copy which started as often', async () => {
+  it('differs from that of a copy which started equally often', async () => {
     const copy = disk.keep();
     const own = await begin();
     disk.putBack(copy);

@@ -99,7 +99,7 @@ const isDiskRefusal = (result: Result<TransactionResult>): boolean =>
   result.error.details['reason'] === 'disk-full';
 
 describe('a zone with full disks', function () {
-  it('writes on with one full follower, who catches up once it has room', async () => {
+  it('accepts writes with one full follower, which catches up once it has space', async () => {
     const zone = await zoneOf(1, ['a', 'b', 'c']);
     const [full] = followersOf(zone);
     fill(zone, [full!]);
@@ -113,7 +113,7 @@ describe('a zone with full disks', function () {
     await expectHealed(zone, written);
   });
 
-  it('hands leadership from a full leader to a voter with room, and writes on', async () => {
+  it('transfers leadership from a full leader to a voter with space, and accepts writes', async () => {
     const zone = await zoneOf(2, ['a', 'b', 'c']);
     const full = leaderOf(zone).name;
     fill(zone, [full]);
@@ -219,7 +219,7 @@ describe('a zone with full disks', function () {
     await expectHealed(zone, written);
   });
 
-  it('elects one with room when the leader of full ones dies', async () => {
+  it('elects a voter with space when the leader dies', async () => {
     for (let seed = 30; seed < 33; seed++) {
       const zone = await zoneOf(seed, ['a', 'b', 'c']);
       const [full, other] = followersOf(zone);
@@ -263,7 +263,7 @@ describe('a zone with full disks', function () {
     await expectHealed(zone, written);
   });
 
-  it('lets more writes wait than there is room for, and loses none that it acknowledged', async () => {
+  it('queues more writes than there is space for, and loses none that it acknowledged', async () => {
     const zone = await zoneOf(7, ['a', 'b', 'c']);
     fill(zone, zone.members.keys());
     const { store } = leaderOf(zone).zone;
@@ -275,7 +275,7 @@ describe('a zone with full disks', function () {
     await expectHealed(zone, { acknowledged, refusals: [] });
   });
 
-  it('waits with a snapshot that it cannot put down, and takes it once there is room', async () => {
+  it('delays a snapshot that it cannot save, and installs it once there is space', async () => {
     const zone = await zoneOf(8, ['a', 'b', 'c']);
     const away = followersOf(zone)[0]!;
     zone.crash(away);
@@ -291,7 +291,7 @@ describe('a zone with full disks', function () {
     await expectHealed(zone, written);
   });
 
-  it('saves snapshots later that found no room', async () => {
+  it('saves snapshots later if the disk was full', async () => {
     const zone = await zoneOf(9, ['a']);
     const disk = zone.disks.get('a')!;
     const snapshots = () =>

@@ -94,7 +94,7 @@ describe('a peer that dies while it leaves', function () {
 });
 
 describe('a zone whose peers all leave at once', function () {
-  it('keeps the last, which is told so and goes on', async () => {
+  it('refuses the leave of the last peer, which keeps running', async () => {
     for (let seed = 41; seed <= 60; seed++) {
       const zone = await zoneOf(seed, ['a', 'b']);
       const outcomes = new Map<string, string>();

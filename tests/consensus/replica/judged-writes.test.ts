@@ -30,8 +30,8 @@ async function threePeers(seed: number): Promise<SimulatedZone> {
   return zone;
 }
 
-describe('a judge at the leader', () => {
-  it('is told for whom, by whom, and refuses at every peer alike', async () => {
+describe('the write guard at the leader', () => {
+  it('gets the user and the peer of a write, and rejects it through every peer alike', async () => {
     const zone = await threePeers(1);
     for (const name of ['a', 'b', 'c']) {
       const refused = await settled(zone, write(storeOf(zone, name), `/k/${name}`));
@@ -44,7 +44,7 @@ describe('a judge at the leader', () => {
     }
   });
 
-  it('knows of a right that was taken away as soon as anybody was told so, though leaders die', async function () {
+  it('sees a revoked permission as soon as the revocation was acknowledged, although leaders die', async function () {
     let refusals = 0;
     for (let seed = 10; seed < 14; seed++) {
       const zone = await threePeers(seed);
@@ -75,7 +75,7 @@ describe('a judge at the leader', () => {
     assert.ok(refusals > 5, `${refusals} refusals`);
   });
 
-  it('lets no write through that it fails to judge, and the leader goes on', async () => {
+  it('rejects a write that it fails to check, and the leader keeps running', async () => {
     const zone = createZone(2, (_leader, { onBehalfOf }) => {
       if (onBehalfOf !== undefined) throw new Error('a case that nobody foresaw');
       return undefined;

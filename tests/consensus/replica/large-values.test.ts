@@ -8,7 +8,7 @@ import { createZone } from './zone.ts';
 const mebibyte = 1 << 20;
 
 describe('the log of a zone under large values', () => {
-  it('forgets the past by itself before it takes too much', async function () {
+  it('compacts its history automatically before it grows too large', async function () {
     const zone = createZone(41);
     const { simulation } = zone;
     let opened = false;

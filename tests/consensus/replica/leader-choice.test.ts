@@ -27,7 +27,7 @@ describe('the choice of a leader', () => {
     assert.equal(fitterThan(cordoned, [voter(3, { isWithdrawn: true }), witness]), undefined);
   });
 
-  it('counts room on the disk before all else', () => {
+  it('ranks free disk space first', () => {
     assert.equal(fitterThan(witness, [voter(3, { hasRoom: false })]), undefined);
     assert.equal(fitterThan(voter(3, { hasRoom: false }), [witness]), 1);
     assert.equal(heirAmong([voter(3, { hasRoom: false }), witness]), 1);
@@ -38,7 +38,7 @@ describe('the choice of a leader', () => {
     assert.equal(fitterThan(witness, others), undefined);
   });
 
-  it('has an heir in anybody alive, and the fittest if it has caught up', () => {
+  it('accepts any live voter as successor, and prefers the best suited if it has caught up', () => {
     assert.equal(heirAmong([voter(3, { alive: false })]), undefined);
     assert.equal(heirAmong([witness]), 1);
     assert.equal(heirAmong([witness, voter(3), voter(4, { match: 20 })]), 4);

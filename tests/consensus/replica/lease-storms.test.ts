@@ -155,7 +155,7 @@ async function storm(seed: number): Promise<readonly Held[]> {
 }
 
 describe('a lease of a zone', () => {
-  it('outlives its term by every clock, is over for its holder first, and ends once', async function () {
+  it('lasts its TTL by every clock, expires for its holder first, and ends once', async function () {
     let count = 0;
     for (let seed = 900; seed < 912; seed++) {
       for (const { id, ttlMs, askedAtMs, worksUntilMs, endedAtMs, endRevisions } of await storm(

@@ -48,7 +48,10 @@ describe('a local read', () => {
     const refused = store.local(5_000);
     assert.ok(!refused.ok && refused.error.code === 'unavailable');
     assert.ok(Number(refused.error.details['ageMs']) >= 20_000, refused.error.message);
-    assert.match(refused.error.message, /may be \d+ ms old, but the request allows at most 5000 ms/);
+    assert.match(
+      refused.error.message,
+      /may be \d+ ms old, but the request allows at most 5000 ms/,
+    );
     zone.partition(undefined);
     await pass(zone, 3_000);
     await barrier();

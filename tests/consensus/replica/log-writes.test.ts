@@ -64,7 +64,7 @@ describe('writes on their way to the log', () => {
     assert.deepEqual(calls, all);
   });
 
-  it('install a snapshot once there is room, each step once, and keep what is behind it waiting', async () => {
+  it('install a snapshot once there is space, each step once, and keep later writes queued', async () => {
     const { calls, failing, writes, installation } = recorded();
     failing.set('save', diskFull('/log'));
     void writes.install(installation);
@@ -103,7 +103,7 @@ describe('writes on their way to the log', () => {
     await assert.rejects(behind, /the log has stopped/);
   });
 
-  it('say when so much waits that no more is to be taken', async () => {
+  it('report when the queue is full', async () => {
     const { writes, settleAppends } = recorded();
     const half = 33 << 20;
     void writes.append(append(1, half));

@@ -45,7 +45,7 @@ describe('a zone in little memory', () => {
     assert.ok((await put('b')).ok);
   });
 
-  it('is not read where there is no room for it, and says what to do', async () => {
+  it('refuses to load a state that does not fit, with a remedy', async () => {
     const disk = nodeDisk();
     await assertHeld(disk, directory, memory);
     const large = { ...disk, sizeBytes: () => Promise.resolve(60 * mebibyte) };
@@ -55,7 +55,7 @@ describe('a zone in little memory', () => {
     );
   });
 
-  it('can be opened by whoever could fill it, however little there is', () => {
+  it('can be reopened with the memory in which it was filled, however little', () => {
     for (let bytes = 0; bytes < 4_096 * mebibyte; bytes += 16 * mebibyte) {
       const { stateBytes, snapshotBytes } = sharesOf({ bytes, remedy: '' });
       assert.ok(snapshotBytes >= Math.min(stateBytes * 1.125, 2_048 * mebibyte), `${bytes}`);

@@ -19,8 +19,8 @@ const recover = (zone: SimulatedZone, name: string) => {
 
 const epochAt = (zone: SimulatedZone, name: string): number => epochOf(storeOf(zone, name).view);
 
-describe('a zone whose quorum is lost for good', () => {
-  it('goes on from its survivor at once, and takes new peers in', async () => {
+describe('a zone whose quorum is permanently lost', () => {
+  it('continues from its survivor at once, and admits new peers', async () => {
     const zone = await zoneOf(31, ['a', 'b', 'c']);
     for (const name of ['a', 'b', 'c']) zone.exit(name);
     const { epoch } = await recover(zone, 'b');
@@ -82,7 +82,7 @@ describe('a zone whose quorum is lost for good', () => {
     assert.equal(storeOf(zone, leader.name).view.get('/unsure')?.value, 'kept');
   });
 
-  it('fences old members that come back one by one, and takes them in anew', async () => {
+  it('fences old members that return one by one, and admits them as new replicas', async () => {
     const zone = await zoneOf(32, ['a', 'b', 'c', 'd']);
     for (const name of ['a', 'b', 'c', 'd']) zone.exit(name);
     const { epoch } = await recover(zone, 'c');
@@ -161,7 +161,7 @@ describe('a zone whose quorum is lost for good', () => {
     assert.equal(keysUnder(zone, 'c', '/late/'), 2);
   });
 
-  it('never has a fenced founder found the zone again, though it starts twice before it is fed', async () => {
+  it('never lets a fenced first peer bootstrap the zone again, even if it starts twice before it catches up', async () => {
     const zone = await zoneOf(54, ['a', 'b', 'c']);
     for (const name of ['a', 'b', 'c']) zone.exit(name);
     const { epoch } = await recover(zone, 'b');
@@ -175,7 +175,7 @@ describe('a zone whose quorum is lost for good', () => {
     assert.equal(keysUnder(zone, 'a', '/before/'), 3);
   });
 
-  it('lets the greater of two recoveries go on, and fences the other', async () => {
+  it('continues with the higher epoch of two recoveries, and fences the other', async () => {
     const zone = await zoneOf(52, ['a', 'b', 'c']);
     for (const name of ['a', 'b', 'c']) zone.exit(name);
     const [atA, atB] = [await recover(zone, 'a'), await recover(zone, 'b')];

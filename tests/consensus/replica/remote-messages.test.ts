@@ -75,16 +75,16 @@ describe('a replica and a peer that lies', () => {
     assert.deepEqual([...senders.keys()].sort(), ['a', 'b']);
   });
 
-  it('refuses at the door what claims to be of another peer, and what speaks for another replica', () => {
+  it('rejects messages that claim to be from another peer or another replica', () => {
     const leave = { type: 'leave', from: { ...liar, peer: 'b' } };
-    assert.match(deliver('liar', leave)!, /liar speaks as b/);
+    assert.match(deliver('liar', leave)!, /liar claims to be b/);
     const vote = { type: 'timeout-now', from: 5, to: 1, term: 9 };
     const raft = { type: 'raft', from: liar, messages: [vote] };
     assert.match(deliver('liar', raft)!, /not from their sender/);
     assert.equal(victim.system.counters().refusedMessages, 2);
   });
 
-  it('is not let go when another peer says that it leaves', async () => {
+  it('is not removed when another peer claims that it is leaving', async () => {
     const spoken = senders.get('b')!;
     const before = victim.zone.store.status().revision;
     // The sender uses its own peer name with another peer's replica id.
@@ -96,7 +96,7 @@ describe('a replica and a peer that lies', () => {
     await until(zone, () => victim.zone.store.status().revision > before, 5_000);
   });
 
-  it('goes on, whatever nonsense comes in a message of Raft', async () => {
+  it('survives any malformed Raft message', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(broken, { maxLength: 4 }), async (messages) => {
         const to = senders.get('a')!.replica;
@@ -110,7 +110,7 @@ describe('a replica and a peer that lies', () => {
     assert.ok(victim.system.counters().living > 0);
   });
 
-  it('has a schema that says no to every kind of nonsense and never throws', () => {
+  it('has a schema that rejects all malformed messages and never throws', () => {
     const types = ['raft', 'hand-over', 'refused', 'join', 'renew', 'snapshot-chunk', 'toString'];
     fc.assert(
       fc.property(

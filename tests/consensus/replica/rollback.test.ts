@@ -30,7 +30,7 @@ const write = async (zone: SimulatedZone, at: string, from: number, to: number):
 
 describe('a replica whose directory is an old copy', () => {
   for (const seed of [61, 62, 63]) {
-    it(`is known by its life when it had started since, even under another leader (seed ${seed})`, async () => {
+    it(`is detected by its incarnation if it has started since, even under another leader (seed ${seed})`, async () => {
       const zone = await zoneOf(seed, ['a', 'b', 'c']);
       const victim = ['a', 'b', 'c'].find((name) => name !== zone.leader()!.name)!;
       const copy = zone.disks.get(victim)!.keep();
@@ -45,7 +45,10 @@ describe('a replica whose directory is an old copy', () => {
       await settled(zone, zone.start(victim));
       await until(zone, () => zone.fenced.length === 1);
       assert.equal(zone.fenced[0]!.name, victim);
-      assert.match(zone.fenced[0]!.why, /old copy: the zone has seen a later start of this replica/);
+      assert.match(
+        zone.fenced[0]!.why,
+        /old copy: the zone has seen a later start of this replica/,
+      );
       await settled(zone, zone.start(leader));
       await until(zone, () => isWhole(zone, 5));
     });
@@ -64,7 +67,7 @@ describe('a replica whose directory is an old copy', () => {
     await until(zone, () => isWhole(zone, 5));
   });
 
-  it('is told that it was taken out when nobody speaks to it any more', async () => {
+  it('learns that it was removed when it gets no more messages', async () => {
     const zone = await zoneOf(65, ['a', 'b', 'c']);
     const victim = ['a', 'b', 'c'].find((name) => name !== zone.leader()!.name)!;
     const copy = zone.disks.get(victim)!.keep();
@@ -78,7 +81,7 @@ describe('a replica whose directory is an old copy', () => {
     await until(zone, () => isWhole(zone, 3));
   });
 
-  it('is not given up by itself when it is the only voter', async () => {
+  it('is not discarded automatically when it is the only voter', async () => {
     const zone = await zoneOf(66, ['a', 'b']);
     const copy = zone.disks.get('a')!.keep();
     await restart(zone, 'a');

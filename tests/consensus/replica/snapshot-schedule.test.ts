@@ -65,7 +65,7 @@ describe('where the log is cut', () => {
     assert.equal(cutIndex(900, mb, [{ ...follower, match: 2_000 }], 8), 900);
   });
 
-  it('waits neither for the silent nor for ever', () => {
+  it('waits neither for unreachable followers nor indefinitely', () => {
     assert.equal(cutIndex(900, mb, [{ ...follower, ticksSinceContact: 8 }], 8), 900);
     assert.equal(cutIndex(900, 97 * mb, [follower], 8), 900);
   });

@@ -168,7 +168,7 @@ describe('a snapshot transfer', () => {
     assert.equal(wire.receiver.take(first!, 10_000).type, 'wanted');
   });
 
-  it('is forgotten when it does not go on', async () => {
+  it('is dropped when it stalls', async () => {
     const wire = wireBetween(createSnapshotSender(), createReceiver());
     await carryOut(wire, wire.sender.start(to, announcing(7), pieces(['a', 'b']), 0));
     await arrive(wire, wire.onTheWay.shift()!);
@@ -179,7 +179,7 @@ describe('a snapshot transfer', () => {
 });
 
 describe('a disturbed snapshot transfer', () => {
-  it('goes on where it broke off when the sender starts over', async () => {
+  it('resumes where it was interrupted when the sender starts over', async () => {
     const sender = createSnapshotSender();
     const receiver = createReceiver();
     const broken = wireBetween(sender, receiver);
@@ -236,7 +236,7 @@ describe('a disturbed snapshot transfer', () => {
     assert.equal(isClosed, true);
   });
 
-  it('is refused at the door when it announces another snapshot than it brings', () => {
+  it('is rejected by the schema when its announcement and its chunks differ', () => {
     const { meta } = announcing(7);
     const data = Buffer.from('a');
     const chunk = { type: 'snapshot-chunk', from, meta, chunk: 0, data, isLast: false };

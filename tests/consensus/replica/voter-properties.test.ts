@@ -152,7 +152,7 @@ describe('voter selection, whatever happens', function () {
     });
   });
 
-  it('leaves no dead or lost voter in its seat while a full learner could take it', () => {
+  it('keeps no dead or lost voter while a full learner could replace it', () => {
     fc.assert(
       fc.property(happenings, (script) => {
         const world = play(script, () => undefined);

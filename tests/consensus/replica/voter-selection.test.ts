@@ -142,7 +142,7 @@ describe('voter selection', () => {
   });
 });
 
-describe('voter selection, in calm', () => {
+describe('voter selection in a stable zone', () => {
   const crowd = ['a', 'a', 'a', 'b', 'c'].map((domain, at) => candidate(at + 1, { domain }));
   const three = { ...voterLimits, maxVoters: 3 };
   const crowded = { voters: [1, 2, 3], learners: [4, 5] };

@@ -34,7 +34,7 @@ describe('a zone of two full peers and a witness', function () {
   });
 
   for (const victim of ['a', 'b', 'w']) {
-    it(`goes on when ${victim} dies, with everything acknowledged, and takes it back`, async () => {
+    it(`continues when ${victim} dies, with all acknowledged writes, and readmits it`, async () => {
       const zone = await smallZone(2);
       const before = await settled(zone, put(zone.members.get('b')!.zone.store, '/before', '1'));
       assert.ok(before.ok);

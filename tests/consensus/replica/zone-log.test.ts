@@ -17,7 +17,7 @@ async function zoneOf(seed: number, names: readonly string[]): Promise<Simulated
 }
 
 describe('the log of a zone', () => {
-  it('answers a write at a founder alone, and still has it after a restart', async () => {
+  it('accepts a write on a single peer, and still has it after a restart', async () => {
     const zone = await zoneOf(1, ['a']);
     const written = await settled(zone, put(zone.members.get('a')!.zone.store, '/k', 'v'));
     assert.ok(written.ok && written.value.succeeded);
@@ -73,7 +73,7 @@ describe('the log of a zone', () => {
     assert.equal(syncs(), after);
   });
 
-  it('goes on within three seconds when its leader is lost, with everything acknowledged', async () => {
+  it('recovers within three seconds when its leader is lost, with all acknowledged writes', async () => {
     const zone = await zoneOf(4, ['a', 'b', 'c']);
     const lost = zone.leader()!.name;
     await settled(zone, put(zone.leader()!.zone.store, '/before', '1'));
@@ -113,7 +113,7 @@ describe('the log of a zone', () => {
     });
   });
 
-  it('feeds a peer that was away too long by a snapshot', async function () {
+  it('sends a snapshot to a peer that was down too long', async function () {
     const zone = await zoneOf(7, ['a', 'b', 'c']);
     const away = [...zone.members.keys()].find((name) => name !== zone.leader()!.name)!;
     zone.crash(away);
@@ -198,7 +198,7 @@ describe('the log of a zone', () => {
     await until(zone, () => log.store.view.revision() === store.view.revision(), 60_000);
   });
 
-  it('cuts what it sends at once to what the mesh carries', async function () {
+  it("splits what it sends to fit the mesh's message limit", async function () {
     const zone = await zoneOf(10, ['a', 'b', 'c']);
     const [one, other] = [...zone.members.values()].filter((member) => member !== zone.leader());
     zone.crash(other!.name);

@@ -22,7 +22,7 @@ const historyOf = (compacted: number, newest: number, bytesEach: number) => ({
 const mebibyte = 1 << 20;
 
 describe('compaction', () => {
-  it('forgets a whole step once that leaves enough revisions, and nothing before', () => {
+  it('compacts a whole step once that leaves enough revisions, and nothing before', () => {
     const full = 1 + keptRevisions + compactionStep;
     assert.deepEqual(compactionsDue(historyOf(1, full - 1, 300), 0), []);
     assert.deepEqual(compactionsDue(historyOf(1, full, 300), 0), [1 + compactionStep]);
@@ -73,7 +73,7 @@ describe('compaction', () => {
   });
 });
 
-describe('what a store weighs', () => {
+describe('the size of a store', () => {
   it('is what is there, and what was replaced since the compacted revision, through snapshots too', () => {
     const sum = (all: Iterable<{ key: string; value: string }>) =>
       [...all].reduce((total, kv) => total + weightOf(kv), 0);

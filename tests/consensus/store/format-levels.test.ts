@@ -16,8 +16,8 @@ import { copyOf, createDriver, put } from './commands.ts';
 /** The version of commands and of snapshots that the first release reads at most. */
 const FIRST_RELEASE = { command: 2, snapshot: 1 };
 
-describe('the level of a zone', () => {
-  it('is the first one until it is raised, and brings what is new then', () => {
+describe('the format level of a zone', () => {
+  it('is 1 until it is raised, which enables new formats', () => {
     const { machine, answer } = createDriver();
     assert.equal(levelOf(machine.view), FIRST_LEVEL);
     assert.equal(speaks(machine.view, 'es256-tokens'), false);

@@ -288,7 +288,7 @@ describe('a request', () => {
     assert.equal(machine.view.revision(), before);
   });
 
-  it('of a session that is heard of is remembered when others are forgotten', () => {
+  it('of an active session is remembered when other sessions expire', () => {
     const { apply, machine } = createDriver();
     apply(writing(put('a')), { session: 1, sequence: 1, lowest: 1 });
     for (let session = 2; session <= maxSessions; session++) {

@@ -36,7 +36,7 @@ const keysOf = (events: readonly WatchEvent[] | undefined) =>
   events?.map(({ type, kv }) => `${type} ${kv.key}`);
 
 describe('a watch', () => {
-  it('tells all events of a revision at once, in the order of the transaction', () => {
+  it('delivers all events of a revision at once, in the order of the transaction', () => {
     const { machine, transact } = createDriver();
     const seen = watch(machine, 'a', 'c', 1);
     transact(put('b'), put('x'), put('a'));
@@ -81,7 +81,7 @@ describe('a watch', () => {
     assert.equal(inTime.events[0]?.[0]?.previous?.value, '2', 'what came before is still known');
   });
 
-  it('hears nothing after it was stopped, even from within', () => {
+  it('gets nothing after it was stopped, even from its own callback', () => {
     const { machine, transact } = createDriver();
     const heard: Revision[] = [];
     const stop = machine.watch('a', 'b', 1, {
@@ -99,7 +99,7 @@ describe('a watch', () => {
     assert.deepEqual(second.revisions, []);
   });
 
-  it('that begins inside another is told each revision once', () => {
+  it('that starts inside the callback of another gets each revision once', () => {
     const { machine, transact } = createDriver();
     let inner: Seen | undefined;
     machine.watch('a', 'b', 1, {
@@ -111,7 +111,7 @@ describe('a watch', () => {
     assert.deepEqual(inner?.revisions, [2, 3]);
   });
 
-  it('that heard nothing for a while is told how far it is, once for each way the store has gone', () => {
+  it('that is idle gets one progress notification each time the store has advanced', () => {
     const { machine, transact } = createDriver();
     const told: string[] = [];
     const listen = (name: string, from: string, after: Revision) =>
@@ -137,7 +137,7 @@ describe('a watch', () => {
     assert.deepEqual(turn(), ['quiet events 4', 'busy progress 4']);
   });
 
-  it('hears no progress once it was stopped from within another', () => {
+  it('gets no progress notification once the callback of another has stopped it', () => {
     const { machine, transact } = createDriver();
     const ended = () => assert.fail();
     const stops: (() => void)[] = [];

@@ -107,7 +107,7 @@ describe('datagrams of a link', () => {
     ok(bothOpen(ends)());
   });
 
-  it('follow neither a copy nor an older datagram to where it comes from', async () => {
+  it('do not switch to the source address of a replayed or older datagram', async () => {
     const world = createDatagramWorld('copies');
     const elsewhere = { host: '203.0.113.9', port: 666 };
     const [a, b] = await openPair(world);
@@ -152,8 +152,8 @@ describe('datagrams of a link', () => {
   });
 });
 
-describe('what is not genuine', () => {
-  it('gets no answer, moves nobody and is only counted', async () => {
+describe('a forged datagram', () => {
+  it('gets no response, changes no address and is only counted', async () => {
     const world = createDatagramWorld('garbage');
     const random = createSeededRandom('garbage bytes');
     const [a, b] = await openPair(world);

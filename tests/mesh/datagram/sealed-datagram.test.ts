@@ -75,7 +75,7 @@ describe('a sealed datagram', () => {
     notDeepEqual(sessionWith(1, 2), sessionWith(3, 2));
   });
 
-  it('shows neither its words nor the same bytes twice', () => {
+  it('reveals no plaintext, and never has the same ciphertext twice', () => {
     const sealer = createSealer(a.out);
     const words = Buffer.from('a word that would be seen');
     const [one, two] = [Buffer.from(sealer.seal(words)!), Buffer.from(sealer.seal(words)!)];

@@ -16,7 +16,7 @@ const settle = (world: SimulatedExpress): void => {
 /** As often as a lane may go without a sign of life, and more. */
 const LONG = 20;
 
-describe('a lane with a connection of its own', () => {
+describe('a lane with a dedicated connection', () => {
   it('carries every frame once and in order, whenever connections open, break and stand still', () => {
     let carried = 0;
     const run = (seed: number): void => {
@@ -70,7 +70,7 @@ describe('a lane with a connection of its own', () => {
     equal(world.lanes.a.wantsWire(), false);
   });
 
-  it('says no when the other side does not say that it hears, and goes on when it does', () => {
+  it('applies back-pressure without acknowledgements, and continues when they arrive', () => {
     const world = moved(1_000);
     let count = 0;
     while (world.lanes.a.send(frameOf(count, 96))) count += 1;
@@ -82,7 +82,7 @@ describe('a lane with a connection of its own', () => {
     ok(world.lanes.a.send(frameOf(count, 96)));
   });
 
-  it('goes back to the stream when nothing is heard of a connection that seems open', () => {
+  it('falls back to the stream when an open connection delivers nothing', () => {
     const world = moved();
     const before = world.carried();
     world.lanes.a.send(frameOf(40));
@@ -94,9 +94,11 @@ describe('a lane with a connection of its own', () => {
     ok(world.lanes.a.wantsWire());
   });
 
-  it('ends the link when the other side says that it heard what was never sent', () => {
+  it('closes the link when the other side acknowledges frames that were never sent', () => {
     const world = moved();
     world.lanes.a.over(1);
-    deepEqual(world.faults, ['the other side acknowledged 1 frames, which does not match the frames sent']);
+    deepEqual(world.faults, [
+      'the other side acknowledged 1 frames, which does not match the frames sent',
+    ]);
   });
 });

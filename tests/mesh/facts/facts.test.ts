@@ -60,7 +60,7 @@ describe('facts', () => {
     deepEqual(b.get('a'), { name: 'one' });
   });
 
-  it('of a later life replace those of an earlier one', () => {
+  it('of a later incarnation replace those of an earlier one', () => {
     const b = factsOf('b');
     const before = factsOf('a', 1);
     set(before, { name: 'old', zone: 'z', version: '1' });
@@ -73,7 +73,7 @@ describe('facts', () => {
     deepEqual(b.get('a'), { name: 'new' });
   });
 
-  it('are said again above a life that a later clock made, and not for a life that never was', () => {
+  it('are republished above an incarnation from a clock that was ahead, but not for a forged one', () => {
     const b = factsOf('b');
     const early = factsOf('a', 1000);
     set(early, { name: 'old' });
@@ -117,7 +117,7 @@ describe('facts', () => {
     equal(signed, 1);
   });
 
-  it('that are not what they should be are passed on and not shown', () => {
+  it('that are malformed are forwarded but not shown', () => {
     const [a, b, c] = [factsOf('a'), factsOf('b'), factsOf('c')];
     set(a, { name: 'one', load: { cpu: 7, memory: 'much' }, labels: [] } as never);
     const outcome = b.apply(whole(a), 0);
@@ -167,7 +167,7 @@ describe('a peer that lies about the facts of another', () => {
     }
   });
 
-  it('cannot shorten what follows; the whole of it is asked for then and mends it', () => {
+  it('cannot shorten a delta; the full facts are then requested and repair it', () => {
     const { b, now, step } = scene();
     equal(step.from, 2);
     const outcome = b.apply([{ ...step, entries: step.entries.slice(1) }], 0);
@@ -178,7 +178,7 @@ describe('a peer that lies about the facts of another', () => {
     deepEqual(b.get('a'), { name: 'one', zone: 'y', price: '3' });
   });
 
-  it('cannot bring back what was true once', () => {
+  it('cannot replay old facts', () => {
     const { b, old, now } = scene();
     b.apply([now], 0);
     const outcome = b.apply([old], 0);

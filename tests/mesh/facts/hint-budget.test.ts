@@ -35,7 +35,7 @@ describe('the budget of hints', () => {
     }
   });
 
-  it('hears another at once while one origin never stops', () => {
+  it('accepts hints of another origin at once while one origin floods', () => {
     for (const size of [3, 30, 100, 1_000]) {
       const budget = createHintBudget();
       let noisy = 0;
@@ -48,7 +48,7 @@ describe('the budget of hints', () => {
     }
   });
 
-  it('hears all that a peer may publish, whoever else is heard', () => {
+  it('accepts all that a peer may publish, whatever other origins send', () => {
     for (const size of [2, 10, 100]) {
       const [publisher, reader] = [createHintBudget(), createHintBudget()];
       for (let ms = 0; ms < 120_000; ms += 50) {
@@ -60,7 +60,7 @@ describe('the budget of hints', () => {
     }
   });
 
-  it('hears no more of all together than everybody can bear', () => {
+  it('limits the total rate of all origins', () => {
     const budget = createHintBudget();
     let all = 0;
     for (let ms = 0; ms < 10_000; ms += 1) if (budget.receive(`p${ms % 500}`, ms, 500)) all += 1;
@@ -68,7 +68,7 @@ describe('the budget of hints', () => {
     ok(all >= 40 + 10 * 20 - 2, `${all} hints`);
   });
 
-  it('counts what this peer publishes as what it hears', () => {
+  it('counts published hints like received ones', () => {
     const budget = createHintBudget();
     let others = 0;
     for (let at = 0; budget.receive(`p${at}`, 0, 100); at++) others += 1;

@@ -56,7 +56,7 @@ for (const size of [3, 30, 100]) {
       ok(tookMs !== undefined, 'within three seconds');
     });
 
-    it('of every peer, told as often as such a cluster does, cost a few kilobytes a second', async () => {
+    it('of every peer, published at the usual rate, cost a few kilobytes a second', async () => {
       const before = factsBytes(world);
       for (let second = 0; second < 20; second++) {
         for (const [i, { mesh }] of world.nodes.entries()) {

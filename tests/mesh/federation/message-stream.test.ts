@@ -24,12 +24,12 @@ describe('messages between zones', () => {
     });
   };
 
-  it('answers a question', async () => {
+  it('answers a request', async () => {
     const answered = await ask({ copies: 2 });
     equal(answered.ok && answered.value.copies, 2);
   });
 
-  it('refuses an answer that does not fit', async () => {
+  it('rejects a response that does not match its schema', async () => {
     const answered = await ask({ copies: 'two' });
     equal(!answered.ok && answered.error.code, 'corrupt');
   });

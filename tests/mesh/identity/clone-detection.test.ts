@@ -20,8 +20,8 @@ function processOf(startedMs: number, of = identity): Process {
   return { life: createCloneDetector({ self: of.peer, signer, startedMs, twin }), met };
 }
 
-describe('a process that hears of another with its identity', () => {
-  it('knows that it lives as soon as that one knows of it, in whatever order words arrive', () => {
+describe('a process that learns of another with its identity', () => {
+  it('detects the clone as soon as the clone knows of it, in any order of claims', () => {
     // Each entry: who is heard by the other, and how many words ago that was said.
     const course = fc.array(fc.tuple(fc.boolean(), fc.nat(5)), { maxLength: 30 });
     fc.assert(
@@ -41,7 +41,7 @@ describe('a process that hears of another with its identity', () => {
     );
   });
 
-  it('is not fooled by earlier lives, by words that others signed, nor by its own', () => {
+  it('is not fooled by earlier incarnations, by claims that others signed, nor by its own', () => {
     const [first, second, now] = [processOf(1), processOf(2), processOf(3)];
     second.life.hear(first.life.word());
     first.life.hear(second.life.word());

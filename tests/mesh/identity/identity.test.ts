@@ -117,7 +117,7 @@ describe('a membership certificate', () => {
     deepEqual(read.value, claims);
   });
 
-  it('holds for whose clock is behind that of the authority', () => {
+  it("is valid for a peer whose clock is behind the authority's", () => {
     ok(check(certificate, { wallMs: 0 }).ok);
   });
 
@@ -201,7 +201,7 @@ describe('an address', () => {
     deepEqual(parseHostPort('/ip4/10.0.0.1/tcp/99/p2p/x'), { host: '10.0.0.1', port: 99 });
   });
 
-  it('that is none is named', () => {
+  it('that is invalid is named in the error', () => {
     for (const bad of ['', 'a:b', 'a:99999', '/ip4/1.2.3.4/udp/1', '/ip4/1.2.3.4']) {
       throws(() => parseHostPort(bad), new RegExp(`"${bad}" is not an address`));
     }

@@ -14,7 +14,7 @@ import { turn, turnUntil } from './rogue.ts';
 import { watchPort } from './watched-port.ts';
 import type { WatchedPort } from './watched-port.ts';
 
-describe('the lane of the log', () => {
+describe('the log lane', () => {
   let dialler: Libp2pTransport;
   let acceptor: Libp2pTransport;
   let port: WatchedPort;
@@ -71,7 +71,7 @@ describe('the lane of the log', () => {
     await port.stop();
   });
 
-  it('gets a connection of its own once it is busy, which carries nothing that can be read', async () => {
+  it('gets an encrypted dedicated connection once it is busy', async () => {
     await talkUntil(() => openLanes() === 1 && bytesSaid() > 20_000);
     await allHeard();
     const frame = Buffer.from(frameOf(sent - 1));
@@ -95,14 +95,14 @@ describe('the lane of the log', () => {
     await allHeard();
   });
 
-  it('hears nothing that was changed on the way', async () => {
+  it('accepts nothing that was modified in transit', async () => {
     await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
     port.lanes[0]!.corrupt();
     await talkUntil(() => openLanes() === 0);
     await allHeard();
   });
 
-  it('hears nothing twice when somebody repeats a connection', async () => {
+  it('accepts nothing from a replayed connection', async () => {
     await talkUntil(() => openLanes() === 1 && bytesSaid() > 5_000);
     const at = parseHostPort(acceptor.addresses()[0]!);
     const again = connect(at);

@@ -5,7 +5,7 @@ import { createDialQueue } from '../../../mesh/libp2p/dial-queue.ts';
 import { createSimulation } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 
-describe('a line of dials', () => {
+describe('the dial queue', () => {
   const start = (tookMs: (name: number) => number, count: number, isAnswered = false) => {
     const simulation = createSimulation('dials');
     const { clock, schedule } = simulation.peer('a');
@@ -27,7 +27,7 @@ describe('a line of dials', () => {
     return { simulation, began, ends, most: () => most };
   };
 
-  it('has four under way, in the order they came, and a refusal makes room like any other end', async () => {
+  it('runs four dials at once, in order, and a refusal frees a slot too', async () => {
     const { simulation, began, ends, most } = start(() => 10, 40);
     await simulation.run({ until: () => began.length === 40, limitMs: 1_000 });
     equal(most(), 4);
@@ -40,7 +40,7 @@ describe('a line of dials', () => {
     await ends[39];
   });
 
-  it('goes on beside those that hang', async () => {
+  it('continues past dials that hang', async () => {
     const { simulation, began } = start((name) => (name < 12 ? 5_000 : 10), 20);
     await simulation.run({ until: () => began.length === 20, limitMs: 2_000 });
     equal(began.length, 20);

@@ -93,7 +93,7 @@ describe('a flood', () => {
     });
   });
 
-  it('of silent connections takes the places of nobody else, and ends by itself', async () => {
+  it('of idle connections takes no slots from others, and ends by itself', async () => {
     const { authority, victim } = siege;
     const { host, port } = parseHostPort(victim.transport.addresses()[0]!);
     await siege.withstand(async () => {

@@ -65,7 +65,7 @@ const memberProtocols = [
   JOIN_PROTOCOL,
 ];
 
-describe('what no honest peer says', () => {
+describe('a malformed frame', () => {
   let siege: Siege;
 
   beforeEach(async () => {
@@ -85,7 +85,7 @@ describe('what no honest peer says', () => {
   };
 
   for (const protocol of [MEMBER_PROTOCOL, JOIN_PROTOCOL]) {
-    it(`changes nothing when a stranger says it at ${protocol}`, async () => {
+    it(`changes nothing when a stranger sends it on ${protocol}`, async () => {
       const { victim, rogue } = siege;
       await siege.withstand(async () => {
         for (let round = 0; round < 3; round++) {
@@ -101,7 +101,7 @@ describe('what no honest peer says', () => {
   }
 
   for (const protocol of memberProtocols) {
-    it(`changes nothing when a member says it at ${protocol}`, async () => {
+    it(`changes nothing when a member sends it on ${protocol}`, async () => {
       const { authority, victim, rogue } = siege;
       await siege.withstand(async () => {
         const { connection } = await enter(authority, rogue, victim);
@@ -112,7 +112,7 @@ describe('what no honest peer says', () => {
     });
   }
 
-  it('costs a member its link when it says it on a lane, and its memory is given back', async () => {
+  it('closes the link of a member that sends it on a lane, and its memory is released', async () => {
     const { authority, victim, rogue } = siege;
     await siege.withstand(async () => {
       for (const lane of ['control', 'log', 'bulk'] as const) {
@@ -150,7 +150,7 @@ describe('what no honest peer says', () => {
     });
   });
 
-  it('settles no question when it answers what was never asked', async () => {
+  it('settles no request when it is an unsolicited reply', async () => {
     const { victim, friend } = siege;
     const [self, other] = [friend.identity.peer, victim.identity.peer];
     await siege.withstand(async () => {

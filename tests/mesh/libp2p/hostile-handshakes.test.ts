@@ -71,7 +71,7 @@ async function askInVain(rogue: Rogue, victim: TestPeer): Promise<string> {
   return 'refused' in verdict ? verdict.refused.code : 'granted';
 }
 
-describe('a crowd at the door', () => {
+describe('a flood of handshakes', () => {
   let siege: Siege;
 
   const letsOthersIn = async (): Promise<void> => {
@@ -95,7 +95,7 @@ describe('a crowd at the door', () => {
   });
 
   for (const [what, first] of Object.entries(beginnings)) {
-    it(`that says ${what}, from eight addresses, lets others in, and is gone when its time is up`, async () => {
+    it(`that sends ${what}, from eight addresses, lets others in, and is closed at its timeout`, async () => {
       const { victim } = siege;
       await siege.withstand(async () => {
         let closed: Promise<unknown>[] = [];
@@ -113,7 +113,7 @@ describe('a crowd at the door', () => {
     });
   }
 
-  it('whose places are all taken, each by another address, still lets others in', async () => {
+  it('that takes all slots, each from another address, still lets others in', async () => {
     const { victim } = siege;
     await siege.withstand(async () => {
       let sockets: Socket[] = [];
@@ -131,7 +131,7 @@ describe('a crowd at the door', () => {
     [1, 60],
     [4, 20],
   ] as const) {
-    it(`that asks in with bad tokens, from ${hosts} addresses, is refused, fills no log and holds no place`, async () => {
+    it(`that joins with bad tokens, from ${hosts} addresses, is refused, fills no log and holds no slot`, async () => {
       const { victim } = siege;
       const rogues = await Promise.all(
         Array.from({ length: hosts }, (_, at) =>

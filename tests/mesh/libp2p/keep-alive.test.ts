@@ -37,8 +37,8 @@ const link = (peer: string, given: Partial<CheckedLink> = {}): CheckedLink => ({
 /** All promises that can go on have done so. */
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('the care for links', () => {
-  it('asks for an echo after silence, and gives up only what did not answer', () => {
+describe('link keep-alive', () => {
+  it('pings an idle link, and closes it only without a reply', () => {
     const silent = link('a', { heardMs: NOW_MS - 3_500, echoedMs: NOW_MS - 4_000 });
     deepEqual(planLinkActions([link('a', { heardMs: NOW_MS - 2_500, echoedMs: 0 })], NOW_MS), []);
     deepEqual(planLinkActions([silent], NOW_MS), [{ type: 'echo', peer: 'a' }]);
@@ -60,7 +60,7 @@ describe('the care for links', () => {
     deepEqual(planLinkActions([{ ...idle, isBusy: true }], NOW_MS + 3_000), echo);
   });
 
-  it('gives up no link for a pause of its own', () => {
+  it('closes no link because of its own pause', () => {
     const asked = link('a', { heardMs: NOW_MS - 25_000, echoedMs: NOW_MS - 10_000 });
     deepEqual(planLinkActions([{ ...asked, ...excused(asked, 9_000, NOW_MS) }], NOW_MS), []);
     const risen = link('b');
@@ -96,7 +96,7 @@ describe('the care for links', () => {
     deepEqual(planLinkActions(inUse, NOW_MS), []);
   });
 
-  it('has words that no other frame is taken for', () => {
+  it('has control frames that no other frame is mistaken for', () => {
     for (const type of ['echo', 'reply', 'may-end', 'ended'] as const) {
       deepEqual(decodeControlMessage(encodeControlMessage({ type, value: 4_000_000_000 })), {
         type,
@@ -212,7 +212,7 @@ describe('a deadline of a dial', () => {
 });
 
 describe('the reason of a dial that failed', () => {
-  it('says what to look at, however deep it lies', () => {
+  it('is derived from its cause, however deeply nested', () => {
     const refused = Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
     ok(reasonOf(new Error('all failed', { cause: refused })).startsWith('refused'));
     const late = new DOMException('not done within 5000 ms', 'TimeoutError');

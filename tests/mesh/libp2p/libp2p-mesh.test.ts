@@ -45,7 +45,7 @@ describe('peers over libp2p', () => {
     await Promise.all(peers.map((peer) => peer.stop()));
   });
 
-  it('join with a token, see each other and read what each says of itself', async () => {
+  it("join with a token, see each other and read each other's facts", async () => {
     await grow(3);
     const named = (): boolean =>
       peers.every((peer) =>
@@ -73,7 +73,7 @@ describe('peers over libp2p', () => {
     equal(again.ok ? 'joined' : again.error.code, 'unauthorized');
   });
 
-  it('answer questions of actors on other peers', async () => {
+  it('answer requests of actors on other peers', async () => {
     await grow(2);
     const [here, there] = peers as [TestPeer, TestPeer];
     there.system.spawn('echo', echoActor, undefined);

@@ -84,7 +84,7 @@ describe('a link on demand', () => {
     sides = [];
   });
 
-  it('is made for the first word, ends unused without a sound, and is made anew', async () => {
+  it('is opened for the first message, closed quietly when idle, and reopened', async () => {
     const [one, other] = [await start(), await start()];
     reach(one, other);
     reach(other, one);

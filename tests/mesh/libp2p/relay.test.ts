@@ -64,7 +64,7 @@ describe('a relay', () => {
     }
   };
 
-  it('carries nothing for a stranger, and takes none in that one brings', async () => {
+  it('relays nothing for a non-member, and admits none that a relay brings', async () => {
     const [relay, target] = peers as [TestPeer, TestPeer];
     await strange(generateIdentity(), relay, RELAY, async (stream) => {
       stream.write({ for: target.identity.peer });
@@ -84,11 +84,14 @@ describe('a relay', () => {
       const greeted = createGreetedStream(stream, never);
       greeted.write({ for: target });
       const said = await greeted.read(answer);
-      equal('refused' in said ? said.refused : 'ready', 'the relay has no direct link to the target');
+      equal(
+        'refused' in said ? said.refused : 'ready',
+        'the relay has no direct link to the target',
+      );
     }
   });
 
-  it('cannot bring in somebody else than whom encryption shows', async () => {
+  it('cannot pass off a peer as another than the one that encryption authenticates', async () => {
     const [victim, liar] = peers as [TestPeer, TestPeer];
     const before = victim.transport.inside()!.node.getConnections().length;
     const stream = await connectionOf(liar, victim).newStream(RELAYED);

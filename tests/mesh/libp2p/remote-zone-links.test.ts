@@ -61,7 +61,7 @@ describe('zones over real sockets', () => {
     for (const one of running.splice(0)) await one.stop();
   });
 
-  it('are tied by one that dials and one that nobody can dial', async () => {
+  it('are linked when one dials and the other cannot be dialled', async () => {
     const [office, paris] = [await raise('office', 2), await raise('paris')];
     const hidden = { ...knownZone(office), addresses: [] };
     const atParis = tie(paris, paris.peers[0]!, [hidden]);
@@ -131,7 +131,7 @@ describe('zones over real sockets', () => {
     match(refused.ok ? '' : refused.error.message, /signed by the authority of another cluster/);
   });
 
-  it('keep members and guests apart', async () => {
+  it('keep members and peers of other zones apart', async () => {
     const [office, paris] = [await raise('office'), await raise('paris')];
     const atParis = tie(paris, paris.peers[0]!, [knownZone(office)]);
     const atOffice = tie(office, office.peers[0]!, [knownZone(paris)]);

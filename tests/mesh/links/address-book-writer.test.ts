@@ -36,7 +36,7 @@ describe('the address book', () => {
     assert.equal(written.length, 1);
   });
 
-  it('has whom a peer met just before it stopped', async () => {
+  it('includes peers that were met just before the stop', async () => {
     const world = await startWorld(2, 'met');
     const [first, second] = world.nodes;
     await world.simulation.run({ until: () => sees(first!, second!.id, 'alive'), limitMs: 900 });

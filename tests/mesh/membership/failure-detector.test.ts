@@ -69,7 +69,7 @@ describe('the failure detector', () => {
     deepEqual(d.wake(10 * LAN.probeDeadlineMs), [{ type: 'failed', peer: 'newcomer' }]);
   });
 
-  it('does not wait for a starting peer to which nobody has a way', () => {
+  it('does not wait for a starting peer that no peer can reach', () => {
     const d = detector(['b']);
     d.probe('newcomer', 0);
     d.unreachable(1, 0);
@@ -116,7 +116,7 @@ describe('the failure detector', () => {
     deepEqual(d.wake(LAN.probeDeadlineMs - LAN.probeTimeoutMs), [refused]);
   });
 
-  it('gets more patient when not even helpers answer, and less when things go well', () => {
+  it('extends its timeouts when not even helpers answer, and shortens them again', () => {
     const d = detector();
     d.probe('a', 0);
     d.fellBack(1);
@@ -130,7 +130,7 @@ describe('the failure detector', () => {
     equal(d.health(), 0);
   });
 
-  it('takes the doubt of one for the fault of that one, and of two soon after each other for its own', () => {
+  it("treats one peer's suspicion as that peer's fault, and two in a row as its own", () => {
     const d = detector();
     d.doubted('deaf', 0);
     d.doubted('deaf', 100);
@@ -141,7 +141,7 @@ describe('the failure detector', () => {
     equal(d.health(), 1);
   });
 
-  it('judges nobody by what it missed while it stood still', () => {
+  it('suspects no peer for probes that it missed while it was stalled', () => {
     const d = detector();
     d.probe('a', 0);
     d.stalled();

@@ -59,7 +59,7 @@ const status = (membership: Membership, peer: string): string | undefined =>
   membership.get(peer)?.status;
 
 describe('membership', () => {
-  it('learns of a peer and passes the news on once', () => {
+  it('learns of a peer and forwards the update once', () => {
     const membership = membershipOf();
     const first = membership.apply(alive('a'), 0);
     deepEqual(first.broadcast, [alive('a')]);
@@ -75,7 +75,7 @@ describe('membership', () => {
     equal(status(membership, 'a'), 'alive');
   });
 
-  it('buries a suspect when its time is over and not before', () => {
+  it('declares a suspect dead at its timeout and not before', () => {
     const membership = membershipOf('a');
     membership.suspect('a', 1000, 1);
     const dueMs = membership.nextDeadlineMs()!;
@@ -105,7 +105,7 @@ describe('membership', () => {
     equal(membership.nextDeadlineMs(), once);
   });
 
-  it('gives one that contradicted lately more time, but none to a new life or to who was cut off', () => {
+  it('gives more time to a peer that recently refuted, but not to a new incarnation or a partitioned peer', () => {
     const lasts = (membership: Membership, nowMs: number): number => {
       membership.suspect('a', nowMs, 1);
       return membership.nextDeadlineMs()! - nowMs;
@@ -145,7 +145,7 @@ describe('membership', () => {
     deepEqual(membership.doubts(), []);
   });
 
-  it('gives a suspect of an unwell observer more time', () => {
+  it('gives a suspect more time if its observer is unhealthy', () => {
     const membership = membershipOf('a');
     membership.suspect('a', 0, 3);
     equal(membership.nextDeadlineMs(), 3 * LAN.suspicionMinMs);
@@ -166,7 +166,7 @@ describe('membership', () => {
     deepEqual(plain(outcome.broadcast), plain([alive('me', 8)]));
   });
 
-  it('outbids a life of its own that a clock set back makes look newer', () => {
+  it('overtakes its own earlier incarnation after its clock was set back', () => {
     const membership = membershipOf();
     membership.apply(alive('me', 1_000_000), 0);
     equal(membership.get('me')?.incarnation, 1_000_001);
@@ -179,7 +179,7 @@ describe('membership', () => {
     equal(status(membership, 'me'), 'left');
   });
 
-  it('raises the dead only with a higher incarnation', () => {
+  it('revives a dead peer only with a higher incarnation', () => {
     const membership = membershipOf('a');
     bury(membership, 'a');
     membership.apply(alive('a'), LAN.hearsayMs);
@@ -188,7 +188,7 @@ describe('membership', () => {
     equal(status(membership, 'a'), 'alive');
   });
 
-  it('gives whom another calls dead time to refute, and no more', () => {
+  it('gives a peer that another declares dead just enough time to refute', () => {
     const membership = membershipOf('a', 'b');
     const outcome = membership.apply(dead('a', 'b'), 0);
     deepEqual(plain(outcome.broadcast), plain([suspect('a', 'b')]));
@@ -203,7 +203,7 @@ describe('membership', () => {
     equal(status(membership, 'a'), 'dead');
   });
 
-  it('believes in a death at once of whom it has suspected for that long', () => {
+  it('accepts a death at once if it has suspected the peer for that long', () => {
     const membership = membershipOf('a', 'b', 'c', 'd', 'e', 'f');
     membership.suspect('a', 0, 1);
     ok(membership.nextDeadlineMs()! > LAN.hearsayMs);
@@ -211,7 +211,7 @@ describe('membership', () => {
     equal(status(membership, 'a'), 'dead');
   });
 
-  it('puts off all verdicts by the time this peer stood still', () => {
+  it('postpones all timeouts by the time that this peer was stalled', () => {
     const membership = membershipOf('a');
     membership.suspect('a', 0, 1);
     membership.excuse(5000);

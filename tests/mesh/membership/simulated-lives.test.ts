@@ -63,7 +63,7 @@ describe('a cluster that is restarted whole', () => {
 });
 
 describe('a peer that comes back', () => {
-  it('at once is a new life to all, and dead to none', async () => {
+  it('at once is a new incarnation to all, and dead to none', async () => {
     const world = await settled(10, 'at once');
     const before = world.nodes[4]!.mesh.member(idOf(4))!.incarnation;
     kill(world, world.nodes[4]!);
@@ -77,7 +77,7 @@ describe('a peer that comes back', () => {
     deepEqual(wronged, []);
   });
 
-  it('with a clock set back by a year outbids its own past', async () => {
+  it('with a clock set back by a year overtakes its old incarnation', async () => {
     for (const downMs of [0, 20_000]) {
       const world = await settled(10, `set back ${downMs}`);
       const before = world.nodes[0]!.mesh.member(idOf(4))!.incarnation;
@@ -160,7 +160,7 @@ describe('a peer starved of CPU', () => {
   }
 
   for (const size of [3, 10, 60]) {
-    it(`wrongs nobody among ${size}, and is not wronged`, async () => {
+    it(`suspects none of ${size} falsely, and is not falsely suspected`, async () => {
       const world = await settled(size, `starved ${size}`);
       const wronged = record(world.nodes, all(world), ['dead']);
       starve(world, world.nodes[1]!, `starved ${size}`);
@@ -171,7 +171,7 @@ describe('a peer starved of CPU', () => {
 });
 
 describe('a broken network', () => {
-  it('that lets no datagram through costs nobody its life, and detection goes on', async () => {
+  it('that blocks all datagrams causes no false deaths, and detection continues', async () => {
     const world = await settled(10, 'no datagrams');
     world.network.setPath({ hasDatagrams: false });
     const wronged = record(world.nodes, all(world), ['suspect', 'dead']);
@@ -183,7 +183,7 @@ describe('a broken network', () => {
     ok(await world.simulation.run({ until: isDead, limitMs: 4_000 }));
   });
 
-  it('that carries one link one way only wrongs nobody', async () => {
+  it('that carries one link one way only causes no false suspicion', async () => {
     const world = await settled(10, 'one way');
     const wronged = record(world.nodes, all(world), ['dead']);
     world.network.setPath({ isCut: true }, idOf(1), idOf(2));
@@ -191,7 +191,7 @@ describe('a broken network', () => {
     deepEqual(wronged, []);
   });
 
-  it('that loses a twentieth of everything wrongs nobody', async () => {
+  it('that loses 5 % of packets causes no false suspicion', async () => {
     const world = await settled(60, 'loss everywhere');
     const wronged = record(world.nodes, all(world), ['dead']);
     world.network.setPath({ loss: 0.05 });
@@ -199,7 +199,7 @@ describe('a broken network', () => {
     deepEqual(wronged, []);
   });
 
-  it('with long ways is what the preset for a WAN is for', async () => {
+  it('with high latency works with the WAN preset', async () => {
     const size = 20;
     const world = await startWorld(size, 'wide', { timing: WAN });
     world.network.setPath({ latencyMinMs: 20, latencyMaxMs: 150 });

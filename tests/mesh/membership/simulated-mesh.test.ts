@@ -65,7 +65,7 @@ for (const size of [3, 10, 50]) {
 
     // Fifty peers cost more to simulate: fewer minutes.
     const minutes = size > 10 ? 2 : 10;
-    it(`wrongs nobody in ${minutes} minutes of 30 % loss on one link`, async () => {
+    it(`suspects no peer falsely in ${minutes} minutes of 30 % loss on one link`, async () => {
       const world = await startWorld(size, `loss ${size}`);
       ok(await untilAllAlive(world, 5000));
       world.network.setLink({ loss: 0.3 }, 'p000', 'p001');

@@ -36,7 +36,7 @@ const lanesOf = (paths: readonly string[]): (Lane | undefined)[] => {
 };
 
 describe('a message to another peer', () => {
-  it('takes the lane of the log to a replica, its children and its questions', () => {
+  it('takes the log lane to a replica, its children and its reply addresses', () => {
     const paths = [
       replicaProtocol.path,
       `${replicaProtocol.path}/child`,

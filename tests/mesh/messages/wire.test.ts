@@ -107,7 +107,7 @@ describe('an envelope', () => {
     ok(frame.ok && !Buffer.from(frame.value).includes('skein'));
   });
 
-  it('lets in no address that is none, or too long for one', () => {
+  it('rejects invalid and overlong addresses', () => {
     const refused = (path: string): string => {
       const frame = encodeEnvelope('q', `skein://p/${path}` as Address, {});
       const back = frame.ok ? decodeEnvelope(ends, frame.value, () => refTo('x')) : frame;

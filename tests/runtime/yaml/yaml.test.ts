@@ -103,7 +103,7 @@ describe('reading YAML', () => {
     assert.deepEqual(read, { ok: true, value: [{ a: 1 }, null, { b: false }] });
   });
 
-  it('lets no small text become a large one, or one without an end', () => {
+  it('limits alias expansion, and rejects recursive anchors', () => {
     const level = (index: number): string =>
       `l${index}: &l${index} [${Array.from({ length: 10 }, () => `*l${index - 1}`).join(', ')}]`;
     const bomb = ['l0: &l0 text', ...Array.from({ length: 9 }, (_, index) => level(index + 1))];
