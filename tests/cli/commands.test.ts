@@ -90,7 +90,7 @@ describe('commands at a peer', function () {
     const cases: readonly (readonly [string, RegExp])[] = [
       ['[]', /standard input: a manifest must be an object .* not a list/],
       ['kind: Pod', /standard input: apiVersion is missing/],
-      ['{kind: 3, apiVersion: v1}', /kind is 3; it must be a text/],
+      ['{kind: 3, apiVersion: v1}', /kind is 3; it must be a non-empty string/],
       ['{kind: Pod, apiVersion: v1}', /Pod has no metadata/],
       ['{kind: Pod, apiVersion: v1, metadata: {}}', /metadata.name is missing/],
       ['a: [', /standard input is not valid YAML: .*line/],
@@ -108,7 +108,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['apply', 'web.yaml'])).code, 2);
   });
 
-  it('apply goes on after a refused object and ends with 1', async () => {
+  it('apply continues after a rejected object and exits with 1', async () => {
     const bad = pod('Bad_Name');
     const ran = await api.skein(['apply', '-f', '-'], text(bad, pod('good')));
     assert.equal(ran.code, 1);
@@ -157,7 +157,7 @@ describe('commands at a peer', function () {
     assert.match(lines[4]!, /^pod\/mixed /);
   });
 
-  it('get shows what it finds and ends with 1 when a part is missing', async () => {
+  it('get shows what it finds and exits with 1 when some objects are missing', async () => {
     await created(pod('there'));
     const ran = await api.skein(['get', 'pod', 'there', 'gone']);
     assert.match(ran.out, /there/);
@@ -170,7 +170,7 @@ describe('commands at a peer', function () {
     assert.deepEqual(ran, { code: 0, out: '', err: 'No resources found in default namespace.\n' });
   });
 
-  it('get refuses words that do not fit together', async () => {
+  it('get refuses conflicting arguments', async () => {
     for (const line of [
       ['get'],
       ['get', 'pods', '-A', 'x'],
@@ -181,7 +181,7 @@ describe('commands at a peer', function () {
     }
   });
 
-  it('get --watch goes on with changes until it is interrupted', async () => {
+  it('get --watch prints changes until it is interrupted', async () => {
     await created(pod('watched'));
     const interrupt = new AbortController();
     const environment = { SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig') };
@@ -208,7 +208,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['get', 'pod', 'doomed'])).code, 1);
   });
 
-  it('delete ends with 1 for what is not there, unless that is fine', async () => {
+  it('delete exits with 1 for a missing object, unless that is ignored', async () => {
     const missing = await api.skein(['delete', 'pod', 'nobody']);
     assert.match(missing.err, /pods "nobody" not found/);
     assert.equal(missing.code, 1);
@@ -216,7 +216,7 @@ describe('commands at a peer', function () {
     assert.equal((await api.skein(['delete', 'pods'])).code, 2, 'never all of a kind by mistake');
   });
 
-  it('scale says how many, and can insist on how many there are', async () => {
+  it('scale sets the replicas, and can require the current number', async () => {
     await created(deployment('scaled', 2));
     assert.equal(
       (await api.skein(['scale', 'deploy/scaled', '--replicas', '5'])).out,
@@ -241,14 +241,14 @@ describe('commands at a peer', function () {
     await created(pod('tagged'));
     assert.match((await api.skein(['label', 'pod', 'tagged', 'a=1'])).out, /labeled/);
     const refused = await api.skein(['label', 'pod', 'tagged', 'a=2']);
-    assert.match(refused.err, /pod\/tagged has a=1 already. Give --overwrite/);
+    assert.match(refused.err, /pod\/tagged has a=1 already. Use --overwrite/);
     assert.equal(refused.code, 1);
     assert.equal((await api.skein(['label', 'pod', 'tagged', 'a=2', '--overwrite'])).code, 0);
     assert.match((await api.skein(['label', 'pod', 'tagged', 'a=2'])).out, /not labeled/);
     assert.match((await api.skein(['annotate', 'pod', 'tagged', 'note=x y'])).out, /annotated/);
   });
 
-  it('describe tells metadata, the kind’s own facts and events', async () => {
+  it('describe shows metadata, the details of the kind and events', async () => {
     await created(pod('told'));
     const ran = await api.skein(['describe', 'pod', 'told']);
     assert.match(ran.out, /^Name: +told$/m);
@@ -277,7 +277,7 @@ describe('commands at a peer', function () {
     writeFileSync(nobody, kubeconfigText(anonymous, [anonymous]));
     const unknown = await api.skein(['get', 'pods', '--kubeconfig', nobody]);
     assert.equal(unknown.code, 1);
-    assert.match(unknown.err, /does not know who you are/);
+    assert.match(unknown.err, /rejected your credentials/);
     const other = await startApiServer();
     try {
       const foreign = await api.skein(['get', 'pods', '--peer', other.server]);
@@ -288,17 +288,17 @@ describe('commands at a peer', function () {
     }
   });
 
-  it('goes on to the next peer when none was named, and says so', async () => {
+  it('tries the next peer when none was specified, and reports that', async () => {
     const [own] = readKubeconfig(join(api.directory, 'kubeconfig')).peers;
     const dead = { ...own!, name: 'dead', server: 'https://127.0.0.1:1' };
     const path = join(api.directory, 'two');
     writeFileSync(path, kubeconfigText(dead, [dead, own!]));
     const moved = await api.skein(['get', 'ns', 'default', '-o', 'name', '--kubeconfig', path]);
     assert.deepEqual([moved.code, moved.out], [0, 'namespace/default\n']);
-    assert.match(moved.err, /Cannot reach dead .*connection refused\); asking the next peer/);
+    assert.match(moved.err, /Cannot reach dead .*connection refused; trying the next peer/);
     const named = await api.skein(['get', 'ns', '--peer', 'dead', '--kubeconfig', path]);
     assert.deepEqual([named.code, named.out], [3, '']);
-    assert.match(named.err, /^skein: Cannot reach dead .* --peer URL\.\n$/);
+    assert.match(named.err, /^skein: Cannot reach dead .* --peer URL to try another\.\n$/);
   });
 });
 

@@ -30,7 +30,7 @@ const shares = {
   prices: { aws: 0.031, office: 0, paris: 0.009 },
 };
 
-describe('copies in several zones, for a person', () => {
+describe('replicas in several zones, from the command line', () => {
   const store = createMemoryStore();
   const objects = createObjects(store);
   let api: ApiServer;
@@ -84,11 +84,11 @@ describe('copies in several zones, for a person', () => {
     match(out, /paris +8 +0 +0\.009 +aws \+8/);
   });
 
-  it('leave a zone that is emptied, once somebody has seen what that means', async () => {
+  it('leave an evacuated zone, after the plan was shown', async () => {
     const plan = await run('evacuate', 'paris', '--plan');
     match(plan, /default\/web +8 +aws 8 +\+0\.18\n/);
     match(plan, /blog\/wiki +only this zone has its namespace: skein spread blog/);
-    match(plan, /Nothing is stopped before its replacement is ready/);
+    match(plan, /No replica is stopped before its replacement is ready/);
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);
     await run('evacuate', 'paris');
     equal(charterOf(store.view)?.zones['paris']?.isDrained, true);
@@ -116,10 +116,10 @@ describe('copies in several zones, for a person', () => {
     match(await run('why', 'deployment/web'), /do not fail over/);
   });
 
-  it('are not asked for in a zone that nobody knows', async () => {
+  it('cannot be evacuated from an unknown zone', async () => {
     const { err, code } = await api.skein(['evacuate', 'rome', '--plan']);
     equal(code === 0, false);
     match(err, /no zone is named "rome": skein zones lists them/);
-    match((await api.skein(['evacuate'])).err, /Name one zone/);
+    match((await api.skein(['evacuate'])).err, /Specify one zone/);
   });
 });

@@ -60,7 +60,7 @@ describe('skein logs', () => {
     found = none;
   });
 
-  it('has all pods of a workload with --since, and names who did not answer', async () => {
+  it('covers all pods of a workload with --since, and names the peers that did not respond', async () => {
     found = {
       ...none,
       lines: [line('web-0', 'one'), line('web-1', 'skein: a gap', { isGap: true })],
@@ -69,8 +69,8 @@ describe('skein logs', () => {
     };
     const ran = await api.skein(['logs', 'deploy/web', '--since', '2h', '--tail', '50']);
     const out = 'web-0/main one\nweb-1/main skein: a gap\n';
-    const copy = 'What n2 wrote until 2026-01-01T14:03:20Z comes from n3.';
-    assert.deepEqual(ran, { code: 0, out, err: `n2 did not answer: it is dead.\n${copy}\n` });
+    const copy = 'Logs of n2 until 2026-01-01T14:03:20Z come from the replica on n3.';
+    assert.deepEqual(ran, { code: 0, out, err: `n2 did not respond: it is dead.\n${copy}\n` });
     const { owner, namespace, limit, sinceMs } = asked[0]!;
     assert.deepEqual(
       [owner, namespace, limit],
@@ -111,10 +111,10 @@ describe('skein logs', () => {
     assert.equal((await api.skein(['logs', '--all', '--since', 'soon'])).code, 2);
   });
 
-  it('has what a pod wrote that is gone, or says that there is none', async () => {
+  it('prints the logs of a deleted pod, or reports that there are none', async () => {
     found = { ...none, lines: [line('old', 'last words')] };
     const ran = await api.skein(['logs', 'old']);
-    const err = 'old is gone: this is what it wrote.\n';
+    const err = 'old no longer exists; these are its retained logs.\n';
     assert.deepEqual(ran, { code: 0, out: 'last words\n', err });
     assert.equal(asked[0]!.pod, 'old');
     found = none;
@@ -123,7 +123,7 @@ describe('skein logs', () => {
     assert.match(nobody.err, /pods "nobody" not found/);
   });
 
-  it('tells past events, although one of them was cut off by a full disk', async () => {
+  it('shows past events, although one of them was truncated by a full disk', async () => {
     const event = {
       metadata: { uid: 'e1', namespace: 'default' },
       type: 'Normal',

@@ -168,7 +168,7 @@ describe('commands about peers', function () {
     );
   });
 
-  it('status tells the peer and the services it serves', async () => {
+  it('status shows the peer and the services it serves', async () => {
     const { out } = await api.skein(['status']);
     assert.match(out, /^Voters: +peer-1, peer-2$/m);
     assert.doesNotMatch(out, /Full disks/);
@@ -204,7 +204,7 @@ describe('commands about peers', function () {
       '--zone',
       'west',
     ]);
-    assert.deepEqual(ran, { code: 0, out: 'a.b.c\n', err: 'Good until 2026-11-23T00:00:00Z.\n' });
+    assert.deepEqual(ran, { code: 0, out: 'a.b.c\n', err: 'Valid until 2026-11-23T00:00:00Z.\n' });
     assert.deepEqual(asked.at(-1), { ttlSeconds: 5_400, uses: 2, zone: 'west' });
     await api.skein(['token', 'create', '--admin']);
     assert.deepEqual(asked.at(-1), { admin: true });
@@ -233,7 +233,7 @@ describe('commands about peers', function () {
     );
   });
 
-  it('kubeconfig has a context for each peer, the asked one first in force', async () => {
+  it('kubeconfig has a context for each peer, with the queried peer as the current one', async () => {
     const { out } = await api.skein(['kubeconfig']);
     assert.match(out, /^current-context: peer-1$/m);
     assert.deepEqual(
@@ -246,11 +246,11 @@ describe('commands about peers', function () {
     assert.deepEqual(await api.skein(['leave']), {
       code: 0,
       out: 'peer-1 left\n',
-      err: 'peer-1 is leaving: its pods move, then it ends…\n',
+      err: 'peer-1 is leaving: its pods are moved, then it exits…\n',
     });
   });
 
-  it('leave and drain name the claims whose data is on that peer only, and leave wants to be sure', async () => {
+  it('leave and drain name the claims whose data is on that peer only, and leave needs confirmation', async () => {
     const volume = (name: string, node: string): unknown => ({
       apiVersion: 'v1',
       kind: 'PersistentVolume',

@@ -81,7 +81,7 @@ describe('the placement of a pod', () => {
     assert.match(other.err, /pods/);
   });
 
-  it('is explained for a whole Job, with its turn and who is before it', async () => {
+  it('is explained for a whole Job, with its position in the queue', async () => {
     const jobNamed = async (name: string, namespace: string, spec: object = {}): Promise<void> => {
       const resources = { requests: { cpu: '6' } };
       const containers = [{ name: 'a', image: 'x', resources }];
@@ -120,20 +120,20 @@ describe('the placement of a pod', () => {
     assert.match(wrong.err, /"yes": supported values: "false", "true"/);
   });
 
-  it('can change while it runs, once somebody switches that on', async () => {
+  it('can change while it runs, once rebalancing is on', async () => {
     const asked = async (...words: readonly string[]): Promise<string> => {
       const { out, err, code } = await api.skein(['rebalance', ...words]);
       assert.equal(code, 0, err);
       return out;
     };
-    assert.match(await asked(), /^Pods stay where they are\.\n0 would gain by a move\.\n$/);
-    assert.match(await asked('--plan'), /^No pod would gain by a move\.\n$/);
+    assert.match(await asked(), /^Pods stay where they are\.\n0 would benefit from a move\.\n$/);
+    assert.match(await asked('--plan'), /^No pod would benefit from a move\.\n$/);
     assert.match(await asked('--on'), /^Pods are moved to better nodes, one at a time\./);
     assert.match(await asked('-o', 'json'), /"enabled": true/);
     assert.match(await asked('--off'), /^Pods stay where they are\./);
     const { err, code } = await api.skein(['rebalance', '--on', '--off']);
     assert.notEqual(code, 0);
-    assert.match(err, /Say one of --plan, --on and --off/);
+    assert.match(err, /Specify at most one of --plan, --on and --off/);
   });
 
   it('can be decided by a scheduler of 50 lines that sees what is free', async () => {

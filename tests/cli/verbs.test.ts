@@ -31,7 +31,7 @@ import { podProcesses } from './pod-processes.ts';
 const text = (...objects: readonly unknown[]): string =>
   objects.map((object) => JSON.stringify(object)).join('\n---\n');
 
-describe('verbs that hands know', function () {
+describe("kubectl's verbs", function () {
   this.timeout(30_000);
   let api: ApiServer;
   const inside = mkdtempSync(join(tmpdir(), 'skein-pod-'));
@@ -115,7 +115,10 @@ describe('verbs that hands know', function () {
     for (const [line, out] of cases) {
       const ran = await api.skein([...line, '-f', '-'], file);
       assert.deepEqual([ran.code, ran.out], [1, out], line[0]);
-      assert.match(ran.err, /document 1: no kind "Strange" in version "example.org\/v1" is served/);
+      assert.match(
+        ran.err,
+        /document 1: the cluster has no kind "Strange" in version "example.org\/v1"/,
+      );
     }
   });
 
@@ -128,7 +131,7 @@ describe('verbs that hands know', function () {
       assert.deepEqual([code, out], [verb === 'diff' ? 2 : 1, ''], verb);
       assert.match(
         err,
-        /Pod has metadata.generateName and no name. Only `skein create` makes names/,
+        /Pod has metadata.generateName and no name. Use `skein create` to generate a name/,
       );
     }
   });
@@ -148,7 +151,7 @@ describe('verbs that hands know', function () {
     assert.equal((await api.skein(['get', 'pod', 'never'])).code, 1);
   });
 
-  it('patch reads YAML as apply does, and names what is none', async () => {
+  it('patch reads YAML as apply does, and reports invalid input', async () => {
     const patched = (fields: string) =>
       api.skein(['patch', 'deploy/web', '-p', fields, '--dry-run=server', '-o', 'yaml']);
     assert.match((await patched('spec: {replicas: 010}')).out, /^ {2}replicas: 8$/m);
@@ -157,7 +160,7 @@ describe('verbs that hands know', function () {
     assert.match(refused.err, /is neither JSON nor YAML: /);
   });
 
-  it('diff tells what apply would change, hides values of Secrets, and ends as kubectl’s does', async () => {
+  it('diff shows what apply would change, hides values of Secrets, and exits as kubectl does', async () => {
     await api.skein(['apply', '-f', '-'], text(pod('told')));
     assert.deepEqual(await api.skein(['diff', '-f', '-'], text(pod('told'))), {
       code: 0,
@@ -214,14 +217,14 @@ describe('verbs that hands know', function () {
     assert.equal(await replicas(), '5');
     const failing = await edit('false');
     assert.equal(failing.code, 1);
-    assert.match(failing.err, /The editor ended with 1: false/);
+    assert.match(failing.err, /The editor exited with code 1: false/);
   });
 
   it('edit opens again with the reason, and keeps a text that was refused twice', async () => {
     const editor = "sed -i 's/replicas: 5/replicas: many/'";
     const ran = await withEnvironment(['edit', 'deploy/web'], { KUBE_EDITOR: editor });
     assert.equal(ran.code, 1);
-    const [, kept = ''] = /Your text is kept in (.*)\.$/m.exec(ran.err) ?? [];
+    const [, kept = ''] = /Your edits are saved in (.*)\.$/m.exec(ran.err) ?? [];
     const content = readFileSync(kept, 'utf8');
     rmSync(join(kept, '..'), { recursive: true });
     assert.match(content, /^# .*many/m);
@@ -240,8 +243,8 @@ describe('verbs that hands know', function () {
     await api.skein(['scale', 'deploy/web', '--replicas=7']);
     writeFileSync(other, 'done');
     const ran = await editing;
-    assert.match(ran.err, /Somebody else has changed \/spec\/replicas meanwhile/);
-    const [, kept = ''] = /Your text is kept in (.*)\.$/m.exec(ran.err) ?? [];
+    assert.match(ran.err, /\/spec\/replicas was changed by another writer/);
+    const [, kept = ''] = /Your edits are saved in (.*)\.$/m.exec(ran.err) ?? [];
     rmSync(join(kept, '..'), { recursive: true });
     assert.equal(
       (await api.skein(['get', 'deploy/web', '-o', 'jsonpath={.spec.replicas}'])).out,
@@ -262,7 +265,7 @@ describe('verbs that hands know', function () {
     symlinkSync('/etc', join(inside, 'new', 'out'));
     const back = await copy(`box:${inside}/new`, 'back');
     assert.equal(back.code, 0, back.err);
-    assert.match(back.err, /^Left out: .*out is a symbolic link\.\n$/);
+    assert.match(back.err, /^Skipped .*out: it is a symbolic link\.\n$/);
     assert.deepEqual(readdirSync(join(api.directory, 'back')), ['a b']);
     assert.equal(readFileSync(join(api.directory, 'back', odd), 'utf8'), 'odd');
     assert.equal((await copy(`box:${inside}/big`, 'back')).code, 0);
@@ -272,7 +275,7 @@ describe('verbs that hands know', function () {
     assert.match(missing.err, /^skein: Cannot copy box:.*nothing: tar: /);
   });
 
-  it('port-forward leads to a pod until it is interrupted, and says what cannot be reached', async () => {
+  it('port-forward forwards to a pod until it is interrupted, and reports what cannot be reached', async () => {
     const server = createServer((request, response) => response.end(`seen ${request.url}`));
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
     const { port } = server.address() as AddressInfo;
@@ -293,7 +296,7 @@ describe('verbs that hands know', function () {
     assert.deepEqual(answers, ['seen /a', 'seen /b']);
     await assert.rejects(fetch(`http://127.0.0.1:${closed}/`));
     const taken = await api.skein(['port-forward', 'box', `${port}:1`, '--address=127.0.0.1']);
-    assert.match(taken.err, /Cannot listen on 127\.0\.0\.1:\d+: something else listens there/);
+    assert.match(taken.err, /Cannot listen on 127\.0\.0\.1:\d+: the port is in use/);
     interrupt.abort();
     const ran = await running;
     assert.equal(ran.code, 0, ran.err);
@@ -351,34 +354,34 @@ red \u001b[31m\nnext
       ['get pods -o jsonpath={.a', /lacks its closing brace/],
       ['get pods -o jsonpath=.kind', /jsonpath='\{\.kind\}'/],
       ['get pods -o custom-columns=A', /"A" is not NAME:PATH/],
-      ['get pods -o go-template=x', /not a format: take wide, json, yaml/],
+      ['get pods -o go-template=x', /not a format: use wide, json, yaml/],
       ['create deployment web', /needs --image/],
-      ['create deployment a b --image=x', /Give one NAME, not 2/],
-      ['create secret odd x', /"odd" is not known: take one of generic, tls, docker-registry/],
-      ['create pod x', /makes no "pod" from flags.*-f FILE/],
+      ['create deployment a b --image=x', /Specify one NAME, not 2/],
+      ['create secret odd x', /Unknown type "odd". Use one of generic, tls, docker-registry/],
+      ['create pod x', /cannot create "pod" from flags.*-f FILE/],
       [
         'create ns x --dry-run=maybe',
-        /--dry-run=maybe is not known: take one of none, client, server/,
+        /--dry-run=maybe is invalid: use one of none, client, server/,
       ],
       ['run x', /needs --image/],
       ['run x --image=a sleep 1', /Put -- before its arguments: -- sleep 1/],
-      ['run x --image=a --rm', /give -i or --attach too/],
+      ['run x --image=a --rm', /needs -i or --attach/],
       ['run x --image=a --restart=Sometimes', /not one of Always, OnFailure, Never/],
-      ['expose deploy/web', /names no port: say which with --port/],
-      ['expose deploy', /Name which of the deployments: deployment\/NAME/],
+      ['expose deploy/web', /declares no port: specify one with --port/],
+      ['expose deploy', /Specify deployments by name: deployment\/NAME/],
       ['expose pod/box --port=http', /--port "http" is not a port/],
-      ['patch deploy/web', /with -p PATCH or --patch-file/],
+      ['patch deploy/web', /with either -p PATCH or --patch-file/],
       ['patch deploy/web -p {"a":1} --type=odd', /--type odd is not one of strategic, merge, json/],
       ['patch deploy/web -p [{"op":"add"}]', /needs --type json/],
-      ['wait deploy/web', /Say what to wait for: --for condition=NAME/],
-      ['wait deploy/web --for=ready', /--for ready is not known/],
-      ['wait pods --for=create', /Name which pods, or choose with -l SELECTOR or --all/],
+      ['wait deploy/web', /Specify what to wait for: --for condition=NAME/],
+      ['wait deploy/web --for=ready', /--for ready is invalid/],
+      ['wait pods --for=create', /Specify pods by name, with -l SELECTOR, or with --all/],
       ['events deploy web', /--for deploy\/web/],
       ['events --types=Bad', /--types Bad is not one of Normal, Warning/],
       ['explain deploy.spec.replica', /no field "replica": deployment\.spec has: .*replicas/],
-      ['top services', /Say nodes or pods/],
+      ['top services', /Specify nodes or pods/],
       ['cp a b', /must be in a pod: POD:FILE/],
-      ['port-forward box', /which ports: POD 8080:80/],
+      ['port-forward box', /a pod and ports: POD 8080:80/],
       ['port-forward box 80:90000', /"80:90000" is not \[LOCAL:\]PORT/],
       ['completion tcsh', /one of bash, zsh, fish, not "tcsh"/],
     ];
@@ -389,7 +392,7 @@ red \u001b[31m\nnext
     }
   });
 
-  it('verbs that stay with kubectl are answered with its line', async () => {
+  it('verbs that skein lacks print the kubectl command line', async () => {
     const file = join(api.directory, 'kubeconfig');
     const cases: readonly (readonly [readonly string[], string])[] = [
       [
@@ -431,7 +434,7 @@ red \u001b[31m\nnext
 });
 
 describe('small texts of verbs', () => {
-  it('places are in a pod or here', () => {
+  it('paths of cp are in a pod or local', () => {
     assert.deepEqual(parseLocation('ns/web:/a:b'), { namespace: 'ns', pod: 'web', path: '/a:b' });
     assert.deepEqual(parseLocation('./a:b'), { path: './a:b' });
     assert.throws(() => parseLocation(':x'), /is not \[NAMESPACE\/\]POD:PATH/);

@@ -118,7 +118,7 @@ describe('a ref to an actor on another peer', () => {
     assert.deepEqual(diary, ['w start', 'w terminated skein://there/greeter']);
   });
 
-  it('tells who waits for an answer that the link is lost, and of no other peer', async () => {
+  it('fails the pending requests to a peer whose link is lost, and no others', async () => {
     const { simulation, here, there } = createPair();
     const greet = (replyTo: ActorRef<string>) => ({ type: 'greet', name: 'you', replyTo }) as const;
     there.spawn('silent', { ...greeter, receive: (state) => state }, undefined);
@@ -133,16 +133,19 @@ describe('a ref to an actor on another peer', () => {
     here.linkLost('there');
     await simulation.run({ untilMs: 21 });
     assert.equal(error!.code, 'timeout');
-    assert.match(error!.message, /lost before it answered: it may or may not have been done/);
+    assert.match(
+      error!.message,
+      /lost before it answered: the request may or may not have taken effect/,
+    );
   });
 
   it('needs an address', () => {
     const { system } = createWorld();
-    assert.throws(() => system.ref('nonsense' as Address), /is no address: use skein:/);
+    assert.throws(() => system.ref('nonsense' as Address), /is not an address: use skein:/);
   });
 });
 
-describe('the door for messages of other peers', () => {
+describe('delivery of messages from other peers', () => {
   it('lets in only what the schema of the actor allows', async () => {
     const { system, pass } = createWorld();
     const ref = system.spawn('greeter', greeter, undefined);
@@ -165,24 +168,24 @@ describe('the door for messages of other peers', () => {
     const ref = system.spawn('private', diarist('private', diary), undefined);
     assert.match(
       system.deliver('there', ref.address, 'hello')!,
-      /takes no messages of other peers/,
+      /accepts no messages from other peers/,
     );
     await pass(0);
     assert.deepEqual(diary, ['private start']);
   });
 
-  it('says when nobody lives there, when the mailbox is full, and when the address is not its own', () => {
+  it('reports a missing actor, a full mailbox, and an address of another peer', () => {
     const { system } = createWorld();
     const open = { ...diarist('open', []), schema: () => undefined, mailboxLimit: 1 };
     const { address } = system.spawn('open', open, undefined);
     assert.equal(system.deliver('there', address, 'one'), undefined);
     assert.match(system.deliver('there', address, 'two')!, /mailbox is full/);
-    assert.match(system.deliver('there', `${address}9` as Address, 'x')!, /no actor lives at/);
+    assert.match(system.deliver('there', `${address}9` as Address, 'x')!, /there is no actor at/);
     assert.match(
       system.deliver('there', 'skein://there/open' as Address, 'x')!,
-      /no address on here/,
+      /not an address on here/,
     );
-    assert.match(system.deliver('there', 'nonsense' as Address, 'x')!, /no address on here/);
+    assert.match(system.deliver('there', 'nonsense' as Address, 'x')!, /not an address on here/);
     assert.deepEqual(system.counters(), {
       deadLetters: 2,
       refusedMessages: 2,
@@ -205,19 +208,22 @@ describe('the door for messages of other peers', () => {
     const keeper = at<{ readonly replyTo: ActorRef<number> }>(system, 'keeper', 'there');
     void system.ask(keeper, (replyTo) => ({ replyTo }), 100).then((outcome) => (value = outcome));
     assert.match(place, /^skein:\/\/here\/ask\/[0-9a-f]{16}-1$/);
-    assert.match(system.deliver('there', 'skein://here/ask/1' as Address, 666)!, /nobody waits/);
+    assert.match(
+      system.deliver('there', 'skein://here/ask/1' as Address, 666)!,
+      /no request is pending/,
+    );
     assert.match(
       system.deliver('elsewhere', place, 666)!,
-      /elsewhere answers a question that was put to there/,
+      /elsewhere replied to a request that was sent to there/,
     );
     assert.equal(system.counters().refusedMessages, 1);
     assert.equal(system.deliver('there', place, 42), undefined);
-    assert.match(system.deliver('there', place, 43)!, /nobody waits/);
+    assert.match(system.deliver('there', place, 43)!, /no request is pending/);
     await pass(0);
     assert.deepEqual(value, { ok: true, value: 42 });
   });
 
-  it('lets no other peer answer a question that was put to an actor here', async () => {
+  it('lets no other peer answer a request that was sent to a local actor', async () => {
     const { system, pass } = createWorld();
     let place = '' as Address;
     const keeper: Actor<{ readonly replyTo: ActorRef<number> }, undefined> = {
@@ -231,13 +237,13 @@ describe('the door for messages of other peers', () => {
     const ref = system.spawn('keeper', keeper, undefined);
     void system.ask(ref, (replyTo) => ({ replyTo }), 100).then((outcome) => (value = outcome));
     await pass(0);
-    assert.match(system.deliver('there', place, 666)!, /was put to here/);
+    assert.match(system.deliver('there', place, 666)!, /was sent to here/);
     at<number>(system, place.slice('skein://here/'.length)).tell(42);
     await pass(0);
     assert.deepEqual(value, { ok: true, value: 42 });
   });
 
-  it('lets nobody speak as another peer', async () => {
+  it('lets no peer impersonate another', async () => {
     const { system, pass } = createWorld();
     const heard: string[] = [];
     const signed: Actor<{ readonly from: string }, undefined> = {
@@ -252,7 +258,7 @@ describe('the door for messages of other peers', () => {
     const { address } = system.spawn('signed', signed, undefined);
     assert.match(
       system.deliver('there', address, { from: 'elsewhere' })!,
-      /there speaks as elsewhere/,
+      /there claims to be elsewhere/,
     );
     assert.equal(system.deliver('there', address, { from: 'there' }), undefined);
     // Names nobody: the schema lets it in, and it claims nothing.
@@ -262,7 +268,7 @@ describe('the door for messages of other peers', () => {
     assert.equal(system.counters().refusedMessages, 1);
   });
 
-  it('stands before what is told to a ref that another peer sent', async () => {
+  it('also checks messages to a ref that another peer sent', async () => {
     const { system, pass } = createWorld();
     const diary: string[] = [];
     const { address } = system.spawn('private', diarist('private', diary), undefined);
@@ -274,7 +280,7 @@ describe('the door for messages of other peers', () => {
     // Any peer may name an actor, but the reply address of a request is usable only by the peer that was asked.
     assert.equal(refFrom('skein://elsewhere/a').address, 'skein://elsewhere/a');
     assert.equal(refFrom('skein://there/ask/1').address, 'skein://there/ask/1');
-    assert.throws(() => refFrom('skein://elsewhere/ask/1'), /only the peer that was asked/);
-    assert.throws(() => refFrom('nonsense'), /is no address/);
+    assert.throws(() => refFrom('skein://elsewhere/ask/1'), /only the recipient of the request/);
+    assert.throws(() => refFrom('nonsense'), /is not an address/);
   });
 });

@@ -37,14 +37,14 @@ describe('the page Logs', function () {
     await cluster?.close();
   });
 
-  it('shows what answers the question in the address, marks pods that are gone, and goes on', async () => {
+  it('shows the results of the query in the URL, marks deleted pods, and streams new lines', async () => {
     const { page } = await openPage(browser, cluster.nowMs, { viewport: PHONE });
     await signIn(page, cluster.server, ADMIN_TOKEN, '#/logs');
     await page.getByText('3 lines').waitFor();
     await page.getByRole('searchbox', { name: 'Search all logs' }).fill('timeout');
     await page.getByText('2 lines').waitFor();
     equal(new URL(page.url()).hash, '#/logs?find=timeout&since=1h');
-    await page.getByText('peer-9 did not answer: it is dead.').waitFor();
+    await page.getByText('peer-9 did not respond: it is dead.').waitFor();
     deepEqual(await page.locator('.log .text').allTextContents(), [
       'timeout after 2 s',
       'timeout <b>again</b>',

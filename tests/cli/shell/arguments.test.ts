@@ -68,7 +68,7 @@ describe('a command line', () => {
     );
   });
 
-  it('says where requests are recorded, and needs to know which', () => {
+  it('configures the audit log, which needs a policy', () => {
     const audit = (...words: readonly string[]) =>
       auditOf(parse('up', ...words), { directory: '/srv/ann' }, '/data');
     assert.equal(audit(), undefined);
@@ -103,7 +103,7 @@ describe('a command line', () => {
     for (const { name } of commands) assert.match(out, new RegExp(`^  ${name} `, 'm'));
   });
 
-  it('ends with 2 and a hint for what it does not know', async () => {
+  it('exits with 2 and a hint for unknown input', async () => {
     const unknown = await runAs({}, ['gte', 'pods']);
     assert.deepEqual([unknown.code, unknown.out], [2, '']);
     assert.match(unknown.err, /There is no command "gte"[\s\S]*skein --help/);
@@ -150,7 +150,7 @@ describe('the flags of a peer', () => {
       [['up', '--driver', 'docker'], 2, /--driver "docker" is not one of cri, process/],
       [['up', '--price', 'much'], 2, /--price "much" is not an amount/],
       [['up', 'here'], 2, /takes no argument "here"/],
-      [['up', '--token', 'x'], 2, /say whom with --join/],
+      [['up', '--token', 'x'], 2, /specify a member with --join/],
       [['join', '192.0.2.1'], 2, /Joining 192\.0\.2\.1 needs a token/],
       [['join', '192.0.2.1', '--token', '-'], 1, /Standard input holds no token/],
       [
@@ -159,7 +159,7 @@ describe('the flags of a peer', () => {
         /Cannot read the token from \/nowhere\/t/,
       ],
       [['join', '192.0.2.1', '--token', 'x', '--token-file', 'y'], 2, /not both/],
-      [['join'], 2, /Give the address of one member/],
+      [['join'], 2, /Specify the address of one member/],
       [['up', '--log-level', 'loud'], 2, /--log-level loud is not one of/],
       [['up', '--network', 'moon'], 2, /--network "moon" is not one of lan, wan/],
     ];
@@ -191,8 +191,8 @@ describe('small texts', () => {
       words: ['node', 'peer-1'],
       changes: { a: 'b', c: '', d: null },
     });
-    wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets, KEY- removes/);
-    wrong(() => parseChanges(['node', 'a=b', 'peer-1'], 'label'), /objects come first/);
+    wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets a key, KEY- removes/);
+    wrong(() => parseChanges(['node', 'a=b', 'peer-1'], 'label'), /list the objects first/);
     wrong(() => parseChanges(['node', 'x', 'a=b', 'a-'], 'label'), /a is changed twice/);
   });
 

@@ -38,14 +38,14 @@ describe('a zone in little memory', () => {
     let last = await put('a/0');
     while (last.ok) last = await put(`a/${++count}`);
     assert.equal(last.error.code, 'overloaded');
-    assert.match(last.error.message, /memory of a has room for \d+: delete what is not needed/);
+    assert.match(last.error.message, /a has memory for \d+ MB: delete what is not needed/);
     assert.ok(count * mebibyte <= may && (count + 2) * mebibyte > may, `${count}`);
     assert.ok((await put('a/0', 10)).ok);
     assert.ok((await write({ type: 'delete', key: 'a/1' })).ok);
     assert.ok((await put('b')).ok);
   });
 
-  it('is not read where there is no room for it, and says what to do', async () => {
+  it('refuses to load a state that does not fit, with a remedy', async () => {
     const disk = nodeDisk();
     await assertHeld(disk, directory, memory);
     const large = { ...disk, sizeBytes: () => Promise.resolve(60 * mebibyte) };
@@ -55,7 +55,7 @@ describe('a zone in little memory', () => {
     );
   });
 
-  it('can be opened by whoever could fill it, however little there is', () => {
+  it('can be reopened with the memory in which it was filled, however little', () => {
     for (let bytes = 0; bytes < 4_096 * mebibyte; bytes += 16 * mebibyte) {
       const { stateBytes, snapshotBytes } = sharesOf({ bytes, remedy: '' });
       assert.ok(snapshotBytes >= Math.min(stateBytes * 1.125, 2_048 * mebibyte), `${bytes}`);

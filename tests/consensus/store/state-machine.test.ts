@@ -288,7 +288,7 @@ describe('a request', () => {
     assert.equal(machine.view.revision(), before);
   });
 
-  it('of a session that is heard of is remembered when others are forgotten', () => {
+  it('of an active session is remembered when other sessions expire', () => {
     const { apply, machine } = createDriver();
     apply(writing(put('a')), { session: 1, sequence: 1, lowest: 1 });
     for (let session = 2; session <= maxSessions; session++) {
@@ -353,7 +353,7 @@ describe('a snapshot', () => {
     const [chunk] = [...machine.snapshot()];
     const early = machine.restore();
     early.add(chunk!.subarray(0, -1));
-    assert.throws(() => early.finish(1), refusal('corrupt', 'ends early'));
+    assert.throws(() => early.finish(1), refusal('corrupt', 'is truncated'));
     const newer = Buffer.from(chunk!);
     // Length of the block, array of rows, array of the head, its type: then the version.
     newer[newer.indexOf(Buffer.from([0x94, 0, 1])) + 2] = 8;

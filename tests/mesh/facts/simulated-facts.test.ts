@@ -56,7 +56,7 @@ for (const size of [3, 30, 100]) {
       ok(tookMs !== undefined, 'within three seconds');
     });
 
-    it('of every peer, told as often as such a cluster does, cost a few kilobytes a second', async () => {
+    it('of every peer, published at the usual rate, cost a few kilobytes a second', async () => {
       const before = factsBytes(world);
       for (let second = 0; second < 20; second++) {
         for (const [i, { mesh }] of world.nodes.entries()) {
@@ -110,7 +110,7 @@ describe('a member that lies about the facts of another', () => {
     await world.pass(2_000);
     equal(reader.mesh.counters().factsRefused, 1);
     deepEqual(reader.mesh.member(victim.id)!.facts, truth);
-    const named = reader.log.lines().filter(({ message }) => message.startsWith('facts refused'));
+    const named = reader.log.lines().filter(({ message }) => message.startsWith('rejected facts'));
     deepEqual(
       named.map(({ fields }) => [fields['from'], fields['of']]),
       [[liar.id, victim.id]],
