@@ -367,7 +367,7 @@ const links: Faults = {
   'a shell that ends is started anew': async () => {
     const shell = createShellNetworkLinks(['sh']);
     const ended = await shell.ask('kill $$');
-    assert.match(ended.ok ? '' : ended.error.message, /has ended/);
+    assert.match(ended.ok ? '' : ended.error.message, /has exited/);
     assert.deepEqual(await shell.ask('echo again'), ok('again\n'));
     shell.close();
   },
@@ -376,7 +376,7 @@ const links: Faults = {
     const probes = valueOf(await openUdpPathProbes(HOST, port, () => true));
     const opened = openFiles();
     const late = await openUdpPathProbes(HOST, port, () => true);
-    assert.match(late.ok ? '' : late.error.message, /cannot test ways at 127\.0\.0\.1:/);
+    assert.match(late.ok ? '' : late.error.message, /cannot listen for path probes at 127\.0\.0\.1:/);
     assert.equal(openFiles(), opened, 'what is tried again and again keeps no socket');
     assert.equal(await probes.ask('127.0.0.2', 100, 20), false);
     assert.equal(await probes.ask(HOST, 100, 5_000), true);
@@ -384,7 +384,7 @@ const links: Faults = {
     const taken = await openUdpFrameSocket(() => undefined);
     if (!taken.ok) return;
     const second = await openUdpFrameSocket(() => undefined);
-    assert.match(second.ok ? '' : second.error.message, /cannot take frames at 127\.0\.0\.1:747/);
+    assert.match(second.ok ? '' : second.error.message, /cannot listen for VXLAN frames at 127\.0\.0\.1:747/);
     taken.value.deliver(Buffer.alloc(100));
     taken.value.close();
   },

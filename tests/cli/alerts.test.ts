@@ -72,14 +72,14 @@ describe('alerts from the command line', () => {
       [receiver.type, receiver.url.href, receiver.username, receiver.password],
       ['ntfy', 'https://ntfy.test/office', 'anna', 'word'],
     );
-    assert.match(notice!.title, /^\[office\] This is a test/);
+    assert.match(notice!.title, /^\[office\] Test notification/);
     const { out } = await api.skein(['get', 'alertreceivers', '-o', 'yaml']);
     assert.ok(out.includes('ntfy.test') && !out.includes('word'), out);
     assert.match(
       await skein('to', 'https://ntfy.test/other'),
       /The receiver ntfy or its Secret already exists/,
     );
-    assert.match(await skein('to', 'https://away.test/'), /webhook was not told: nobody there/);
+    assert.match(await skein('to', 'https://away.test/'), /failed to notify webhook: nobody there/);
     assert.match(await skein('test', 'nobody'), /there is no AlertReceiver "nobody"/);
   });
 
@@ -91,7 +91,7 @@ describe('alerts from the command line', () => {
     assert.match(shown, /Machine p3 is lost\n {2}nobody hears it\n {2}-> Start it/);
     assert.match(await skein('-n', 'shop'), /^No alerts\./);
     store.setStatus({ staleMs: 3 * HOUR_MS });
-    assert.match(await skein(), /critical +3h\w* +no-quorum +Nothing can be changed: one reaches/);
+    assert.match(await skein(), /critical +3h\w* +no-quorum +Nothing can be changed: one has lost quorum/);
     store.setStatus({ staleMs: 0 });
   });
 

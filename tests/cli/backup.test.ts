@@ -169,7 +169,7 @@ describe('backups from the command line', () => {
     const ask = () => client.stream({ method: 'POST', path: '/apis/skein.dev/v1/backups', body });
     isEndless = true;
     const stalled = [await ask(), await ask()];
-    await assert.rejects(ask(), /2 backups are on their way from this peer: ask later/);
+    await assert.rejects(ask(), /this peer is already sending 2 backups: try again later/);
     // Both wait for their readers, who have not taken a byte.
     while (unread.size < 2) await delay(10);
     for (const fire of unread) fire();
@@ -237,7 +237,7 @@ describe('backups from the command line', () => {
 
     const restored = await skein('restore', ...file, 'pod/old');
     assert.equal(restored.out, 'pod/old restored\n', restored.err);
-    assert.match(restored.err, /kept, though no longer valid: spec.containers\[0\].restartPolicy/);
+    assert.match(restored.err, /accepted, although no longer valid: spec.containers\[0\].restartPolicy/);
     const policy = await skein('get', 'pod/old', '-o=jsonpath={.spec.containers[0].restartPolicy}');
     assert.equal(policy.out, 'never');
   });
@@ -348,12 +348,12 @@ spec:
     const file = ['--restore=cluster.backup', '--passphrase-file=passphrase', '--yes'];
     const environment = { SKEIN_BACKUP_PASSPHRASE: 'another passphrase' };
     const wrong = await up({ environment }, '--restore=cluster.backup', '--yes');
-    assert.match(wrong.err, /the passphrase is not the one of this backup/);
+    assert.match(wrong.err, /wrong passphrase for this backup/);
     const path = join(api.directory, 'cluster.backup');
     const whole = readFileSync(path);
     writeFileSync(path, whole.subarray(0, -30));
     const damaged = await up({}, ...file);
-    assert.match(damaged.err, /is damaged at offset \d+: it ends early/);
+    assert.match(damaged.err, /is damaged at offset \d+: the file is truncated/);
     writeFileSync(path, whole);
     const joining = await up({}, ...file, '--join=127.0.0.1:1', '--token=t');
     assert.match(joining.err, /omit --join/);

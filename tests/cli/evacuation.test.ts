@@ -79,7 +79,7 @@ describe('replicas in several zones, from the command line', () => {
 
   it('are explained by zone, with the price and what each loss would do', async () => {
     const out = await run('why', 'deployment/web');
-    match(out, /20 copies in 2 zones, for 0\.072 an hour; even shares would cost 0\.2[0-9]*\./);
+    match(out, /20 replicas in 2 zones, for 0\.072 an hour; an even distribution would cost 0\.2[0-9]*\./);
     match(out, /office +12 +11 +0 +paris \+7, aws \+5/);
     match(out, /paris +8 +0 +0\.009 +aws \+8/);
   });
@@ -87,7 +87,7 @@ describe('replicas in several zones, from the command line', () => {
   it('leave an evacuated zone, after the plan was shown', async () => {
     const plan = await run('evacuate', 'paris', '--plan');
     match(plan, /default\/web +8 +aws 8 +\+0\.18\n/);
-    match(plan, /blog\/wiki +only this zone has its namespace: skein spread blog/);
+    match(plan, /blog\/wiki +its namespace exists only in this zone: skein spread blog/);
     match(plan, /No replica is stopped before its replacement is ready/);
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);
     await run('evacuate', 'paris');
@@ -95,7 +95,7 @@ describe('replicas in several zones, from the command line', () => {
     match(await run('why', 'deployment/web'), /aws +8 /);
     await run('evacuate', 'aws');
     const last = await api.skein(['evacuate', 'office']);
-    match(last.err, /no other zone could run the copies of office/);
+    match(last.err, /no other zone could run the replicas of office/);
     await run('zones', 'open', 'paris');
     await run('zones', 'open', 'aws');
     equal(charterOf(store.view)?.zones['paris']?.isDrained, undefined);

@@ -111,7 +111,7 @@ describe('images from a file', () => {
     const path = await archive(layout(undefined));
     assert.match((await load(path)).err, /add --name/);
     assert.match((await load(path, '--name', 'named:1')).out, /^named:1 loaded/);
-    assert.match((await load(path, '--name', 'No Name')).err, /is no name with a tag/);
+    assert.match((await load(path, '--name', 'No Name')).err, /is not an image name with a tag/);
   });
 
   it('are refused when a part is missing, or lies elsewhere on the machine', async () => {

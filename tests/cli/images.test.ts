@@ -93,7 +93,7 @@ describe('the images of a cluster', () => {
   const refused: readonly (readonly [readonly string[], RegExp])[] = [
     [['--mirror', 'https://a.example'], /names no registry/],
     [['--mirror', 'docker.io=a.example'], /write a URL/],
-    [['--mirror', 'docker.io=https://me:secret@a.example'], /no credentials/],
+    [['--mirror', 'docker.io=https://me:secret@a.example'], /must not have credentials/],
     [['--mirror', 'docker.io/library=https://a.example'], /name a registry/],
     [['--credentials', 'registry'], /NAMESPACE\/NAME/],
     [['--when-away', 'perhaps'], /whenAway/],

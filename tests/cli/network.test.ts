@@ -47,7 +47,7 @@ describe('the networks of a cluster', () => {
   });
 
   const refused: readonly (readonly [readonly string[], RegExp])[] = [
-    [['--service-range', '10.112.0.0/12'], /for good/],
+    [['--service-range', '10.112.0.0/12'], /cannot be changed/],
     [['--pod-range', '10.9.0.0/16'], /belongs to peer-3/],
     [['--pod-port', '80'], /podPort/],
     [['--pod-port', '65534'], /podPort/],

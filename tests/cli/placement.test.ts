@@ -67,13 +67,13 @@ describe('the placement of a pod', () => {
     assert.equal(code, 0, err);
     assert.match(
       out,
-      /^It waits\. 0\/3 nodes are available: 1 node\(s\) were unschedulable, 2 Insuf/,
+      /^It is pending\. 0\/3 nodes are available: 1 node\(s\) were unschedulable, 2 Insuf/,
     );
     assert.match(
       out,
       /closed +node\(s\) were unschedulable +allow new pods: skein uncordon closed/,
     );
-    assert.match(out, /large +Insufficient cpu +it asks for 6, and 4 is free/);
+    assert.match(out, /large +Insufficient cpu +the pod requests 6, and 4 is free/);
     const none = await api.skein(['why', 'pod/nobody']);
     assert.notEqual(none.code, 0);
     assert.match(none.err, /nobody/);
@@ -107,9 +107,9 @@ describe('the placement of a pod', () => {
     const { out, err, code } = await api.skein(['why', 'job/second']);
     assert.equal(code, 0, err);
     const line =
-      /^Pods: 0 running, 2 waiting for a node, 0 of 2 succeeded\. It is number 2 of 2 in the queue, behind secret\/first\. All 2 start together or none, and there is room for 0\. 0\/3 nodes are available: .*2 Insufficient cpu/;
+      /^Pods: 0 running, 2 waiting for a node, 0 of 2 succeeded\. It is number 2 of 2 in the queue, behind secret\/first\. All 2 pods must start together, and there is capacity for 0\. 0\/3 nodes are available: .*2 Insufficient cpu/;
     assert.match(out, line);
-    assert.match(out, /large +Insufficient cpu +it asks for 6, and 4 is free/);
+    assert.match(out, /large +Insufficient cpu +the pod requests 6, and 4 is free/);
     const later = await api.skein(['why', 'job/later']);
     assert.match(later.out, /^It is suspended/);
     const json = await api.skein(['why', 'job/second', '-o', 'json']);

@@ -34,19 +34,19 @@ describe('a connection between pods', () => {
     ['pod/a --from y/b', 'Network policies let pod y/b connect to pod x/a at 80/TCP.'],
     [
       'pod/a --from b --port 81',
-      'pod x/a accepts nothing from pod x/b at 81/TCP, by networkpolicy x/closed.',
+      'pod x/a accepts nothing from pod x/b at 81/TCP: ingress denied by networkpolicy x/closed.',
     ],
     [
       'pod/b --from pod/a --port 53/udp',
-      'pod x/a may not connect to pod x/b at 53/UDP, by networkpolicy x/closed.',
+      'pod x/a may not connect to pod x/b at 53/UDP: egress denied by networkpolicy x/closed.',
     ],
     [
       'pod/b --from 10.244.1.11 --port 81',
-      'pod x/a may not connect to pod x/b at 81/TCP, by networkpolicy x/closed.',
+      'pod x/a may not connect to pod x/b at 81/TCP: egress denied by networkpolicy x/closed.',
     ],
     [
       'pod/a --from 192.0.2.1 --port 81',
-      'pod x/a accepts nothing from 192.0.2.1 at 81/TCP, by networkpolicy x/closed.',
+      'pod x/a accepts nothing from 192.0.2.1 at 81/TCP: ingress denied by networkpolicy x/closed.',
     ],
   ];
   for (const [words, answer] of answers) {
@@ -58,8 +58,8 @@ describe('a connection between pods', () => {
 
   it('is evaluated only if the arguments are valid', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
-      ['pod/a --from nobody', /no pod "nobody" in namespace x: say POD, NAMESPACE\/POD/],
-      ['pod/a --from b --port 99999', /"99999" is no port: say 80 or 53\/UDP/],
+      ['pod/a --from nobody', /no pod "nobody" in namespace x: use POD, NAMESPACE\/POD/],
+      ['pod/a --from b --port 99999', /"99999" is not a port: use a form such as 80 or 53\/UDP/],
       ['pod/a --port 80', /--port needs --from/],
     ];
     for (const [words, why] of refusals) {

@@ -89,7 +89,7 @@ describe('spreading from the command line', function () {
     assert.match(refused.err, /no zone "rome"\. Known zones: office, paris/);
     assert.equal((await api.skein(['spread'])).code, 2);
     const nothing = await api.skein(['zones', 'accept', 'shop']);
-    assert.match(nothing.err, /keeps nothing of shop/);
+    assert.match(nothing.err, /has no mirrored objects of shop/);
   });
 
   it('accepts deletions in a zone that mirrors the namespace', async () => {

@@ -29,7 +29,7 @@ describe('lost zones, from the command line', () => {
     match(unsure.err, /confirm with --yes/);
     const needless = await api.skein(['zones', 'recover', '--yes']);
     equal(needless.code, 1);
-    match(needless.err, /most voting zones answer, so nothing is lost/);
+    match(needless.err, /a majority of voting zones is reachable, so there is nothing to recover/);
   });
 
   it('removes a zone by name', async () => {

@@ -39,7 +39,7 @@ describe('kubectl, while the authority of the cluster is replaced', function () 
     );
     const old = await print('old');
     const early = await zone.skein('ada', ['authority', 'rotate', '--finish']);
-    assert.match(early.err, /begin with `skein authority rotate`/);
+    assert.match(early.err, /start one with `skein authority rotate`/);
     // One is away all the time.
     await zone.stop('cyd');
 
@@ -55,7 +55,7 @@ describe('kubectl, while the authority of the cluster is replaced', function () 
     isOver = true;
     await reading;
     assert.equal(begun.code, 0, begun.err);
-    assert.match(begun.err, /Away, and renewed when they return: cyd/);
+    assert.match(begun.err, /unreachable, and get new certificates when they return: cyd/);
     assert.deepEqual(refusals, []);
 
     const fresh = await print('fresh');
@@ -63,12 +63,12 @@ describe('kubectl, while the authority of the cluster is replaced', function () 
       for (const kubeconfig of [old, fresh]) {
         const { code, err } = await nodesBy(kubeconfig, peer);
         assert.equal(code, 0, err);
-        const isTold = /^Warning: this kubeconfig ends .*skein kubeconfig/m.test(err);
+        const isTold = /^Warning: this kubeconfig stops working .*skein kubeconfig/m.test(err);
         assert.equal(isTold, kubeconfig === old, err);
       }
     }
     const finished = await skein(['authority', 'rotate', '--finish', '--kubeconfig', old]);
-    assert.match(finished.err, /This kubeconfig .* would end now/);
+    assert.match(finished.err, /This kubeconfig .* would stop working/);
     const ended = await zone.skein('ada', ['authority', 'rotate', '--finish']);
     assert.equal(ended.code, 0, ended.err);
     assert.notEqual((await nodesBy(old, 'ada')).code, 0);

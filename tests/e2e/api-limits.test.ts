@@ -68,8 +68,8 @@ describe('the API of a peer with a heap of 256 MB', function () {
     const lists = (count: number): string =>
       `a: &a [${times(100, () => 1).join()}]\nb: [${times(count, () => '*a').join()}]`;
     expectAnswer(await review(lists(200), YAML), 201);
-    expectAnswer(await review(lists(201), YAML), 400, /stand for more than 20000 values/);
-    expectAnswer(await review(bomb(50), YAML), 400, /stand for more than 20000 values/);
+    expectAnswer(await review(lists(201), YAML), 400, /expand to more than 20000 values/);
+    expectAnswer(await review(bomb(50), YAML), 400, /expand to more than 20000 values/);
   });
 
   it('limits the values of a body in protobuf', async () => {

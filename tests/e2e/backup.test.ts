@@ -230,7 +230,7 @@ spec:
       ({ code }) => code !== 0,
     );
     const restored = await run(['restore', file, 'pvc/data', '--overwrite', ...words]);
-    assert.match(restored.out, /persistentvolumeclaim\/data has its data of \d{4}-/);
+    assert.match(restored.out, /persistentvolumeclaim\/data has its data as of \d{4}-/);
     const back = join(await pathOfData(), 'file');
     assert.notEqual(back, written);
     assert.equal(readFileSync(back, 'utf8'), 'kept\n');
@@ -276,7 +276,7 @@ describe('the schedule of backups', function () {
     assert.match(name!, /^skein-\w+-\d{8}T\d{6}Z\.backup$/);
     assert.deepEqual(others, []);
     await eventually(doctor, ({ out }) => !/the backup failed/.test(out));
-    assert.match(await schedule('--off'), /^No more backups are made/);
+    assert.match(await schedule('--off'), /^The schedule was removed/);
     assert.equal(await schedule(), 'No backups are scheduled.\n');
   });
 });

@@ -49,7 +49,7 @@ describe('peers that are removed', function () {
   it('alive: ends with a sentence, its pods run elsewhere, its vote and its Node are gone', async () => {
     await remove('ada', 'cyd');
     assert.equal((await zone.exited('cyd')).code, 1);
-    assert.match(zone.logOf('cyd'), /This peer had to end: .*was removed from it at .*--token/);
+    assert.match(zone.logOf('cyd'), /This peer stopped with an error: .*was removed from it at .*--token/);
     const pods = await untilPods(zone.at('ada'), threeReady(['cyd']));
     assert.ok(pods.every((pod) => nodeOf(pod) !== 'cyd'));
     const nodes = await zone.skein('ada', ['get', 'nodes', '-o', 'name']);
@@ -66,7 +66,7 @@ describe('peers that are removed', function () {
     await assert.rejects(zone.start('cyd'), /was removed from it at/);
     await assert.rejects(
       zone.start('cyd', [], oldToken),
-      /was ended at .*, after this token was made: only a new token/,
+      /was ended at .*, after this token was created: it can only rejoin with a newer token/,
     );
   });
 
@@ -77,7 +77,7 @@ describe('peers that are removed', function () {
       () => statesAt(zone, 'ada'),
       ({ cyd }) => cyd === 'alive',
     );
-    assert.match(zone.logOf('cyd'), /joined its cluster again, and keeps its key and its log/);
+    assert.match(zone.logOf('cyd'), /rejoined its cluster, and keeps its key and its Raft log/);
   });
 
   it('alive and leading: the others elect another, and writes go on', async () => {
@@ -103,7 +103,7 @@ describe('peers that are removed', function () {
     await remove(asked!, leader);
     await untilPods(zone.at(other!), threeReady([leader]));
     await untilWritten(() => zone.at(other!));
-    await assert.rejects(zone.start(leader), /its membership was ended|was removed from it/);
+    await assert.rejects(zone.start(leader), /its membership has ended|was removed from it/);
   });
 
   it('is refused where it would cost the quorum, or for the peer that is asked', async () => {
@@ -119,9 +119,9 @@ describe('peers that are removed', function () {
     const [learner] = status.learners;
     const lone = await zone.skein(learner!, ['peers', 'remove', voter!, '--peer', learner!]);
     assert.equal(lone.code, 1);
-    assert.match(lone.err, /holds the only vote of its zone: .* skein leave --peer/);
+    assert.match(lone.err, /is the only voter of its zone: .* skein leave --peer/);
     const own = await zone.skein(voter!, ['peers', 'remove', voter!]);
-    assert.match(own.err, /skein leave --peer|the peer that was asked/);
+    assert.match(own.err, /skein leave --peer|is serving this request/);
     const unknown = await zone.skein(voter!, ['peers', 'remove', 'nobody']);
     assert.match(unknown.err, /no peer of this zone is named nobody/);
   });

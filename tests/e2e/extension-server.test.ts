@@ -137,7 +137,7 @@ describe('an API server of a user', () => {
     );
     assert.match(
       out,
-      /certificate of birds.default.svc:443 ends at .*, and apiservice v1.birds.example.com needs it/,
+      /certificate of birds.default.svc:443 expires at .*, and apiservice v1.birds.example.com needs it/,
     );
     const metrics = await zone.at('one').stream({ path: '/metrics' });
     assert.match(

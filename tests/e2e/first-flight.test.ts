@@ -68,7 +68,7 @@ describe('npm start', function () {
     try {
       await flight.says(/the service answers from 3 different pods/);
       const [, pid] = await flight.says(/kill -9 (\d+)/);
-      await flight.says(/Ctrl-C here ends/);
+      await flight.says(/Ctrl-C here stops/);
       const kubeconfig = join(directory, '.skein', 'kubeconfig');
       const pods = await skein(['get', 'pods', '-o', 'json', '--kubeconfig', kubeconfig]);
       const { items } = JSON.parse(pods.out) as ApiList;
@@ -80,7 +80,7 @@ describe('npm start', function () {
         assert.ok(processesWith(directory).length >= 6, 'peers and keepers are seen');
       }
       process.kill(Number(pid), 'SIGKILL');
-      await flight.says(/peer-3 \(pid \d+\) was ended by SIGKILL/);
+      await flight.says(/peer-3 \(pid \d+\) was killed by SIGKILL/);
       flight.child.stdin?.write('\n');
       await flight.says(/starting peer-3 again[\s\S]*peer-3 is ready/);
     } finally {
@@ -107,7 +107,7 @@ describe('npm start', function () {
     const flight = startFlight(directory, ['--zones=3']);
     const kubeconfig = `--kubeconfig=${join(directory, '.skein', 'kubeconfig')}`;
     try {
-      await flight.says(/the service answers from 3 different pods[\s\S]*Ctrl-C here ends/);
+      await flight.says(/the service answers from 3 different pods[\s\S]*Ctrl-C here stops/);
       const { out, err } = await skein(['zones', '-o', 'json', kubeconfig]);
       const { items } = JSON.parse(out) as ApiList;
       const states = items.map(({ metadata, status }) => [metadata?.name, status?.['state']]);

@@ -97,7 +97,7 @@ describe('images of a zone on three machines', function () {
     const path = '/api/v1/namespaces/default/events';
     const { items } = await zone.at('peer-1').json<{ items: readonly Event[] }>({ path });
     const doubt = items.find(({ reason }) => reason === 'ImageMayBeOld');
-    assert.match(doubt?.message ?? '', /registry\.test does not answer/);
+    assert.match(doubt?.message ?? '', /registry\.test is unreachable/);
     const { out } = await zone.skein('peer-3', ['images']);
     assert.match(out, /registry\.test\/web:1 .* peer-1, peer-2$/m);
   });

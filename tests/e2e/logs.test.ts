@@ -90,8 +90,8 @@ describe('logs of pods that are gone', () => {
       () => zone.skein('one', search),
       ({ out }) => out.includes('count 20.'),
     );
-    assert.match(lost.err, /two did not answer/);
-    assert.match(lost.err, /What two wrote until 20\S+Z comes from one\./);
+    assert.match(lost.err, /two did not respond/);
+    assert.match(lost.err, /Logs of two until 20\S+Z come from the replica on one\./);
     await zone.start('two', ['--network=wan']);
     const back = await eventually(
       () => zone.skein('one', search),

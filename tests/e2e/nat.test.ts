@@ -43,13 +43,13 @@ describe('peers across clouds', function () {
     const seen = await observe();
     console.log(`      ${JSON.stringify(seen)}`);
     // Two peers behind NAT are relayed through the peer that both can dial, for Raft traffic and for Services.
-    assert.match(seen.pair, /^a and c are relayed via b, and so slower \(a to c: .*c to a: /);
+    assert.match(seen.pair, /^a and c are relayed via b, which is slower \(a to c: .*c to a: /);
     assert.ok(seen.pair.includes(DIAL_REASON.noRoute), seen.pair);
     assert.equal(seen.answer, 'from a');
     // A firewall drops the packets between two linked peers, and is then removed.
     assert.match(
       seen.parted,
-      /^b and d are relayed via [ac], .*-> let TCP in at 192\.0\.2\.[23]:7460$/,
+      /^b and d are relayed via [ac], .*-> allow inbound TCP at 192\.0\.2\.[23]:7460$/,
     );
     assert.ok(seen.parted.includes(DIAL_REASON.silent), seen.parted);
   });

@@ -112,7 +112,7 @@ describe('a peer that is killed and comes back', function () {
     const pods = await untilReady(2);
     await eventually(
       async () => (await zone.skein('peer-2', ['doctor'])).out,
-      (said) => !/are carried by their peers/.test(said) && said !== '',
+      (said) => !/are tunnelled through their peer processes/.test(said) && said !== '',
     );
     const service = await skein(['get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIP}']);
     const ports = [...pods.values()].map(({ status }) => `${status!.podIP}:8080`);

@@ -40,7 +40,7 @@ describe('limits on queries, with a heap of 256 MB', () => {
       name: 'the length of a query',
       send: (size) => instant('up'.padEnd(size)),
       sizes: [300, 20_000, 20_001],
-      refusal: /at most 20000/,
+      refusal: /characters, the limit is 20000/,
     },
     {
       name: 'nesting',
@@ -70,7 +70,7 @@ describe('limits on queries, with a heap of 256 MB', () => {
       name: 'steps',
       send: (size) => range('vector(1)', size),
       sizes: [500, 11_000, 11_001],
-      refusal: /11000 are the limit/,
+      refusal: /steps are too many, the limit is 11000/,
     },
     {
       name: 'regular expressions',

@@ -118,11 +118,11 @@ describe('a zone that lost its quorum for good', function () {
     const survey = await recover('--dry-run');
     assert.equal(survey.code, 0, survey.err);
     assert.match(survey.out, /^Voters: +blue, green, red \(this one\)$/m);
-    assert.match(survey.out, /^Lost: whatever the others acknowledged/m);
+    assert.match(survey.out, /^Lost: any writes that the others acknowledged/m);
     assert.deepEqual(readdirSync(join(dataOf('red'), 'log')), files);
     const recovered = await recover('--yes');
     assert.equal(recovered.code, 0, recovered.err);
-    assert.match(recovered.out, /goes on in epoch 2-[0-9a-f]{8}, from this peer alone/);
+    assert.match(recovered.out, /recovered in epoch 2-[0-9a-f]{8}, with this peer as its only voter/);
     await launch('red', ['up']);
     await createNamespace('red', 'after');
     assert.match(await done('red', ['get', 'namespaces', '-o', 'name']), /^namespace\/before$/m);
@@ -143,7 +143,7 @@ describe('a zone that lost its quorum for good', function () {
     rot(join(dataOf('blue'), 'log'));
     await assert.rejects(
       launch('blue', ['up']),
-      /segment-.* is broken at offset .*`skein rejoin`/s,
+      /segment-.* is corrupt at offset .*`skein rejoin`/s,
     );
     const rejoined = await skein(['rejoin', `--data=${dataOf('blue')}`]);
     assert.equal(rejoined.code, 0, rejoined.err);

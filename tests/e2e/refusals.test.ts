@@ -98,7 +98,7 @@ describe('one peer on this machine', function () {
     const ran = await ask(['apply', '-f', '-'], manifest('Deploymnet', spec('replicas')));
     assert.equal(ran.code, 1);
     isOneSentence(ran);
-    assert.match(ran.err, /no kind "Deploymnet" in version "apps\/v1" is served here/);
+    assert.match(ran.err, /the cluster has no kind "Deploymnet" in version "apps\/v1"/);
     await nothingWasMade();
   });
 
@@ -125,7 +125,7 @@ describe('one peer on this machine', function () {
   it('names the kinds it knows when asked for another', async () => {
     const ran = await ask(['get', 'podz']);
     assert.equal(ran.code, 1);
-    assert.match(ran.err, /No kind is called "podz" here. Known kinds: .*pods/);
+    assert.match(ran.err, /Unknown kind "podz". Known kinds: .*pods/);
   });
 
   it('is refused a wrong token and leaves no membership behind', async () => {

@@ -139,7 +139,7 @@ describe('certificates that end', function () {
     assert.equal(revoked.code, 0, revoked.err);
     await assert.rejects(
       zone.start('bob', [], stale),
-      /cannot go on as a member of skein-\w+ \(.*\), nor join it again: .* was revoked/,
+      /is no longer a member of skein-\w+ \(.*\), and failed to rejoin: .* was revoked/,
     );
     const token = (
       await zone.skein('ada', ['token', 'create', '--admin', '--uses', '1'])
@@ -147,6 +147,6 @@ describe('certificates that end', function () {
     await zone.start('bob', [], token);
     await alive('ada', 2);
     assert.equal(readFileSync(join(zone.directoryOf('bob'), 'identity.json'), 'utf8'), identity);
-    assert.match(zone.logOf('bob'), /joined its cluster again, and keeps its key and its log/);
+    assert.match(zone.logOf('bob'), /rejoined its cluster, and keeps its key and its Raft log/);
   });
 });

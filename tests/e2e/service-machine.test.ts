@@ -48,7 +48,7 @@ describe('a machine with the service', function () {
   it('tells why a peer cannot join, and leaves nothing installed', async () => {
     const refused = await skein('install', '127.0.0.1:1', '--token=nonsense', '--driver=process');
     assert.equal(refused.code, 1, refused.said);
-    assert.match(refused.said, /taken away again/);
+    assert.match(refused.said, /was removed again/);
     assert.ok(!existsSync(UNIT_FILE));
     assert.ok(!readdirSync(DATA).includes('join-token'));
   });
@@ -104,19 +104,19 @@ describe('a machine with the service', function () {
     assert.ok(existsSync(`${DATA}/membership.json`));
     const again = await skein('uninstall');
     assert.equal(again.code, 1);
-    assert.match(again.said, /no service here/);
+    assert.match(again.said, /not installed as a service/);
   });
 
   it('founds a lost cluster again from a backup, as a service', async () => {
     rmSync(DATA, { recursive: true });
     const restoring = [`--restore=${BACKUP}`, `--passphrase-file=${PASSPHRASE}`, '--yes'];
     const said = await done('install', '--driver=process', ...restoring);
-    assert.match(said, /is a service now/);
+    assert.match(said, /is installed as a service/);
     await podPid();
     assert.doesNotMatch(readFileSync(UNIT_FILE, 'utf8'), /--restore|--passphrase-file|--yes/);
     assert.ok(!readdirSync(DATA).includes('backup-passphrase'));
     const again = await skein('install', ...restoring);
     assert.equal(again.code, 1);
-    assert.match(again.said, /service here already, with data of its own/);
+    assert.match(again.said, /already installed here, with its own data/);
   });
 });

@@ -119,7 +119,7 @@ async function atAnyPeer(act: (name: string) => Promise<unknown>): Promise<void>
       return;
     } catch (error) {
       // Only a peer that is down, or a change of leader, justifies a retry.
-      assert.doesNotMatch(String(error), /forbidden|not a member|update all peers/i);
+      assert.doesNotMatch(String(error), /forbidden|not a member|(update|upgrade) all peers/i);
       if (performance.now() > untilMs) throw error;
     }
   }
@@ -208,7 +208,7 @@ async function raiseFormatLevel(
 ): Promise<void> {
   await eventually(
     () => zone.skein('ada', ['upgrade']),
-    ({ out }) => /at level [12] and can rise to 3[^]*Next: skein upgrade finish/.test(out),
+    ({ out }) => /at format level [12] and can be raised to 3[^]*Next: skein upgrade finish/.test(out),
   );
   await insist(() => zone.skein('ada', ['upgrade', 'finish']));
   await served();
@@ -231,7 +231,7 @@ async function raiseFormatLevel(
   await zone.stop('eve');
   zone.install('eve', old);
   // Retries as a service manager would: an early stream can crash this version before it prints its message.
-  const remedy = /run the newest program of the zone on this peer/;
+  const remedy = /run the newest program of the zone on this peer|upgrade this peer to the newest version/;
   do {
     await zone.start('eve').catch(() => undefined);
     await zone.exited('eve');
@@ -321,7 +321,7 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
     await replaceAll(PROGRAM, true, async (first) => {
       await scaleUnder(first);
       const { err } = await zone.skein(first, ['logs', '--all', '--since', '1h']);
-      const tooOld = err.match(/did not answer: its version of Skein is too old/g) ?? [];
+      const tooOld = err.match(/did not respond: its version of Skein is too old/g) ?? [];
       assert.equal(tooOld.length, version === '0.1.0' ? 2 : 0, err);
     });
     await replaceAll(old, false, scaleUnder);

@@ -77,7 +77,7 @@ describe('two zones at one address', function () {
     assert.match(unknown.err, /There is no zone "lyon"/);
     assert.match(
       (await skein(['scale', 'deploy/x', '--replicas=1', '--zone=all'])).err,
-      /asks one zone/,
+      /supports only one zone/,
     );
   });
 
@@ -121,7 +121,7 @@ describe('two zones at one address', function () {
     await peers.kill('bob');
     const all = await eventually(
       () => skein(['get', 'nodes', '--zone', 'all']),
-      ({ err }) => err.includes('Zone office is silent since'),
+      ({ err }) => err.includes('Zone office has been unreachable since'),
     );
     assert.match(all.out, /^paris +ada /m);
     assert.equal(all.code, 3);

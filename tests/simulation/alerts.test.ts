@@ -52,14 +52,14 @@ describe('alerts of a simulated zone', () => {
     await until('its loss is told', () => heard.length > 0, 5 * MINUTE);
     await run(3 * MINUTE);
     assert.deepEqual(titles(), [`[sim] Machine ${dead.name} is lost`]);
-    assert.match(heard[0]!.notice.text, /- If one more voter is lost, nothing can be changed/);
+    assert.match(heard[0]!.notice.text, /- If one more voter is lost, the zone loses its quorum/);
 
     cluster.crash(next, 'power');
     await until('the lost quorum is told', () => heard.length > 1, 3 * MINUTE);
     await run(3 * MINUTE);
     const [{ name: last }] = cluster.up() as [Member];
     assert.deepEqual(titles().slice(1), [
-      `[sim] Nothing can be changed: ${last} reaches no quorum`,
+      `[sim] Nothing can be changed: ${last} has lost quorum`,
     ]);
     cluster.start(next);
     const isOver = (): boolean => titles().some((one) => one.includes('Over: Nothing can be'));

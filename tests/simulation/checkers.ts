@@ -14,7 +14,7 @@ const wrongsLimit = 20;
  * learning of it starts again. A full disk is not a failure: the peer waits for free space.
  */
 const isWorldsFault = (text: string): boolean =>
-  text.includes('simulated failure') || text.includes('the zone goes on without this replica');
+  text.includes('simulated failure') || text.includes('this replica was removed from the zone');
 
 export interface Judge {
   readonly wrong: (what: string) => void;

@@ -54,7 +54,7 @@ export function watchLeadership(cluster: Cluster, wrong: (what: string) => void)
     const held = (tenures.get(duty) ?? []).filter((each) => each.life === each.member.life);
     tenures.set(duty, held);
     const isOwn = (each: Tenure): boolean => each.member === member;
-    if (message === 'duty given up')
+    if (message === 'duty released')
       tenures.set(
         duty,
         held.filter((each) => !isOwn(each)),

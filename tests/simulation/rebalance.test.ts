@@ -87,7 +87,7 @@ describe('a simulated cluster that is rebalanced', function () {
       .list('Event')
       .filter(({ reason }) => reason === 'Rebalanced')
       .map(({ involvedObject, message }) => `${involvedObject?.kind}: ${message}`);
-    ok(told.some((line) => /^Pod: Moved from node p0[12], for p03: p0[12] runs more/.test(line)));
+    ok(told.some((line) => /^Pod: Moved from node p0[12] to p03: p0[12] runs more/.test(line)));
     ok(told.some((line) => /^Deployment: Pod web-.* Moved from node/.test(line)));
   });
 });

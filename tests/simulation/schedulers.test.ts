@@ -112,7 +112,7 @@ describe('several schedulers of a simulated cluster', function () {
       deepEqual(wrongs, []);
       ok([...places.values()].every((nodes) => nodes.size === 1));
       ok(
-        lines.some((line) => /is bound already|has no room|modified/.test(line)),
+        lines.some((line) => /is already bound|lacks the capacity|modified/.test(line)),
         `nobody was late: ${lines.join('\n')}`,
       );
       // A pending pod gets the capacity of a deleted one, whichever scheduler it uses.

@@ -43,7 +43,7 @@ describe('a write in a shared namespace', function () {
     const refused = await ask('office', 'POST', MAPS, named('settings'));
     equal(refused.status, 403);
     match(refused.body.message, /User "zone:office:admin" cannot create resource "configmaps"/);
-    match(refused.warnings.join(), /zone paris decides .* knows you as zone:office:admin/);
+    match(refused.warnings.join(), /zone paris authorizes .* knows you as zone:office:admin/);
     const binding = {
       metadata: { name: 'office' },
       subjects: [{ kind: 'Group', name: 'zone:office:system:masters' }],
@@ -154,7 +154,7 @@ describe('a write in a shared namespace', function () {
     equal(refused.status, 503);
     match(
       refused.body.message,
-      /written in zone paris, which is silent since .*nothing was changed/,
+      /zone paris, the home zone of .* has been unreachable since .*nothing was changed/,
     );
     zones.heal();
     await zones.until('paris is heard', () => !isSilent(), 30_000);

@@ -41,7 +41,7 @@ async function measureStarvation(
 ): Promise<{ readonly terms: number; readonly lostDuties: number }> {
   let lostDuties = 0;
   cluster.onLine((_member, _level, message) => {
-    if (message === 'duty given up') lostDuties += 1;
+    if (message === 'duty released') lostDuties += 1;
   });
   const firstTerm = termOf(cluster);
   for (const member of members) starve(cluster, member, longestMs, forMs);

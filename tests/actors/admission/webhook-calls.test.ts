@@ -105,11 +105,11 @@ describe('webhook calls', () => {
     const which = 'webhook "lost.example.com" of validatingwebhookconfiguration lost';
     const failed = `${which} fails: 4 requests refused since 2026-11-22T12:00:00Z (failed to call webhook: Post "https://127.0.0.1/lost.example.com?timeout=10s": context deadline exceeded: no answer within 10 s)`;
     const remedy =
-      'mend its server, or go on without it: kubectl delete validatingwebhookconfiguration lost';
+      'fix its server, or remove it: kubectl delete validatingwebhookconfiguration lost';
     assert.deepEqual(tell(), [`fault | ${failed} | ${remedy}`]);
     isThere = true;
     await json('POST', PODS, pod('a'));
-    const again = `${which} failed and answers again: 2 requests refused since 2026-11-22T12:00:00Z`;
+    const again = `${which} failed and has recovered: 2 requests refused since 2026-11-22T12:00:00Z`;
     assert.deepEqual(findings(view, clock, { a: here }), [`note | ${again} | `]);
     assert.equal(tell()[0]!.startsWith('fault'), true, 'the other peer does not reach it');
     await ask('DELETE', `/apis/admissionregistration.k8s.io/v1/${VALIDATING}/lost`);
@@ -129,7 +129,7 @@ describe('webhook calls', () => {
     await json('POST', definitions, { ...rest, metadata, spec: { ...spec, conversion } });
     memory.onConversion(metadata!.name!, 'no answer within 30 s');
     assert.deepEqual(findings(options.objects.view, clock, { a: memory }), [
-      `fault | the conversion webhook of customresourcedefinition ${metadata!.name} fails: 1 request refused since 2026-11-22T12:00:00Z (no answer within 30 s) | mend its server`,
+      `fault | the conversion webhook of customresourcedefinition ${metadata!.name} fails: 1 request refused since 2026-11-22T12:00:00Z (no answer within 30 s) | fix its server`,
     ]);
   });
 });
@@ -150,7 +150,7 @@ describe('extension API servers', () => {
     assert.deepEqual(told(), [], 'nobody has asked it yet');
     await judge('False', 'no pod is ready');
     assert.deepEqual(told(), [
-      'fault | the server of apiservice v1.metrics.example.com is away since 2026-11-22T12:00:00Z, so its requests get 503 (no pod is ready) | mend it, or go on without it: kubectl delete apiservice v1.metrics.example.com',
+      'fault | the server of apiservice v1.metrics.example.com is unavailable since 2026-11-22T12:00:00Z, so its requests get 503 (no pod is ready) | fix the server, or remove it: kubectl delete apiservice v1.metrics.example.com',
     ]);
     await judge('True', 'all checks passed');
     assert.deepEqual(told(), []);
@@ -175,10 +175,10 @@ describe('the certificates of webhook and extension API servers', () => {
     };
     const about = 'the certificate of hook.cert.svc:443';
     const needs = 'mutatingwebhookconfiguration m, validatingwebhookconfiguration v needs it';
-    const remedy = 'renew it, and see that the caBundle there still fits';
+    const remedy = 'renew it, and check that the caBundle still matches';
     assert.deepEqual(tell(-300, 15), []);
     assert.deepEqual(tell(-300, 13), [
-      `fault | ${about} ends at 2026-12-05T12:00:00Z, and ${needs} | ${remedy}`,
+      `fault | ${about} expires at 2026-12-05T12:00:00Z, and ${needs} | ${remedy}`,
     ]);
     assert.match(tell(0, 7)[0]!, /^note/, 'it is young, and will be renewed');
     const other = createExtensionMemory(clock);
@@ -187,7 +187,7 @@ describe('the certificates of webhook and extension API servers', () => {
     assert.deepEqual(findings(options.objects.view, clock, { a: memory, b: other }), []);
     memory.sawCertificate('hook.cert.svc:443', undefined);
     assert.deepEqual(findings(options.objects.view, clock, { a: memory }), [
-      `fault | ${about} ended, and ${needs} | ${remedy}`,
+      `fault | ${about} expired, and ${needs} | ${remedy}`,
     ]);
   });
 });

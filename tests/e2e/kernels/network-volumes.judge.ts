@@ -217,7 +217,7 @@ describe('volumes of real servers', function () {
     );
     await untilTold('disk', /cannot log in to iqn/);
     await untilTold('files', /mount/);
-    await untilTold('late-1', /answer/);
+    await untilTold('late-1', /timed out waiting for the disk or server/);
     await apply(...['one', 'two'].map((node) => pod(`free-${node}`, node, { emptyDir: {} })));
     await Promise.all(['free-one', 'free-two'].map(saidBy));
     await end('holder', 'author', ...late.map(({ metadata }) => metadata.name));

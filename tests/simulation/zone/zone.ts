@@ -281,5 +281,5 @@ function leaderOf(members: Iterable<Member>): Member | undefined {
 const isAskedFor = (error: unknown): boolean =>
   error instanceof Error &&
   (error.message.includes('simulated failure') ||
-    (isFenced(error) && /goes on without|was recovered without/.test(error.message)) ||
+    (isFenced(error) && /was removed from the zone|was recovered without/.test(error.message)) ||
     isAskedFor(error.cause));

@@ -146,7 +146,7 @@ describe('the certificate authority', () => {
   });
 
   it('ignores a request that cannot be answered', () => {
-    assert.equal(joiningActor.schema?.({ type: 'renew', peer: 'b' }), 'nobody to answer');
-    assert.equal(joiningActor.schema?.({ type: 'renew', replyTo: {} }), 'nobody to answer');
+    assert.equal(joiningActor.schema?.({ type: 'renew', peer: 'b' }), 'invalid replyTo');
+    assert.equal(joiningActor.schema?.({ type: 'renew', replyTo: {} }), 'invalid replyTo');
   });
 });

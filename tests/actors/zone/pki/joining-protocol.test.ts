@@ -56,7 +56,7 @@ describe('a join protocol request from another peer', () => {
           );
         }
       }
-      assert.equal(schema(message), 'nobody to answer', message.type);
+      assert.equal(schema(message), 'invalid replyTo', message.type);
     }
     assert.equal(schema({ type: 'toString', replyTo }), 'unknown type');
   });

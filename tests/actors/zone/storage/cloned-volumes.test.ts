@@ -174,7 +174,7 @@ describe('clones of replicated volumes', () => {
     await cluster.until('another machine has a copy', () => !nodes().includes(lost), 180_000);
     assert.deepEqual(nodes(), [kept, NODES.find((node) => node !== kept && node !== lost)]);
     const whyStay = (node: string) => soleSnapshotRefusal(cluster.eye().store.view, node);
-    assert.match(whyStay(kept) ?? '', new RegExp(`all data of ${name()} is on ${kept} alone`));
+    assert.match(whyStay(kept) ?? '', new RegExp(`${kept} has the only current replica of ${name()}`));
     assert.equal(whyStay(nodes()[1]!), undefined);
   });
 

@@ -92,7 +92,7 @@ describe('storage', () => {
     await cluster.create('PersistentVolumeClaim', testClaim('restored', '1Gi', { dataSource }));
     await cluster.create('Pod', claimingPod('user', 'restored'));
     const refusal =
-      'class "skein-local" makes empty volumes only, and the claim asks for the data of VolumeSnapshot "old"';
+      'class "skein-local" provisions only empty volumes, but the claim asks for the data of VolumeSnapshot "old"';
     await cluster.until('the claim says why', () =>
       cluster.events().includes(`ProvisioningFailed: ${refusal}`),
     );

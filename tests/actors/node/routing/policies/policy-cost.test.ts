@@ -139,7 +139,7 @@ describe('the cost of network policies', () => {
         times(count, (n) => ({ from: [everybody(n)] })),
       );
     assert.deepEqual(validatePolicySize(sized(1_000)), []);
-    assert.match(validatePolicySize(sized(1_001))[0]!.message, /1001 rules, and may have 1000/);
+    assert.match(validatePolicySize(sized(1_001))[0]!.message, /1001 rules, and the limit is 1000/);
     assert.match(validatePolicySize(sized(1_001))[1]!.message, /1001 peers with selectors/);
     assert.deepEqual(validatePolicySize(sized(1_500), sized(1_500)), []);
     assert.equal(validatePolicySize(sized(1_501), sized(1_500)).length, 2);
