@@ -28,7 +28,7 @@ async function backup(invocation: Invocation): Promise<number> {
   const { lockFor, newPassphrase, readBackupLabel } = await load();
   if (existsSync(path)) {
     await readBackupLabel(path).catch(() => {
-      throw refused(`${name} exists and is no backup: it was left as it is. Choose another name.`);
+      throw refused(`${name} exists and is not a backup, so it was not overwritten. Choose another name.`);
     });
   }
   const given = await givenPassphrase(args, terminal);
@@ -45,7 +45,7 @@ async function backup(invocation: Invocation): Promise<number> {
   terminal.err(whatIsMissing(left));
   if (given === undefined) {
     terminal.err(
-      'It opens with this passphrase only. Nobody keeps it: write it down, elsewhere.\n',
+      'Only this passphrase opens the backup. It is not stored anywhere: keep it in a safe place.\n',
     );
     terminal.out(`${passphrase}\n`);
   }
@@ -62,9 +62,9 @@ async function fetchTo(
 ): Promise<void> {
   const body = { apiVersion: 'skein.dev/v1', kind: 'Backup', spec: { lock } };
   try {
-    const answer = await client.stream({ method: 'POST', path: BACKUPS_PATH, body }, signal);
+    const response = await client.stream({ method: 'POST', path: BACKUPS_PATH, body }, signal);
     await replaceFile(path, async (temporary) => {
-      await pipeline(answer, createWriteStream(temporary, { mode: 0o600, flush: true }), {
+      await pipeline(response, createWriteStream(temporary, { mode: 0o600, flush: true }), {
         signal,
       });
       const { checkBackup } = await load();
@@ -74,8 +74,7 @@ async function fetchTo(
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ECONNRESET' && code !== 'ERR_STREAM_PREMATURE_CLOSE') throw asFailure(error);
     throw unreachablePeer(
-      'The peer broke off before the backup was whole, as it does when nobody reads on for a minute: ' +
-        'nothing was written.',
+      'The peer closed the connection before the backup was complete, which happens when the download stalls for a minute: ' + 'nothing was written.',
     );
   }
 }
@@ -83,7 +82,7 @@ async function fetchTo(
 function whatIsMissing(claims: readonly SavedClaim[]): string {
   const names = claims.map(({ namespace, name }) => `${namespace}/${name}`);
   const data = names.length === 0 ? '' : `, and the data of these claims: ${names.join(', ')}`;
-  return `Not in it: images, logs${data}.\n`;
+  return `Not included: images, logs${data}.\n`;
 }
 
 export const backupCommand: Command = {

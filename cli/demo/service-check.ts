@@ -29,18 +29,18 @@ async function repeatUntil<T>(
   attempt: () => Promise<T | undefined>,
 ): Promise<T> {
   const until = performance.now() + timeoutMs;
-  let trouble = '';
+  let lastError = '';
   while (performance.now() < until) {
     if (interrupted.aborted) throw refused('Interrupted.');
     try {
       const found = await attempt();
       if (found !== undefined) return found;
     } catch (error) {
-      trouble = `: ${(error as Error).message}`;
+      lastError = `: ${(error as Error).message}`;
     }
     await delay(POLL_INTERVAL_MS);
   }
-  throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${trouble}.`);
+  throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${lastError}.`);
 }
 
 /** The address of the service at this peer, once it has `endpoints` ready ones. */
@@ -50,9 +50,9 @@ export const frontOf = (
   endpoints: number,
   options: CheckOptions,
 ): Promise<Frontend> =>
-  repeatUntil(`a front of ${service} with ${endpoints} endpoints`, options, async () => {
+  repeatUntil(`a frontend of ${service} with ${endpoints} endpoints`, options, async () => {
     const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
-    return status.fronts.find((front) => front.service === service && front.endpoints >= endpoints);
+    return status.fronts.find((frontend) => frontend.service === service && frontend.endpoints >= endpoints);
   });
 
 /** Resolves with one answer from each of `count` pods. */

@@ -31,9 +31,9 @@ function listOf(value: unknown): readonly unknown[] {
 function at(value: unknown, index: number): readonly unknown[] {
   const list = listOf(value);
   if (value === undefined || value === null) return [];
-  const place = index < 0 ? list.length + index : index;
-  if (place in list) return [list[place]];
-  throw new TemplateError(`index ${index} is outside of a list of ${list.length}`);
+  const position = index < 0 ? list.length + index : index;
+  if (position in list) return [list[position]];
+  throw new TemplateError(`index ${index} is out of range for a list of ${list.length}`);
 }
 
 function compare(operator: Operator, left: unknown, right: unknown): boolean {
@@ -63,7 +63,7 @@ function passes({ left, compared }: Test, value: unknown): boolean {
   const against = evaluatePath(compared.right, value);
   if (against.length === 0) return false;
   if (found.length > 1 || against.length > 1) {
-    throw new TemplateError('a filter compares one value with one, not lists');
+    throw new TemplateError('a filter can compare only single values, not lists');
   }
   return compare(compared.operator, found[0], against[0]);
 }

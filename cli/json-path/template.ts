@@ -74,12 +74,12 @@ const unquote = (text: string): string =>
   );
 
 function parseTest(text: string): Test {
-  const places = ['!', '<', '>', '='].map((mark) => findUnquoted(text, mark, 0));
-  const at = Math.min(...places.map((place) => (place < 0 ? text.length : place)));
+  const positions = ['!', '<', '>', '='].map((mark) => findUnquoted(text, mark, 0));
+  const at = Math.min(...positions.map((position) => (position < 0 ? text.length : position)));
   if (at === text.length) return { left: parsePath(text) };
   const operator = /^[!<>=~]+/.exec(text.slice(at))![0];
   if (!(OPERATORS as readonly string[]).includes(operator)) {
-    throw new TemplateError(`${operator} compares nothing: take one of ${OPERATORS.join(' ')}`);
+    throw new TemplateError(`${operator} is not a comparison operator: use one of ${OPERATORS.join(' ')}`);
   }
   const right = parsePath(text.slice(at + operator.length));
   return {
@@ -106,7 +106,7 @@ function parseBracket(text: string): Path {
   if (slice === null) throw new TemplateError(`[${only}] is neither an index, a range nor a 'key'`);
   const [, from, to, step] = slice.map((part) => (part ? Number(part) : undefined));
   if (step !== undefined && step < 1)
-    throw new TemplateError(`the step of [${only}] must be over 0`);
+    throw new TemplateError(`the step of [${only}] must be greater than 0`);
   return [{ type: 'slice', from, to, step: step ?? 1 }];
 }
 
@@ -206,7 +206,7 @@ export function parseTemplate(template: string): readonly Piece[] {
       open.push(body);
     } else if (text !== 'end') inner.push({ type: 'path', path: parsePath(text) });
     else if (open.length > 1) open.pop();
-    else throw new TemplateError('{end} stands without a {range …} before it');
+    else throw new TemplateError('{end} has no matching {range …}');
   }
   if (open.length > 1) throw new TemplateError('{range …} lacks its {end}');
   return whole;

@@ -18,9 +18,7 @@ export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 export function assertServices(verb: string, { isRoot }: Terminal): void {
   if (!hasSystemd()) {
     throw refused(
-      `There is no systemd here to ${verb} a service with. Have whatever starts programs on this machine run ` +
-        '`skein up` with the same flags, start it again whenever it ends, and stop it with SIGTERM to that process alone: ' +
-        'the processes beside it keep its pods.',
+      `Cannot ${verb} a service: this machine has no systemd. Configure its init system to run ` + '`skein up` with the same flags, to restart it whenever it exits, and to stop it with SIGTERM to the main process only: ' + 'the other processes are the keepers of its pods.',
     );
   }
   if (!isRoot) throw refused(`Only root can ${verb} a service: \`sudo skein ${verb} …\`.`);
@@ -72,8 +70,8 @@ export async function startAndListen(timeoutMs: number): Promise<StartOutcome> {
   try {
     await systemctl('start', UNIT);
     for await (const line of createInterface({ input: journal.stdout })) {
-      const [, kind, words = ''] = /^(ready |skein: )(.*)$/.exec(line) ?? [];
-      if (kind !== undefined) return kind === 'ready ' ? { ready: words } : { failure: words };
+      const [, kind, rest = ''] = /^(ready |skein: )(.*)$/.exec(line) ?? [];
+      if (kind !== undefined) return kind === 'ready ' ? { ready: rest } : { failure: rest };
       // It has crashed without a message. That of a peer that has failed may follow systemd's, but not its restart.
       if (line.startsWith(`${UNIT}: Scheduled restart job`)) {
         return { failure: 'The peer has crashed: `journalctl -u skein` shows its last lines.' };

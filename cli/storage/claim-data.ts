@@ -65,7 +65,7 @@ export async function saveClaims(
     const what = `${claim.namespace}/${claim.name}`;
     try {
       // Its empty volume must not replace the file that has its data.
-      if (claim.isPending) throw refused('it waits for its data: skein restore FILE --volumes');
+      if (claim.isPending) throw refused('its data has not been restored yet: run skein restore FILE --volumes');
       const how = await withSnapshot(invocation, claim, async (held, isSnapshot) => {
         const freeze = !isSnapshot && args.isSet('freeze') === true;
         const [file, seal] = [fileOf(backup, claim), { label, lock, passphrase }];
@@ -79,7 +79,7 @@ export async function saveClaims(
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
       lost.push(claim);
-      terminal.err(`Not saved, claim ${what}: ${asFailure(error).message}\n`);
+      terminal.err(`Failed to save claim ${what}: ${asFailure(error).message}\n`);
     }
   }
   return lost;

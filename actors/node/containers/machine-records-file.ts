@@ -9,7 +9,7 @@ import type { MachineRecords } from './machine-records.ts';
 const VERSION = 1;
 
 /** The records' name in the peer log, by the name of their list in the file. */
-const KINDS = { claims: 'prepared devices', volumes: 'volumes that were brought' } as const;
+const KINDS = { claims: 'prepared devices', volumes: 'attached volumes' } as const;
 type ListName = keyof typeof KINDS;
 
 interface Content {
@@ -39,11 +39,11 @@ export const createMachineRecordsFile = <T>(
         // Whatever is requested again is harmlessly redone. The rest stays in place until the machine reboots.
         const aside = `${path}.damaged`;
         await rename(path, aside);
-        log.error(`the record of ${KINDS[name]} is damaged and starts anew`, { aside });
+        log.error(`the record of ${KINDS[name]} is damaged; starting with an empty record`, { aside });
         return ok([]);
       }
       const { version, list } = content;
-      const why = `${path} is of version ${version}, and this program knows ${VERSION}: use a newer one`;
+      const why = `${path} has format version ${version}, but this release reads version ${VERSION}: upgrade Skein`;
       return version === VERSION
         ? ok(list as readonly T[])
         : failed(new SkeinError('unsupported', why));

@@ -76,8 +76,8 @@ async function freeBytesOf(directory: string): Promise<number | undefined> {
 }
 
 async function askTimeService(): Promise<boolean | undefined> {
-  const answer = await outputOf('timedatectl', 'show', '--property=NTPSynchronized', '--value');
-  return answer === undefined ? undefined : answer.trim() === 'yes';
+  const output = await outputOf('timedatectl', 'show', '--property=NTPSynchronized', '--value');
+  return output === undefined ? undefined : output.trim() === 'yes';
 }
 
 /** Only root may read the rules. */
@@ -100,9 +100,9 @@ async function readFirewall(
 function answers(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
-    const settle = (answer: boolean) => () => {
+    const settle = (output: boolean) => () => {
       socket.destroy();
-      resolve(answer);
+      resolve(output);
     };
     socket.once('connect', settle(true));
     socket.once('error', settle(false));

@@ -47,36 +47,36 @@ function serversOf({ registry, mirrors }: RegistryLocation): readonly string[] {
 export function createHttpsRegistries(): Registries {
   /** Tries each server in turn until one has it. If none does, the error is the registry's own. */
   const ask = async (
-    place: RegistryLocation,
+    location: RegistryLocation,
     asked: RegistryRequest,
   ): Promise<Result<RegistryResponse>> => {
     let why: SkeinError | undefined;
-    let isHeard = false;
-    const servers = serversOf(place);
+    let hasResponded = false;
+    const servers = serversOf(location);
     for (const server of servers) {
       // A pod's credentials are never sent to a mirror.
-      const shown = server === servers.at(-1) ? place : { ...place, credentials: undefined };
+      const shown = server === servers.at(-1) ? location : { ...location, credentials: undefined };
       try {
-        const answer = await askServer(server, shown, asked);
-        if (answer.ok) return answer;
-        why = answer.error;
-        isHeard = true;
+        const result = await askServer(server, shown, asked);
+        if (result.ok) return result;
+        why = result.error;
+        hasResponded = true;
       } catch (error) {
         why = new SkeinError('unavailable', `${server}: ${causeOf(error)}`);
       }
     }
     // A mirror that lacks an image, or is unreachable, says nothing about the registry.
-    return failed(new SkeinError(why!.code, why!.message, { isHeard }));
+    return failed(new SkeinError(why!.code, why!.message, { isHeard: hasResponded }));
   };
   return {
-    resolve: async (place, reference) => {
-      const path = `${place.repository}/manifests/${reference}`;
+    resolve: async (location, reference) => {
+      const path = `${location.repository}/manifests/${reference}`;
       const headers = { accept: MANIFEST_TYPES.join(', ') };
-      const found = await ask(place, { method: 'HEAD', path, headers });
+      const found = await ask(location, { method: 'HEAD', path, headers });
       if (!found.ok) return found;
       const digest = found.value.response.headers.get('docker-content-digest');
       if (digest !== null) return ok(digest);
-      const whole = await ask(place, { method: 'GET', path, headers });
+      const whole = await ask(location, { method: 'GET', path, headers });
       if (!whole.ok) return whole;
       try {
         const manifest = await readManifest(bodyOf(whole.value));
@@ -85,13 +85,13 @@ export function createHttpsRegistries(): Registries {
         return failed(asSkeinError(error));
       }
     },
-    open: async (place, kind, digest, offset) => {
+    open: async (location, kind, digest, offset) => {
       const headers = {
         ...(kind === 'manifests' && { accept: MANIFEST_TYPES.join(', ') }),
         ...(offset > 0 && { range: `bytes=${offset}-` }),
       };
-      const path = `${place.repository}/${kind}/${digest}`;
-      const found = await ask(place, { method: 'GET', path, headers });
+      const path = `${location.repository}/${kind}/${digest}`;
+      const found = await ask(location, { method: 'GET', path, headers });
       if (!found.ok) return found;
       const { response } = found.value;
       if (response.status === RANGE_NOT_SATISFIABLE) {
@@ -110,7 +110,7 @@ export function createHttpsRegistries(): Registries {
       if (!Number.isSafeInteger(sizeBytes)) {
         await response.body?.cancel();
         return failed(
-          new SkeinError('unavailable', `${place.registry} does not say how long it is`),
+          new SkeinError('unavailable', `${location.registry} sent no Content-Length`),
         );
       }
       return ok({ sizeBytes, bytes: without(skipped, bodyOf(found.value)) });
@@ -120,7 +120,7 @@ export function createHttpsRegistries(): Registries {
 
 async function askServer(
   server: string,
-  place: RegistryLocation,
+  location: RegistryLocation,
   asked: RegistryRequest,
 ): Promise<Result<RegistryResponse>> {
   const url = `${server.replace(/\/$/, '')}/v2/${asked.path}`;
@@ -128,7 +128,7 @@ async function askServer(
   if (answered.response.status === 401) {
     const challenge = answered.response.headers.get('www-authenticate') ?? '';
     await answered.response.body?.cancel();
-    const authorization = await authorize(server, place, challenge);
+    const authorization = await authorize(server, location, challenge);
     if (authorization !== undefined) {
       answered = await send(url, asked.method, { ...asked.headers, authorization });
     }
@@ -136,7 +136,7 @@ async function askServer(
   const { response } = answered;
   if (response.ok || response.status === RANGE_NOT_SATISFIABLE) return ok(answered);
   await response.body?.cancel();
-  const why = `${server} answers ${response.status} to ${asked.method} ${asked.path}`;
+  const why = `${server} responded with status ${response.status} to ${asked.method} ${asked.path}`;
   if (response.status === 401 || response.status === 403) {
     return failed(new SkeinError('unauthorized', why));
   }
@@ -149,7 +149,7 @@ async function send(
   headers: RegistryRequest['headers'],
 ): Promise<RegistryResponse> {
   const giveUp = new AbortController();
-  const late = (): void => giveUp.abort(new SkeinError('timeout', 'no answer in time'));
+  const late = (): void => giveUp.abort(new SkeinError('timeout', 'the request to the registry timed out'));
   const timer = setTimeout(late, RESPONSE_TIMEOUT_MS);
   timer.unref();
   const response = await fetch(url, {
@@ -159,12 +159,12 @@ async function send(
     signal: giveUp.signal,
   }).finally(() => clearTimeout(timer));
   let silence: NodeJS.Timeout | undefined;
-  const heard = (): void => {
+  const onProgress = (): void => {
     clearTimeout(silence);
     silence = setTimeout(late, IDLE_TIMEOUT_MS);
     silence.unref();
   };
-  return { response, heard };
+  return { response, heard: onProgress };
 }
 
 /** The Authorization header for a second attempt; undefined if there is nothing better to send. */
@@ -198,11 +198,11 @@ async function authorize(
     return undefined;
   }
   const body = await readBody(bodyOf(answered), 'a token response', TOKEN_LIMIT_BYTES);
-  const told = JSON.parse(new TextDecoder().decode(body)) as {
+  const grant = JSON.parse(new TextDecoder().decode(body)) as {
     readonly token?: string;
     readonly access_token?: string;
   };
-  const token = told.token ?? told.access_token;
+  const token = grant.token ?? grant.access_token;
   return token === undefined ? undefined : `Bearer ${token}`;
 }
 

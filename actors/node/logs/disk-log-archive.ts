@@ -59,42 +59,42 @@ export const inboxOf = (directory: string, budgetBytes: number): LogInbox | unde
 
 export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   const { directory, budgetBytes, keptMs, log, hasCopies = true, exportFile } = options;
-  const places = archivePaths(directory);
+  const paths = archivePaths(directory);
   const inbox = inboxOf(directory, budgetBytes);
   let isPrepared = false;
   const prepare = (): void => {
     if (isPrepared) return;
     // Keepers that were started with a budget keep handing logs over. Without an inbox directory, they delete them.
-    const needed = inbox === undefined ? [places.pods] : Object.values(places);
+    const needed = inbox === undefined ? [paths.pods] : Object.values(paths);
     for (const path of needed) mkdirSync(path, { recursive: true, mode: 0o700 });
     isPrepared = true;
   };
   try {
     const unwanted = [
-      ...(inbox === undefined ? Object.values(places) : []),
+      ...(inbox === undefined ? Object.values(paths) : []),
       ...(inbox === undefined || !hasCopies ? [replicasIn(directory)] : []),
     ];
     for (const path of unwanted) rmSync(path, { recursive: true, force: true });
     prepare();
   } catch (error) {
     // A peer starts even if its disk is full, and tries again with the next record.
-    log.warn('logs of pods that are gone cannot be kept yet', { why: (error as Error).message });
+    log.warn('cannot prepare the archive for the logs of deleted pods; retrying later', { why: (error as Error).message });
   }
   const searchers = createLogWorkers(SEARCHES_LIMIT, false);
   const packer = createLogWorkers(1, true);
   // A separate worker, because a disk that is filling up cannot wait for other tasks.
   const shrinker = createLogWorkers(1, false);
-  const searchIn = (place: string, question: PeerLogQuery, live: readonly LiveLog[] = []) =>
+  const searchIn = (root: string, query: PeerLogQuery, live: readonly LiveLog[] = []) =>
     searchers.ask({
       type: 'search',
-      directory: place,
+      directory: root,
       live,
-      question,
+      question: query,
       withinMs: SEARCH_TIMEOUT_MS,
     });
   const watchers = new Set<() => void>();
   const arrived = (): void => {
-    for (const tell of watchers) tell();
+    for (const notify of watchers) notify();
   };
   /** When logs were last evicted for space, and the time of their newest lines. */
   let deleted:
@@ -112,16 +112,16 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     hasAgeLimit: inbox !== undefined && keptMs !== undefined,
     remember: async (record) => {
       prepare();
-      const path = join(places.pods, `${record.uid}.json`);
+      const path = join(paths.pods, `${record.uid}.json`);
       const before = recordAt(path);
       const text = JSON.stringify(before === undefined ? record : mergeRecords(before, record));
       if (text === JSON.stringify(before)) return;
       // Synchronous, because the same record may be written again before this write is done.
       writeFileAtomicSync(path, text);
     },
-    forget: async (uid) => rmSync(join(places.pods, `${uid}.json`), { force: true }),
+    forget: async (uid) => rmSync(join(paths.pods, `${uid}.json`), { force: true }),
     addEvent: async ({ uid }, text, atMs) => {
-      const path = join(places.events, `${uid}.log`);
+      const path = join(paths.events, `${uid}.log`);
       const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
       if (size > EVENTS_FILE_BYTES) {
         rotateFiles(path, 2, handOverTo(inbox, `${uid}_${EVENTS_CONTAINER}_0`));
@@ -131,52 +131,52 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     },
     waitingBytes: async () => {
       let bytes = 0;
-      for (const { inbox: waiting } of [places, ...allLogReplicas(directory)]) {
+      for (const { inbox: waiting } of [paths, ...allLogReplicas(directory)]) {
         bytes += await countInbox(waiting).catch(() => 0);
       }
       return bytes;
     },
-    watch: (tell) => {
-      const tellAny = (): void => tell();
-      watchers.add(tellAny);
+    watch: (notify) => {
+      const notifyAny = (): void => notify();
+      watchers.add(notifyAny);
       let close = (): void => undefined;
       try {
-        const watcher = watch(places.inbox, { persistent: false }, (_, name) =>
-          tell(name ?? undefined),
+        const watcher = watch(paths.inbox, { persistent: false }, (_, name) =>
+          notify(name ?? undefined),
         );
         watcher.on('error', () => undefined);
         close = () => watcher.close();
       } catch (error) {
         // New files can still be searched, and are compressed when pods of this peer end.
-        log.warn('nobody tells when logs arrive', { why: (error as Error).message });
+        log.warn('failed to watch the log archive for new files', { why: (error as Error).message });
       }
       return () => {
-        watchers.delete(tellAny);
+        watchers.delete(notifyAny);
         close();
       };
     },
     pack: async (living) => {
-      const keptSinceMs = keptMs === undefined ? undefined : Date.now() - keptMs;
-      const task = { type: 'pack', directory, budgetBytes, keptSinceMs, living } as const;
+      const retainedSinceMs = keptMs === undefined ? undefined : Date.now() - keptMs;
+      const task = { type: 'pack', directory, budgetBytes, keptSinceMs: retainedSinceMs, living } as const;
       let report: CompressReport = { packed: 0, deletedBytes: 0, bytes: 0 };
-      for await (const told of packer.ask(task)) report = told as CompressReport;
+      for await (const output of packer.ask(task)) report = output as CompressReport;
       noteDeleted(report);
       return report;
     },
     shrink: async () => {
       let report: ShrinkReport = { deletedBytes: 0 };
-      for await (const told of shrinker.ask({ type: 'shrink', directory })) {
-        report = told as ShrinkReport;
+      for await (const output of shrinker.ask({ type: 'shrink', directory })) {
+        report = output as ShrinkReport;
       }
       noteDeleted(report);
       return report.deletedBytes;
     },
-    search: (question, live) => searchIn(directory, question, live),
+    search: (query, live) => searchIn(directory, query, live),
     losses: async () => {
       const nowMs = Date.now();
       const isDayOld = deleted === undefined || nowMs - deleted.atMs > DAY_MS;
       return {
-        logs: inbox === undefined ? 0 : notedLosses(places.inbox, nowMs - HOUR_MS),
+        logs: inbox === undefined ? 0 : notedLosses(paths.inbox, nowMs - HOUR_MS),
         deletedAgeMs: isDayOld ? undefined : Math.max(0, deleted!.atMs - deleted!.toMs),
         ...(!isDayOld && deleted?.largest && { largest: deleted.largest }),
       };

@@ -33,12 +33,12 @@ const guardOf = (range: string): readonly string[] => ['-d', range, '-j', 'ACCEP
 
 export async function openServiceRange(range: string): Promise<Result<void>> {
   const refuse = (why: string): Result<void> => failed(new SkeinError('unavailable', why));
-  if (process.platform !== 'linux') return refuse('only Linux has them');
+  if (process.platform !== 'linux') return refuse('cluster IPs need Linux');
   if (process.getuid?.() !== 0) return refuse('this peer is not root: start it as root');
   const taken = networkInRange(range, await networksInUse());
   if (taken !== undefined) {
     return refuse(
-      `${usedText(taken)}, a part of ${range}, is in use on this machine already: give that network other addresses, or found the cluster with --service-range`,
+      `${usedText(taken)} overlaps ${range} and is already in use on this machine: give that network other addresses, or create the cluster with --service-range`,
     );
   }
   const route = routeTo(range);
@@ -49,7 +49,7 @@ export async function openServiceRange(range: string): Promise<Result<void>> {
     return ok(undefined);
   } catch (error) {
     const { code, message } = asSkeinError(error);
-    if (code === 'not-found') return refuse('there is no program ip: install iproute2');
+    if (code === 'not-found') return refuse('the program ip is missing: install iproute2');
     return refuse(`ip ${route.join(' ')}: ${message.slice(0, OUTPUT_LIMIT)}`);
   }
 }

@@ -26,7 +26,7 @@ export function createAuditWebhook(access: WebhookAccess, clock: Clock, log: Log
 
   const lose = (count: number, why: string): void => {
     lost += count;
-    log.error('audit events are lost', { server: access.server, lost, why });
+    log.error('dropped audit events', { server: access.server, lost, why });
   };
 
   const sendOne = async (items: readonly AuditEvent[]): Promise<void> => {

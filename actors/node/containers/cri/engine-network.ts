@@ -45,27 +45,27 @@ export interface EngineNetwork {
 
 export function createEngineNetwork(socket: string): EngineNetwork {
   let known: CniPaths = DEFAULT_CNI_PATHS;
-  const withPlace = async <T>(
-    work: (place: CniPaths, client: CriClient) => Promise<Result<T>>,
+  const withPaths = async <T>(
+    work: (paths: CniPaths, client: CriClient) => Promise<Result<T>>,
   ): Promise<Result<T>> => {
     const client = createCriClient(socket);
     try {
-      const place = await cniPathsOf(client);
-      if (!place.ok) return place;
-      known = place.value;
+      const paths = await cniPathsOf(client);
+      if (!paths.ok) return paths;
+      known = paths.value;
       return await work(known, client);
     } finally {
       client.close();
     }
   };
   return {
-    isFree: () => withPlace(({ directory }) => Promise.resolve(ok(isOurs(directory)))),
+    isFree: () => withPaths(({ directory }) => Promise.resolve(ok(isOurs(directory)))),
     isReady: async () => {
-      const ready = await withPlace(async (_place, client) => networkOf(client));
+      const ready = await withPaths(async (_paths, client) => networkOf(client));
       return ready.ok && ready.value;
     },
     configure: (configuration) =>
-      withPlace(async ({ directory, programs }, client) => {
+      withPaths(async ({ directory, programs }, client) => {
         const path = join(directory, OWN_FILE);
         await linkPlugins(programs);
         await mkdir(directory, { recursive: true });
@@ -73,9 +73,9 @@ export function createEngineNetwork(socket: string): EngineNetwork {
         return untilApplied(client);
       }),
     reserveAddresses: (directory) =>
-      withPlace((_place, client) => reserveAddresses(client, directory)),
+      withPaths((_paths, client) => reserveAddresses(client, directory)),
     remove: async () => {
-      await withPlace(() => Promise.resolve(ok(undefined)));
+      await withPaths(() => Promise.resolve(ok(undefined)));
       await rm(join(known.directory, OWN_FILE), { force: true });
       if (isOurs(known.directory)) await unlinkPlugins(known.programs);
     },
@@ -84,10 +84,10 @@ export function createEngineNetwork(socket: string): EngineNetwork {
 
 /** What this machine lacks for a pod network, as a sentence; undefined if nothing is missing. */
 export async function missingForNetwork(client: CriClient): Promise<string | undefined> {
-  const place = await cniPathsOf(client);
-  if (!place.ok) return place.error.message;
-  const { directory, programs } = place.value;
-  if (!isOurs(directory)) return `its configuration in ${directory} does not work`;
+  const paths = await cniPathsOf(client);
+  if (!paths.ok) return paths.error.message;
+  const { directory, programs } = paths.value;
+  if (!isOurs(directory)) return `its CNI configuration in ${directory} does not work`;
   const hasPlugins = PLUGINS.every(
     (name) => pluginAt([...programs, ...PACKAGE_DIRECTORIES], name) !== undefined,
   );
@@ -98,11 +98,11 @@ export async function missingForNetwork(client: CriClient): Promise<string | und
       .map(([, name]) => name),
   ];
   if (packages.length > 0) return `install ${packages.join(', ')}`;
-  return process.getuid?.() === 0 ? undefined : 'only root can give it one: start as root';
+  return process.getuid?.() === 0 ? undefined : 'only root can write a CNI configuration: start the peer as root';
 }
 
-const pluginAt = (places: readonly string[], name: string): string | undefined =>
-  places.map((at) => join(at, name)).find((path) => existsSync(path));
+const pluginAt = (directories: readonly string[], name: string): string | undefined =>
+  directories.map((at) => join(at, name)).find((path) => existsSync(path));
 
 /** Packages install plugins where their distribution's engine expects them, and other engines expect them elsewhere. */
 async function linkPlugins([own, ...others]: readonly string[]): Promise<void> {
@@ -130,12 +130,12 @@ function isOurs(directory: string): boolean {
 }
 
 async function cniPathsOf(client: CriClient): Promise<Result<CniPaths>> {
-  const answer = await client.call('Status', { verbose: true }, CALL_TIMEOUT_MS);
-  if (!answer.ok) return answer;
+  const response = await client.call('Status', { verbose: true }, CALL_TIMEOUT_MS);
+  if (!response.ok) return response;
   try {
     // The field names in containerd's status.
     const { PluginConfDir: directory, PluginDirs: programs } = JSON.parse(
-      answer.value.info['cniconfig'] ?? '{}',
+      response.value.info['cniconfig'] ?? '{}',
     ) as { readonly PluginConfDir?: string; readonly PluginDirs?: readonly string[] };
     return ok({
       ...DEFAULT_CNI_PATHS,
@@ -148,9 +148,9 @@ async function cniPathsOf(client: CriClient): Promise<Result<CniPaths>> {
 }
 
 async function networkOf(client: CriClient): Promise<Result<boolean>> {
-  const answer = await client.call('Status', {}, CALL_TIMEOUT_MS);
-  if (!answer.ok) return answer;
-  const conditions = answer.value.status?.conditions ?? [];
+  const response = await client.call('Status', {}, CALL_TIMEOUT_MS);
+  if (!response.ok) return response;
+  const conditions = response.value.status?.conditions ?? [];
   return ok(conditions.some(({ type, status }) => type === 'NetworkReady' && status));
 }
 
@@ -161,6 +161,6 @@ async function untilApplied(client: CriClient): Promise<Result<void>> {
     if (network.value) return ok(undefined);
     await delay(POLL_INTERVAL_MS);
   }
-  const why = `the container engine does not take the configuration ${OWN_FILE}`;
+  const why = `the container engine did not load the CNI configuration ${OWN_FILE}`;
   return failed(new SkeinError('timeout', why));
 }

@@ -37,26 +37,26 @@ export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
   let known: boolean | undefined;
   const asking = createSingleFlight<Result<boolean>>();
   /** The number of reported kills by path. */
-  const toldKills = new Map<string, number>();
+  const reportedKills = new Map<string, number>();
   /** Many pods start at once and share one query; a caller with a longer limit makes its own. */
   const askSystemd = async (limitMs?: number): Promise<Result<boolean>> => {
     if (known !== undefined) return ok(known);
-    const told = await asking(String(limitMs), () => usesSystemd(client, limitMs));
-    if (told.ok) known = told.value;
-    return told;
+    const result = await asking(String(limitMs), () => usesSystemd(client, limitMs));
+    if (result.ok) known = result.value;
+    return result;
   };
   const isSystemd = async (): Promise<boolean> => {
-    const told = await askSystemd();
-    return told.ok && told.value;
+    const result = await askSystemd();
+    return result.ok && result.value;
   };
-  const placeOf = async (path: string): Promise<string> =>
+  const directoryOf = async (path: string): Promise<string> =>
     (await isSystemd()) ? systemdPathOf(path) : path;
   return {
     name: async (path) => {
-      const told = await askSystemd(NAME_TIMEOUT_MS);
-      if (!told.ok) return told;
+      const result = await askSystemd(NAME_TIMEOUT_MS);
+      if (!result.ok) return result;
       // With systemd, containerd cannot start a pod without a group.
-      return ok(told.value ? systemdSliceOf(path ?? PODS_CGROUP) : path);
+      return ok(result.value ? systemdSliceOf(path ?? PODS_CGROUP) : path);
     },
     weigh: async (path, cpuShares) => {
       if (path === undefined || cpuShares === undefined) return;
@@ -66,17 +66,17 @@ export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
         await systemctl('set-property', '--runtime', systemdSliceOf(path), weight);
       }
     },
-    isHere: async (path) => path !== undefined && hasCgroup(await placeOf(path)),
+    isHere: async (path) => path !== undefined && hasCgroup(await directoryOf(path)),
     ranOutOfMemory: async (path) => {
       if (path === undefined) return false;
-      const kills = memoryKills(await placeOf(path));
-      const before = toldKills.get(path) ?? 0;
-      toldKills.set(path, kills);
+      const kills = memoryKills(await directoryOf(path));
+      const before = reportedKills.get(path) ?? 0;
+      reportedKills.set(path, kills);
       return kills > before;
     },
     remove: async (path) => {
       if (path === undefined) return;
-      toldKills.delete(path);
+      reportedKills.delete(path);
       // systemd keeps a slice until it is stopped explicitly.
       if (await isSystemd()) await systemctl('stop', systemdSliceOf(path));
       else deleteCgroup(path);
@@ -88,9 +88,9 @@ async function usesSystemd(
   { call }: Pick<CriClient, 'call'>,
   limitMs?: number,
 ): Promise<Result<boolean>> {
-  const told = await call('RuntimeConfig', {}, limitMs);
-  if (told.ok) return ok(told.value.linux?.cgroupDriver === 'SYSTEMD');
-  if (told.error.code !== 'unsupported') return told;
+  const result = await call('RuntimeConfig', {}, limitMs);
+  if (result.ok) return ok(result.value.linux?.cgroupDriver === 'SYSTEMD');
+  if (result.error.code !== 'unsupported') return result;
   // Engines before containerd 2 return their whole configuration instead.
   const status = await call('Status', { verbose: true }, limitMs);
   if (!status.ok) return status;

@@ -23,7 +23,7 @@ export function mountArguments(mounts: readonly SnapshotMount[]): {
 } {
   const [mount, ...more] = mounts;
   if (mount === undefined || more.length > 0) {
-    const why = `its snapshotter asks for ${mounts.length} mounts: take containerd 2.2 or later`;
+    const why = `its snapshotter needs ${mounts.length} mounts: use containerd 2.2 or later`;
     throw new SkeinError('unsupported', why);
   }
   const { type, source, options } = mount;
@@ -32,11 +32,11 @@ export function mountArguments(mounts: readonly SnapshotMount[]): {
   // Layers are SNAPSHOTS/NUMBER/fs. Relative to SNAPSHOTS their paths are short, and hundreds fit.
   const cwd = dirname(dirname(layers?.[0] ?? '/'));
   const short = `${LAYERS}${layers?.map((layer) => relative(cwd, layer)).join(':')}`;
-  const said = [...options.map((option) => (isLayers(option) ? short : option)), 'ro'].join();
-  if (Buffer.byteLength(said) > OPTIONS_BYTES) {
+  const allOptions = [...options.map((option) => (isLayers(option) ? short : option)), 'ro'].join();
+  if (Buffer.byteLength(allOptions) > OPTIONS_BYTES) {
     throw new SkeinError('unsupported', `it has ${layers?.length} layers: build it with fewer`);
   }
-  return { words: ['-t', type === 'bind' ? 'none' : type, '-o', said, '--', source], cwd };
+  return { words: ['-t', type === 'bind' ? 'none' : type, '-o', allOptions, '--', source], cwd };
 }
 
 /** Throws with the message of mount(8). */

@@ -51,9 +51,9 @@ function applySize(pid: number, tries: number): void {
     return;
   }
   wanted.set(pid, undefined);
-  const words = ['cols', String(size[0]), 'rows', String(size[1])];
+  const args = ['cols', String(size[0]), 'rows', String(size[1])];
   // An error means that the terminal no longer exists.
-  execFile('stty', ['-F', terminal, ...words], () => applySize(pid, RESIZE_TRIES));
+  execFile('stty', ['-F', terminal, ...args], () => applySize(pid, RESIZE_TRIES));
 }
 
 /** Quotes a word for a POSIX shell. */

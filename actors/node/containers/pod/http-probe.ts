@@ -26,9 +26,9 @@ export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promi
     await follow({ ...target, isTls: false, headers: shown }, signal).catch(() => {
       throw error;
     });
-    const place = `${bracketed(host)}:${port}`;
+    const location = `${bracketed(host)}:${port}`;
     return {
-      warning: `request to HTTPS lifecycle hook ${place} got HTTP response, retry with HTTP succeeded`,
+      warning: `request to HTTPS lifecycle hook ${location} got HTTP response, retry with HTTP succeeded`,
     };
   }
 }
@@ -45,11 +45,11 @@ async function follow(target: HttpTarget, signal: AbortSignal): Promise<ProbeOut
   for (let asked = 1; ; asked++) {
     // A pod's certificate need not be valid for its address, and a probe only checks that the pod responds.
     const options = { signal, headers, agent: false, rejectUnauthorized: false };
-    const answer = await sendHttpRequest(url, options);
-    const { statusCode = 0 } = answer;
-    const next = REDIRECTS.includes(statusCode) ? redirectUrlOf(answer, url) : undefined;
-    if (next?.hostname !== url.hostname) return evaluateResponse(answer, isHook);
-    answer.destroy();
+    const response = await sendHttpRequest(url, options);
+    const { statusCode = 0 } = response;
+    const next = REDIRECTS.includes(statusCode) ? redirectUrlOf(response, url) : undefined;
+    if (next?.hostname !== url.hostname) return evaluateResponse(response, isHook);
+    response.destroy();
     if (asked === REQUESTS_LIMIT) return `stopped after ${REQUESTS_LIMIT} redirects`;
     // The manifest's Host header is only meant for the manifest's URL.
     if (next.host !== url.host || next.protocol !== url.protocol) delete headers['host'];
@@ -64,24 +64,24 @@ const urlOf = ({ isTls, host, port, path }: HttpTarget): URL =>
 function redirectUrlOf({ headers }: IncomingMessage, from: URL): URL | undefined {
   const { location = '' } = headers;
   if (location === '' || !URL.canParse(location, from.href)) return undefined;
-  const place = new URL(location, from);
-  return ['http:', 'https:'].includes(place.protocol) ? place : undefined;
+  const address = new URL(location, from);
+  return ['http:', 'https:'].includes(address.protocol) ? address : undefined;
 }
 
-async function evaluateResponse(answer: IncomingMessage, isHook: boolean): Promise<ProbeOutcome> {
-  const { statusCode = 0 } = answer;
+async function evaluateResponse(response: IncomingMessage, isHook: boolean): Promise<ProbeOutcome> {
+  const { statusCode = 0 } = response;
   const isRedirect = statusCode >= 300 && statusCode < 400;
   if (isRedirect && !isHook) {
-    return { warning: `Probe terminated redirects, Response body: ${await bodyOf(answer)}` };
+    return { warning: `Probe terminated redirects, Response body: ${await bodyOf(response)}` };
   }
-  answer.destroy();
+  response.destroy();
   const isGood = isHook || (statusCode >= 200 && statusCode < 300);
   return isGood ? undefined : `HTTP probe failed with statuscode: ${statusCode}`;
 }
 
-async function bodyOf(answer: IncomingMessage): Promise<string> {
+async function bodyOf(response: IncomingMessage): Promise<string> {
   let body = '';
-  for await (const chunk of answer) {
+  for await (const chunk of response) {
     body += String(chunk);
     if (body.length >= QUOTE_BYTES) break;
   }

@@ -116,12 +116,12 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     isRunning: boolean,
   ): Promise<Result<void>> => {
     const running = isRunning ? await readFile(at(CONFIGURATION), 'utf8').catch(() => '') : '';
-    const places = await checkBindAddresses(
+    const bound = await checkBindAddresses(
       await readFile(at(NEXT), 'utf8'),
       running,
       options.ownPorts,
     );
-    if (!places.ok) return places;
+    if (!bound.ok) return bound;
     const faults = await check(program, directory, NEXT);
     if (faults === undefined) return ok(undefined);
     const probe: Probe = async (text) => {
@@ -133,7 +133,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       if (rejected.length === 0) rejected = await findRejected(parts, probe);
     }
     const details = rejected.length === 0 ? {} : { refused: rejected.join('\n') };
-    const message = `the proxy refuses its configuration: ${faults.why}`;
+    const message = `the proxy rejected its configuration: ${faults.why}`;
     return failed(new SkeinError('invalid', message, details));
   };
 
@@ -141,14 +141,14 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     await rename(at(NEXT), at(CONFIGURATION));
     if (isRunning) return reload();
     const master = `unix@${MASTER_SOCKET},mode,600`;
-    const words = ['-W', '-D', '-f', CONFIGURATION, '-p', PID_FILE, '-S', master];
-    return start(program, directory, words);
+    const args = ['-W', '-D', '-f', CONFIGURATION, '-p', PID_FILE, '-S', master];
+    return start(program, directory, args);
   };
 
   /** The new processes take over the sockets, and the old ones end with their last connection. */
   const reload = async (): Promise<Result<void>> => {
     const before = await findMaster();
-    if (before === undefined) return failed(new SkeinError('unavailable', 'the proxy has ended'));
+    if (before === undefined) return failed(new SkeinError('unavailable', 'the proxy has exited'));
     process.kill(before.pid, 'SIGUSR2');
     const endMs = clock.monotonicMs() + RELOAD_TIMEOUT_MS;
     while (clock.monotonicMs() < endMs) {
@@ -157,7 +157,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       if (now === undefined || now.failures > before.failures) break;
       if (now.reloads > before.reloads) return ok(undefined);
     }
-    return failed(new SkeinError('unavailable', 'the proxy does not take its new configuration'));
+    return failed(new SkeinError('unavailable', 'the proxy did not load its new configuration'));
   };
 
   /** Removes the keys of certificates that are no longer served. */
@@ -170,21 +170,21 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const serve = async (site: ProxySite): Promise<Result<void>> => {
     const program = findProgram();
     if (program === undefined) {
-      return failed(new SkeinError('not-found', 'there is no haproxy here: install that package'));
+      return failed(new SkeinError('not-found', 'haproxy is not installed on this machine: install that package'));
     }
     await prepare();
     const addresses = options.addresses();
-    const place = { directory, addresses, ports: options.ports, user: ownUser() };
+    const settings = { directory, addresses, ports: options.ports, user: ownUser() };
     const isRunning = (await findMaster()) !== undefined;
     if (!isRunning) await stopOrphan(directory);
-    const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(place);
-    const told = updateOf(isSame ? known?.site : undefined, site);
-    if (told.commands?.length === 0) return ok(undefined);
+    const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(settings);
+    const update = updateOf(isSame ? known?.site : undefined, site);
+    if (update.commands?.length === 0) return ok(undefined);
     // If this peer stops before it is done, its next run does a full reload.
     await rm(at(RUNNING), { force: true });
-    const done = told.commands && (await command(at(ADMIN_SOCKET), told.commands));
-    const { next } = done?.ok === true ? told : updateOf(undefined, site);
-    const files = filesOf(next, place);
+    const done = update.commands && (await command(at(ADMIN_SOCKET), update.commands));
+    const { next } = done?.ok === true ? update : updateOf(undefined, site);
+    const files = filesOf(next, settings);
     // Most files are certificates, and few of them change.
     const same = written;
     written = new Map();
@@ -203,7 +203,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       if (!loaded.ok) return loaded;
       await removeOld(files);
     }
-    known = { place, site: next };
+    known = { place: settings, site: next };
     await put(RUNNING, JSON.stringify(known));
     return ok(undefined);
   };

@@ -18,8 +18,8 @@ const EXTRA_PROGRAM_DIRECTORIES = [
 ];
 
 export function findProgram(): string | undefined {
-  const places = [...(process.env['PATH'] ?? '').split(':'), ...EXTRA_PROGRAM_DIRECTORIES];
-  return places.map((place) => join(place, 'haproxy')).find((path) => existsSync(path));
+  const directories = [...(process.env['PATH'] ?? '').split(':'), ...EXTRA_PROGRAM_DIRECTORIES];
+  return directories.map((location) => join(location, 'haproxy')).find((path) => existsSync(path));
 }
 
 /** The HAProxy package creates the user `haproxy`. */
@@ -54,8 +54,8 @@ export function isAlive(directory: string, pidFile: string, lastPid = 0): boolea
   if (pid === 0) return false;
   try {
     process.kill(pid, 0);
-    const place = `/proc/${pid}/cwd`;
-    return !existsSync(place) || readlinkSync(place) === realpathSync(directory);
+    const location = `/proc/${pid}/cwd`;
+    return !existsSync(location) || readlinkSync(location) === realpathSync(directory);
   } catch {
     return false;
   }
@@ -94,8 +94,8 @@ export async function check(
   if (code === 0) return undefined;
   // Only the first location in an alert counts, since the rest may quote user input. The line at which HAProxy gives up
   // is not faulty itself.
-  const place = new RegExp(String.raw`^\[ALERT\].*?${name.replace('.', '[.]')}:(\d+)(.*)`, 'gm');
-  const alerts = [...said.matchAll(place)].filter(
+  const location = new RegExp(String.raw`^\[ALERT\].*?${name.replace('.', '[.]')}:(\d+)(.*)`, 'gm');
+  const alerts = [...said.matchAll(location)].filter(
     ([, , rest]) => !/^\W*too many fatal/.test(rest!),
   );
   return { why: alertIn(said), lines: alerts.map(([, line]) => Number(line)) };
@@ -105,45 +105,45 @@ export async function check(
 export async function start(
   program: string,
   directory: string,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<Result<void>> {
-  const { code, said } = await run(program, directory, words);
+  const { code, said } = await run(program, directory, args);
   if (code === 0) return ok(undefined);
   const why = alertIn(said);
-  const place = /\[([^[\]]*:\d+)\]$/.exec(why)?.[1] ?? 'a port';
+  const location = /\[([^[\]]*:\d+)\]$/.exec(why)?.[1] ?? 'a port';
   if (/in use/i.test(why)) {
-    return failed(new SkeinError('conflict', `another program listens on ${place}`));
+    return failed(new SkeinError('conflict', `another program listens on ${location}`));
   }
   if (/permission|denied/i.test(why)) {
-    return failed(new SkeinError('forbidden', `only root may listen on ${place}`));
+    return failed(new SkeinError('forbidden', `only root may listen on ${location}`));
   }
-  return failed(new SkeinError('unavailable', `the proxy does not start: ${why}`));
+  return failed(new SkeinError('unavailable', `the proxy failed to start: ${why}`));
 }
 
 /** The first alert, without its prefix. */
-function alertIn(said: string): string {
-  const alerts = said.split('\n').filter((line) => line.includes('[ALERT]'));
-  return (alerts[0] ?? said.trim()).replace(/^\[ALERT\]\s*\(\d+\)\s*:\s*/, '').slice(0, 500);
+function alertIn(stderr: string): string {
+  const alerts = stderr.split('\n').filter((line) => line.includes('[ALERT]'));
+  return (alerts[0] ?? stderr.trim()).replace(/^\[ALERT\]\s*\(\d+\)\s*:\s*/, '').slice(0, 500);
 }
 
 /** HAProxy daemonises, so only the exit of the first process is awaited. */
 function run(
   program: string,
   directory: string,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<{ readonly code: number; readonly said: string }> {
   return new Promise((settle) => {
     const child = spawnUnprotected(() =>
-      spawn(program, words, {
+      spawn(program, args, {
         cwd: directory,
         detached: true,
         stdio: ['ignore', 'ignore', 'pipe'],
         env: { PATH: process.env['PATH'] },
       }),
     );
-    let said = '';
-    child.stderr?.setEncoding('utf8').on('data', (chunk: string) => (said += chunk));
+    let stderr = '';
+    child.stderr?.setEncoding('utf8').on('data', (chunk: string) => (stderr += chunk));
     child.on('error', ({ message }) => settle({ code: 1, said: message }));
-    child.on('close', (code) => settle({ code: code ?? 1, said }));
+    child.on('close', (code) => settle({ code: code ?? 1, said: stderr }));
   });
 }

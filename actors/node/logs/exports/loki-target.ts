@@ -29,20 +29,20 @@ export function createLokiTarget({ file, cursor, log }: LokiTargetOptions): LogT
   return {
     push: async (streams) => {
       const { url, headers } = await readTargetFile(file);
-      const answer = await fetch(url, {
+      const response = await fetch(url, {
         method: 'POST',
         headers: { ...headers, 'content-type': 'application/json' },
         body: JSON.stringify({ streams }),
         redirect: 'error',
         signal: AbortSignal.timeout(PUSH_TIMEOUT_MS),
       });
-      const said = (await answer.text()).trim().slice(0, ERROR_TEXT_LIMIT);
-      if (answer.ok) return;
-      const why = `${new URL(url).host} answers ${answer.status}: ${said}`;
-      if (answer.status !== BAD_REQUEST) throw new SkeinError('unavailable', why);
+      const reply = (await response.text()).trim().slice(0, ERROR_TEXT_LIMIT);
+      if (response.ok) return;
+      const why = `${new URL(url).host} responded with status ${response.status}: ${reply}`;
+      if (response.status !== BAD_REQUEST) throw new SkeinError('unavailable', why);
       // For example, lines that are too old. Loki would never accept them.
-      if (refused !== said) log.warn('some lines were refused, and are not sent again', { why });
-      refused = said;
+      if (refused !== reply) log.warn('Loki rejected some lines; they are not sent again', { why });
+      refused = reply;
     },
     readCursor: async () => {
       try {
@@ -62,7 +62,7 @@ async function readTargetFile(
   const [first = '', ...others] = (await readFile(file, 'utf8')).trim().split('\n');
   if (!URL.canParse(first) || !/^https?:/.test(first)) {
     // The line may contain a password, so it is not quoted.
-    const why = `the first line of ${file} is no URL such as https://loki.example.org`;
+    const why = `the first line of ${file} must be a URL such as https://loki.example.org`;
     throw new SkeinError('invalid', why);
   }
   const url = new URL(first);

@@ -29,7 +29,7 @@ export const scrapeByHttp: Scrape = async (address, signal) => {
     return ok(await bodyOf(await send(address, deadline)));
   } catch (error) {
     if (!deadline.aborted || signal.aborted) return failed(asSkeinError(error));
-    const why = `it has not answered within ${SCRAPE_TIMEOUT_MS / 1_000} s`;
+    const why = `the scrape timed out after ${SCRAPE_TIMEOUT_MS / 1_000} s`;
     return failed(new SkeinError('timeout', why));
   }
 };
@@ -49,22 +49,22 @@ const send = (
     rejectUnauthorized: false,
   });
 
-async function bodyOf(answer: IncomingMessage): Promise<Buffer> {
-  const { statusCode = 0, headers } = answer;
+async function bodyOf(response: IncomingMessage): Promise<Buffer> {
+  const { statusCode = 0, headers } = response;
   if (statusCode !== 200) {
-    answer.destroy();
+    response.destroy();
     const more = statusCode >= 300 && statusCode < 400 ? ', and redirects are not followed' : '';
-    throw new SkeinError('unavailable', `it answers with status ${statusCode}${more}`);
+    throw new SkeinError('unavailable', `the target responded with status ${statusCode}${more}`);
   }
   if (headers['content-encoding'] === 'gzip') {
-    answer.destroy();
-    throw new SkeinError('unavailable', 'its answer is compressed, although that was not accepted');
+    response.destroy();
+    throw new SkeinError('unavailable', 'the response is compressed, although the request did not accept compression');
   }
-  const { body } = await readHttpResponse(answer, RESPONSE_LIMIT_BYTES);
+  const { body } = await readHttpResponse(response, RESPONSE_LIMIT_BYTES);
   const isOpenMetrics = headers['content-type']?.includes('openmetrics') === true;
   const tail = body.subarray(-TAIL_BYTES).toString();
   if (isOpenMetrics && !tail.trimEnd().endsWith('# EOF')) {
-    throw new SkeinError('unavailable', 'its answer was cut short');
+    throw new SkeinError('unavailable', 'the response was truncated');
   }
   return body;
 }

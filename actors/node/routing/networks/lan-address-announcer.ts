@@ -45,11 +45,11 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
     const result = await runProgram(program, args, { timeoutMs: PROGRAM_TIMEOUT_MS });
     if (result.ok) return ok(undefined);
     const { code, message } = result.error;
-    if (code === 'not-found') return refuse('there is no program ip: install iproute2');
+    if (code === 'not-found') return refuse('the program ip is missing: install iproute2');
     return refuse(message.slice(0, OUTPUT_LIMIT));
   };
 
-  const addAndTell = (address: string, link: string): Promise<Result<void>> => {
+  const addAndAdvertise = (address: string, link: string): Promise<Result<void>> => {
     const words = [link, `${address}/128`, String(lifetimes.get(address))];
     const added = last.then(() => run('sh', ['-c', ADD_AND_ADVERTISE, 'sh', ...words]));
     last = added;
@@ -61,12 +61,12 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
 
   const hold = async (address: string, seconds: number): Promise<Result<void>> => {
     const found = find(address);
-    if (found === undefined) return refuse(`no network of this machine has ${address}`);
+    if (found === undefined) return refuse(`${address} is not in any network of this machine`);
     lent.add(address);
     const { link } = found;
     const isIpv6 = address.includes(':');
     if (isIpv6) lifetimes.set(address, seconds);
-    if (isIpv6 && !isHere(address, link)) return addAndTell(address, link);
+    if (isIpv6 && !isHere(address, link)) return addAndAdvertise(address, link);
     // Not preferred, so that connections of this machine come from its own address.
     const lifetime = ['valid_lft', String(seconds), 'preferred_lft', '0'];
     const words = ['address', 'replace', `${address}/${isIpv6 ? 128 : 32}`, 'dev', link];
@@ -81,7 +81,7 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
     const found = find(address);
     if (found === undefined) return;
     if (address.includes(':')) {
-      if (isHere(address, found.link)) void addAndTell(address, found.link);
+      if (isHere(address, found.link)) void addAndAdvertise(address, found.link);
       return;
     }
     const socket = createSocket('udp4');

@@ -50,7 +50,7 @@ async function check(tables: string): Promise<Result<void>> {
   const { code, message } = result.error;
   const why =
     code === 'not-found'
-      ? 'there is no program nft: install nftables'
+      ? 'the program nft is missing: install nftables'
       : `nft or the kernel does not support the rules, so upgrade them: ${message.slice(0, OUTPUT_LIMIT)}`;
   return failed(new SkeinError('unavailable', why));
 }
@@ -59,7 +59,7 @@ const hold = (): Promise<Result<() => void>> =>
   new Promise((resolve) => {
     const socket = createSocket('udp4');
     socket.on('error', ({ message }) => {
-      const why = `another peer of this machine has the kernel's rules, of this zone or another: ${message}`;
+      const why = `another peer on this machine already manages the nftables rules: ${message}`;
       resolve(failed(new SkeinError('conflict', why)));
     });
     socket.bind({ ...LOCK_ADDRESS, exclusive: true }, () => {

@@ -77,7 +77,7 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
       generateKeyPairSync('ec', { namedCurve: 'P-256' })
         .privateKey.export({ type: 'pkcs8', format: 'pem' })
         .toString(),
-    order: async (authority, accountKey, hosts, answer, signal) => {
+    order: async (authority, accountKey, hosts, response, signal) => {
       try {
         const limit = AbortSignal.any([signal, AbortSignal.timeout(ORDER_TIMEOUT_MS)]);
         const directory = await readDirectory(authority.server, clock, limit);
@@ -87,7 +87,7 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
           createPrivateKey(accountKey),
           limit,
         );
-        return await order(session, directory, hosts, answer, clock, limit);
+        return await order(session, directory, hosts, response, clock, limit);
       } catch (error) {
         return failed(asSkeinError(error));
       }
@@ -96,18 +96,18 @@ export function createHttpsAcmeClient(clock: Clock): AcmeClient {
 }
 
 async function readDirectory(url: string, clock: Clock, signal: AbortSignal): Promise<Directory> {
-  const answer = await fetch(url, {
+  const response = await fetch(url, {
     signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
   });
-  if (!answer.ok) throw new SkeinError('unavailable', `${url} answers ${answer.status}`);
-  const offMs = clock.wallMs() - Date.parse(answer.headers.get('date') ?? '');
+  if (!response.ok) throw new SkeinError('unavailable', `${url} responded with status ${response.status}`);
+  const offMs = clock.wallMs() - Date.parse(response.headers.get('date') ?? '');
   if (Math.abs(offMs) > CLOCK_LIMIT_MS) {
     const days = Math.round(Math.abs(offMs) / 86_400_000);
-    const way = offMs > 0 ? 'ahead' : 'behind';
-    const why = `the clock of this machine is ${days} days ${way} of the certificate authority's: set it, or no certificate is asked for`;
+    const direction = offMs > 0 ? 'ahead' : 'behind';
+    const why = `the clock of this machine is ${days} days ${direction} of the certificate authority's: no certificate is requested until you correct it`;
     throw new SkeinError('unavailable', why);
   }
-  return (await answer.json()) as Directory;
+  return (await response.json()) as Directory;
 }
 
 async function openAccount(
@@ -124,29 +124,29 @@ async function openAccount(
   const send = async (url: string, content: object | undefined): Promise<Response> => {
     number ??=
       (await fetch(newNonce, { method: 'HEAD', signal })).headers.get('replay-nonce') ?? '';
-    const who = known.account === undefined ? { jwk } : { kid: known.account };
-    const head = encode(JSON.stringify({ alg: 'ES256', nonce: number, url, ...who }));
+    const identity = known.account === undefined ? { jwk } : { kid: known.account };
+    const head = encode(JSON.stringify({ alg: 'ES256', nonce: number, url, ...identity }));
     const payload = content === undefined ? '' : encode(JSON.stringify(content));
     const signature = sign('sha256', Buffer.from(`${head}.${payload}`), {
       key,
       dsaEncoding: 'ieee-p1363',
     });
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       method: 'POST',
       headers: { 'content-type': 'application/jose+json' },
       body: JSON.stringify({ protected: head, payload, signature: encode(signature) }),
       signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
     });
-    number = answer.headers.get('replay-nonce') ?? undefined;
-    return answer;
+    number = response.headers.get('replay-nonce') ?? undefined;
+    return response;
   };
   const ask: Session['ask'] = async (url, content) => {
     for (let left = TRIES; ; left--) {
-      const answer = await send(url, content);
-      const text = (await answer.text()).slice(0, RESPONSE_LIMIT_BYTES);
-      if (answer.ok) return { text, place: answer.headers.get('location') ?? '' };
+      const response = await send(url, content);
+      const text = (await response.text()).slice(0, RESPONSE_LIMIT_BYTES);
+      if (response.ok) return { text, place: response.headers.get('location') ?? '' };
       const problem = problemIn(text);
-      if (problem.type !== BAD_NONCE || left === 0) throw refusal(problem, answer.status);
+      if (problem.type !== BAD_NONCE || left === 0) throw refusal(problem, response.status);
     }
   };
   const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
@@ -165,14 +165,14 @@ function problemIn(text: string): Problem {
 const refusal = ({ detail }: Problem, status: number): SkeinError =>
   new SkeinError(
     status >= 500 ? 'unavailable' : 'forbidden',
-    `the certificate authority refuses: ${detail ?? `status ${status}`}`,
+    `the certificate authority refused the request: ${detail ?? `status ${status}`}`,
   );
 
 async function order(
   { ask, print }: Session,
   { newOrder }: Directory,
   hosts: readonly string[],
-  answer: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
+  response: (challenges: readonly AcmeChallenge[]) => Promise<Result<void>>,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<AcmeCertificate>> {
@@ -195,12 +195,12 @@ async function order(
     if (status === 'valid') continue;
     const challenge = challenges.find(({ type }) => type === 'http-01');
     if (challenge === undefined) {
-      const why = `the certificate authority does not check ${identifier.value} by HTTP`;
+      const why = `the certificate authority offers no HTTP-01 challenge for ${identifier.value}`;
       return failed(new SkeinError('forbidden', why));
     }
     open.push({ ...challenge, at, answer: `${challenge.token}.${print}` });
   }
-  const ready = await answer(open.map(({ token, answer: text }) => ({ token, answer: text })));
+  const ready = await response(open.map(({ token, answer: text }) => ({ token, answer: text })));
   if (!ready.ok) return ready;
   for (const { url } of open) await ask(url, {});
   for (const { at } of open) {

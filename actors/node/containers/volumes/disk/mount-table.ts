@@ -35,8 +35,8 @@ export function readMounts(): Promise<readonly MountPoint[]> {
 async function readTable(): Promise<readonly MountPoint[]> {
   if (process.platform !== 'linux') return [];
   return (await readFile('/proc/self/mountinfo', 'utf8')).split('\n').flatMap((line) => {
-    const [place, source = ''] = line.split(' - ');
-    const target = place!.split(' ')[4];
+    const [mountFields, source = ''] = line.split(' - ');
+    const target = mountFields!.split(' ')[4];
     if (target === undefined) return [];
     return [{ target: target.replace(/\\(\d{3})/g, unescaped), type: source.split(' ')[0]! }];
   });
@@ -77,8 +77,8 @@ const UNMOUNT_TIMEOUT_MS = 20_000;
 /** Unmounts all of them, even while they are in use. Throws with the message of umount(8). */
 export async function unmountBelow(path: string): Promise<void> {
   for (const target of await mountsBelow(path)) {
-    const words = ['--no-canonicalize', '--lazy', target];
-    const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', words);
+    const args = ['--no-canonicalize', '--lazy', target];
+    const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', args);
     if (!done.ok) throw done.error;
   }
 }

@@ -38,7 +38,7 @@ export interface DiskHeldReplicasOptions {
   /** Called when a file is complete and can be compressed. */
   readonly arrived: () => void;
   /** Searches an archive in another directory. */
-  readonly searchIn: (directory: string, question: PeerLogQuery) => AsyncIterable<unknown>;
+  readonly searchIn: (directory: string, query: PeerLogQuery) => AsyncIterable<unknown>;
 }
 
 export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLogReplicas {
@@ -57,20 +57,20 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
     );
     return done;
   };
-  const open = async (places: LogReplicaPaths): Promise<GrowingFiles> => {
-    const files = await openGrowingFiles(places, options.arrived);
-    growing.set(places.peer, files);
+  const open = async (paths: LogReplicaPaths): Promise<GrowingFiles> => {
+    const files = await openGrowingFiles(paths, options.arrived);
+    growing.set(paths.peer, files);
     return files;
   };
 
   const take = async (peer: string, zipped: Uint8Array): Promise<readonly number[]> => {
-    const places = logReplicaPaths(directory, peer);
+    const paths = logReplicaPaths(directory, peer);
     const { parts, pods, atMs, isAll } = await unzipBatch(zipped);
-    const files = growing.get(peer) ?? (await open(places));
+    const files = growing.get(peer) ?? (await open(paths));
     if (growingBytes() + parts.reduce((sum, { bytes }) => sum + bytes.length, 0) > shareBytes) {
-      throw new SkeinError('overloaded', 'there is no room for copies of logs that still grow');
+      throw new SkeinError('overloaded', 'no space is left for replicas of running containers\' logs');
     }
-    await rememberPods(places, pods);
+    await rememberPods(paths, pods);
     const sizes: number[] = [];
     try {
       for (const part of parts) sizes.push(await files.add(part, atMs));
@@ -78,15 +78,15 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
       growing.delete(peer);
       throw error;
     }
-    if (isAll) markCompleteUpTo(places, atMs);
+    if (isAll) markCompleteUpTo(paths, atMs);
     return sizes;
   };
 
   return {
     nodes: () => {
-      const known = allLogReplicas(directory).flatMap((places) => {
-        const about = readReplicaMetadata(places);
-        return about === undefined ? [] : [{ peer: places.peer, ...about }];
+      const known = allLogReplicas(directory).flatMap((paths) => {
+        const about = readReplicaMetadata(paths);
+        return about === undefined ? [] : [{ peer: paths.peer, ...about }];
       });
       known.sort((a, b) => b.upToMs - a.upToMs);
       const newest = known.slice(0, NODES_LIMIT).map(({ peer, node }) => [peer, node] as const);
@@ -95,47 +95,47 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
     },
     begin: (peer, node, keptMs) =>
       inTurn(peer, async () => {
-        const places = logReplicaPaths(directory, peer);
-        for (const path of [places.growing, places.inbox, places.packed, places.pods]) {
+        const paths = logReplicaPaths(directory, peer);
+        for (const path of [paths.growing, paths.inbox, paths.packed, paths.pods]) {
           await mkdir(path, { recursive: true, mode: 0o700 });
         }
-        writeReplicaMetadata(places, { node, ...(keptMs !== undefined && { keptMs }) });
-        const { upToMs = 0 } = readReplicaMetadata(places) ?? {};
+        writeReplicaMetadata(paths, { node, ...(keptMs !== undefined && { keptMs }) });
+        const { upToMs = 0 } = readReplicaMetadata(paths) ?? {};
         // Files of machines that are gone will not grow any more. They are deleted like all others.
         for (const other of growing.keys()) {
           if (isInactive(logReplicaPaths(directory, other))) growing.delete(other);
         }
-        const files = await open(places);
-        const complete = [...(await readdir(places.inbox)), ...(await readdir(places.packed))];
+        const files = await open(paths);
+        const complete = [...(await readdir(paths.inbox)), ...(await readdir(paths.packed))];
         const whole = complete.flatMap((name) => {
           const found = readSegmentName(name);
           return found === undefined || found.endedMs < upToMs ? [] : [fileName(found)];
         });
-        const roomBytes = Math.max(
+        const freeBytes = Math.max(
           0,
           Math.min(BACKLOG_LIMIT_BYTES, (shareBytes - growingBytes()) / 2),
         );
-        return { upToMs, roomBytes, growing: files.sizes(), whole };
+        return { upToMs, roomBytes: freeBytes, growing: files.sizes(), whole };
       }),
     take: (peer, batch) => inTurn(peer, () => take(peer, batch)),
     writtenToMs: (peer) => {
-      const places = logReplicaPaths(directory, peer);
-      const about = readReplicaMetadata(places);
+      const paths = logReplicaPaths(directory, peer);
+      const about = readReplicaMetadata(paths);
       // While the sender has a backlog, it sends the newest lines first.
-      const growingMs = namesIn(places.growing).map(
-        (name) => statSync(join(places.growing, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
+      const growingMs = namesIn(paths.growing).map(
+        (name) => statSync(join(paths.growing, name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
       );
       return about && Math.max(about.upToMs, ...growingMs);
     },
-    search: (peer, question) => options.searchIn(logReplicaPaths(directory, peer).place, question),
+    search: (peer, query) => options.searchIn(logReplicaPaths(directory, peer).place, query),
   };
 }
 
 async function rememberPods(
-  places: LogReplicaPaths,
+  paths: LogReplicaPaths,
   pods: ReplicationBatch['pods'],
 ): Promise<void> {
   for (const pod of pods) {
-    await writeFileAtomic(join(places.pods, `${pod.uid}.json`), JSON.stringify(pod));
+    await writeFileAtomic(join(paths.pods, `${pod.uid}.json`), JSON.stringify(pod));
   }
 }
