@@ -226,10 +226,10 @@ const files: Faults = {
     await assert.rejects(readStoredPeer(directory), /membership\.json are damaged/);
   },
   'a damaged choice of drivers is named, with what to do': async (directory) => {
-    const places = { pods: directory, engine: directory, drivers: join(directory, 'drivers.json') };
-    writeFileSync(places.drivers, '');
+    const paths = { pods: directory, engine: directory, drivers: join(directory, 'drivers.json') };
+    writeFileSync(paths.drivers, '');
     const asked = { drivers: undefined, log: createRingLogger(createSystemClock()) };
-    const place = { peer: 'p', address: HOST, places };
+    const place = { peer: 'p', address: HOST, paths };
     await assert.rejects(
       hostDrivers(asked as never, place),
       /drivers\.json cannot be read.*--driver/,
@@ -288,7 +288,7 @@ const devices: Faults = {
     assert.equal(log.lines().length, 4);
     writeFileSync(path, '{"version": 2, "claims": []}');
     const newer = await createMachineRecordsFile(path, 'claims', log).read();
-    assert.match(newer.ok ? '' : newer.error.message, /claims\.json is of version 2/);
+    assert.match(newer.ok ? '' : newer.error.message, /claims\.json has format version 2/);
   },
   'a driver that is not there, or hangs up, is named and keeps nobody waiting': async (
     directory,
@@ -376,7 +376,10 @@ const links: Faults = {
     const probes = valueOf(await openUdpPathProbes(HOST, port, () => true));
     const opened = openFiles();
     const late = await openUdpPathProbes(HOST, port, () => true);
-    assert.match(late.ok ? '' : late.error.message, /cannot listen for path probes at 127\.0\.0\.1:/);
+    assert.match(
+      late.ok ? '' : late.error.message,
+      /cannot listen for path probes at 127\.0\.0\.1:/,
+    );
     assert.equal(openFiles(), opened, 'what is tried again and again keeps no socket');
     assert.equal(await probes.ask('127.0.0.2', 100, 20), false);
     assert.equal(await probes.ask(HOST, 100, 5_000), true);
@@ -384,7 +387,10 @@ const links: Faults = {
     const taken = await openUdpFrameSocket(() => undefined);
     if (!taken.ok) return;
     const second = await openUdpFrameSocket(() => undefined);
-    assert.match(second.ok ? '' : second.error.message, /cannot listen for VXLAN frames at 127\.0\.0\.1:747/);
+    assert.match(
+      second.ok ? '' : second.error.message,
+      /cannot listen for VXLAN frames at 127\.0\.0\.1:747/,
+    );
     taken.value.deliver(Buffer.alloc(100));
     taken.value.close();
   },

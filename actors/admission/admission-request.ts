@@ -40,7 +40,7 @@ export interface AdmissionRequest {
   readonly old: KubernetesObject | undefined;
   /** The deadline on the monotonic clock, after which no webhook is called. */
   readonly untilMs: number;
-  readonly hearing: AdmissionObserver;
+  readonly observer: AdmissionObserver;
 }
 
 /** The parts of a Kubernetes Status. */

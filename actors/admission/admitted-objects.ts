@@ -59,7 +59,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
       options: {},
       isDryRun: false,
       untilMs: clock.monotonicMs() + ADMISSION_TIMEOUT_MS,
-      hearing: { warn: () => undefined, annotate: () => undefined, waits },
+      observer: { warn: () => undefined, annotate: () => undefined, waits },
     };
     return admission.concerns(request) ? { request, seen } : undefined;
   };

@@ -27,7 +27,7 @@ export type AnswerAccess = (user: Requester, query: AccessQuestion) => AccessAns
 
 export interface ExpressionPorts {
   readonly view: Pick<ObjectView, 'get' | 'kinds'>;
-  readonly answerAccess: AnswerAccess;
+  readonly checkAccess: AnswerAccess;
   /** Converts custom resources to another version. */
   readonly convert: Convert;
 }
@@ -40,13 +40,13 @@ type Values = Readonly<Record<string, unknown>>;
 
 /** The variables of all expressions about a request. `params` may be null. */
 export function valuesOf(
-  { view, answerAccess }: ExpressionPorts,
+  { view, checkAccess }: ExpressionPorts,
   request: AdmissionRequest,
   form: ServedKind,
   params: KubernetesObject | null = null,
 ): Values {
   const { user, served, namespace, name, subresource } = request;
-  const ask = (query: AccessQuestion): AccessAnswer => answerAccess(user, query);
+  const ask = (query: AccessQuestion): AccessAnswer => checkAccess(user, query);
   const { group, plural: resource } = served.names;
   const inNamespace = served.names.namespaced ? view.get('Namespace', '', namespace) : undefined;
   return {

@@ -109,12 +109,12 @@ function refuse(options: ApiOptions, request: ApiRequest, error: unknown): ApiRe
 /** A request's audit entry, and its flow control seat. */
 interface Turn {
   readonly entry: AuditEntry;
-  readonly leaveSeat: () => void;
+  readonly releaseSeat: () => void;
   readonly pause?: Exchange['pause'];
 }
 
 /** For requests that need no seat. */
-const standing = (entry: AuditEntry): Turn => ({ entry, leaveSeat: () => undefined });
+const standing = (entry: AuditEntry): Turn => ({ entry, releaseSeat: () => undefined });
 
 /** Handles the API requests of one peer. */
 export function createApiHandler(options: ApiOptions): ApiHandler {
@@ -187,7 +187,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     request: ApiRequest,
     route: ResourceRoute,
     user: User,
-    { entry, leaveSeat, pause }: Turn,
+    { entry, releaseSeat, pause }: Turn,
   ): Promise<Exchange> => {
     const definition = await kindAt(route);
     if (definition.id === 'Secret' && options.canOpenSecrets?.() === false) throw closed();
@@ -202,10 +202,10 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       ...context,
       admittedAt,
       takeTurns,
-      keptItems: encodedItems,
+      encodedItems,
       warnings,
       annotations,
-      leaveSeat,
+      releaseSeat,
       pause,
     };
   };
@@ -216,8 +216,8 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     const seat = order.placeOf(user, asked, request.query.get('limit') ?? '');
     entry.headers = seat.headers;
     if (seat.width === 0) return answerAdmitted(request, user, route, standing(entry));
-    const leaveSeat = await flow.enter(seat);
-    return answerAdmitted(request, user, route, { entry, leaveSeat }).finally(leaveSeat);
+    const releaseSeat = await flow.enter(seat);
+    return answerAdmitted(request, user, route, { entry, releaseSeat }).finally(releaseSeat);
   };
 
   const answerAdmitted = async (
@@ -235,7 +235,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
       const target = targetOf(options, server, arrived, user);
       return { type: 'proxy', status: 200, headers: {}, target };
     }
-    if (arrived.guest !== undefined) checkRemoteWrite(options, route, arrived.guest);
+    if (arrived.remoteOrigin !== undefined) checkRemoteWrite(options, route, arrived.remoteOrigin);
     const { readBody } = arrived;
     // A watch would hold its body for as long as it lasts.
     const hasBody = readBody !== undefined && arrived.method !== 'GET';
@@ -285,7 +285,7 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     const exchange = await exchangeOf(request, route, user, turn);
     const home = homeOfWrite(exchange);
     const answered =
-      home === undefined ? answerHere(exchange) : writeAtHome(exchange, options.ties!, home);
+      home === undefined ? answerHere(exchange) : writeAtHome(exchange, options.federation!, home);
     return answered.catch((error: unknown) => {
       if (error instanceof DefinitionChanged) {
         if (triesLeft > 0) return answerObjects(request, route, user, turn, triesLeft - 1);

@@ -28,7 +28,7 @@ export function inAskedForm(accept: string | undefined, response: ApiResponse): 
   }
   if (response.type === 'list') return { ...response, headers, isYaml: true };
   return isLargeForYaml(answered)
-    ? { type: 'pieces', status, headers, pieces: encoded(yamlPieces(answered)) }
+    ? { type: 'pieces', status, headers, chunks: encoded(yamlPieces(answered)) }
     : { type: 'text', status, headers, text: writeYaml(answered) };
 }
 

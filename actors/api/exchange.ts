@@ -27,7 +27,7 @@ export interface Exchange {
   readonly user: User;
   readonly authorization: Authorization;
   readonly takeTurns: TakeTurns;
-  readonly keptItems: EncodedCache;
+  readonly encodedItems: EncodedCache;
   /** The texts for Warning headers, collected while the request is handled. */
   readonly warnings: string[];
   /** The revision of the webhooks and policies by which the request is handled. */
@@ -35,7 +35,7 @@ export interface Exchange {
   /** What webhooks and policies leave for the audit log. */
   readonly annotations: Map<string, string>;
   /** Releases the flow control seat while this request waits for an external service. */
-  readonly leaveSeat: () => void;
+  readonly releaseSeat: () => void;
   /** For a large write: lets other work run between its stages. */
   readonly pause?: (() => Promise<void>) | undefined;
   /** Whether validation is deferred, because webhooks or policies may still mutate the object. */

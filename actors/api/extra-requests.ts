@@ -106,7 +106,7 @@ export async function answerExtra(
     const { stream, contentType = 'application/octet-stream' } = reply.value;
     return { type: 'stream', status: 200, headers: { 'content-type': contentType }, stream };
   }
-  if ('elsewhere' in reply.value) return referral(reply.value.elsewhere + request.path);
+  if ('redirectTo' in reply.value) return referral(reply.value.redirectTo + request.path);
   const status = reply.value.status ?? (verb === 'create' ? 201 : 200);
   const { body: fields } = reply.value;
   return json(shape === 'table' ? table(fields, extra.columns ?? []) : fields, status);

@@ -44,7 +44,7 @@ export interface ExtraStream {
 /** Another peer can answer this request; clients ask there. */
 export interface ExtraReferral {
   /** The URL of that peer's API. */
-  readonly elsewhere: string;
+  readonly redirectTo: string;
 }
 
 /** A column in `kubectl get` for such a resource. */

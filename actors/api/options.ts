@@ -61,7 +61,7 @@ export interface ApiOptions {
   /** What is recorded of requests, and where. Default: lines about changes and refusals in `log`. */
   readonly audit?: AuditRecorder | undefined;
   /** The federation links to the home zones of shared namespaces. Default: this zone writes all of its namespaces. */
-  readonly ties?: Pick<FederationLinks, 'zones' | 'open'>;
+  readonly federation?: Pick<FederationLinks, 'zones' | 'open'>;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;

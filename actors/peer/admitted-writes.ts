@@ -48,7 +48,7 @@ export function admitWrites(
   const convert = createConversion(askWebhook, random, onConversion);
   const admission = createAdmissionChain({
     view: plain.view,
-    answerAccess: answerAccess(authorization.authorize),
+    checkAccess: answerAccess(authorization.authorize),
     changes: changeRules,
     askWebhook,
     convert,

@@ -13,14 +13,14 @@ export function createPeerApi(
   resources: ExtraResources,
 ): ApiHandler {
   const { clock, random, log } = ports;
-  const { store, objects, ties, secretKeys } = parts;
+  const { store, objects, federation, secretKeys } = parts;
   const { requests, print: metrics } = measuring.exposition;
   return createApiHandler({
     store,
     objects,
     ...admission,
     streams,
-    ties,
+    federation,
     reviewToken: ports.api.reviewToken,
     hasEnded: ports.api.hasEnded,
     canOpenSecrets: () => secretKeys?.isReady() ?? true,

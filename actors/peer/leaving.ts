@@ -111,14 +111,14 @@ export async function leaveZone(
     return failed(new SkeinError('unavailable', `${why}: try again then, or delete the data`));
   }
   // Otherwise their DRBD devices would keep running without a peer. A disk that hangs does not block leaving.
-  await Promise.race([work?.leaveCopies(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);
+  await Promise.race([work?.evacuateReplicas(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);
   work?.letGo();
   const removed = await removeNode(objects, name);
   if (!removed.ok) return removed;
   const left = await zoneLog.leave();
   if (!left.ok) return left;
   await mesh.leave();
-  await work?.packets?.remove();
+  await work?.nftables?.remove();
   return ok(undefined);
 }
 

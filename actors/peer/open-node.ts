@@ -87,11 +87,11 @@ async function openNodeParts(
   const logs = ports.pods.openLogs?.();
   const joined = joinPods(ports.pods.createDriver(addresses.loopbackRange), podNetwork);
   const { driver, images } = await shareImages(joined, ports, deps);
-  const storage = openVolumes(options, ports, deps, { driver, place: addresses });
+  const storage = openVolumes(options, ports, deps, { driver, addresses });
   const devices = openDevices(options.name, ports, deps, driver);
   const { reserved, ...serviceNetwork } = await openServiceNetwork(ports, deps);
   const access = openPodAccess(options.name, deps, driver);
-  const { judge } = access;
+  const { policyEvaluator } = access;
   const node = maintainNode(registration, {
     ...self,
     ...addresses,
@@ -111,13 +111,13 @@ async function openNodeParts(
     ...storage,
     ...serviceNetwork,
     ...node,
-    place: addresses,
+    addresses,
     images,
     devices,
     logs,
     podNetwork,
-    fronts: createListenerRegistry(),
+    listeners: createListenerRegistry(),
     proxy: ports.services.createProxy?.(addresses.nodeAddress),
-    probe: openProbe({ node: options.name, ...addresses, driver, judge }, ports, deps),
+    probe: openProbe({ node: options.name, ...addresses, driver, policyEvaluator }, ports, deps),
   };
 }

@@ -37,7 +37,7 @@ import { protocolAt } from './upgrade/supported-level.ts';
 /** What the Raft log needs of parts that are made from its own content. They are set once they exist. */
 export interface LateParts {
   objects?: Objects;
-  judge?: ProposalGuard;
+  writeGuard?: ProposalGuard;
   secretKeys?: SecretKeyring | undefined;
 }
 
@@ -80,11 +80,11 @@ export async function openZone(
   const writing = { plain, store, authorization, ask, node: options.name };
   const { objects, admission, convert } = admitWrites({ ...writing, ...extensions, onCall }, ports);
   known.objects = objects;
-  const { ties, charter } = openFederation(options, ports, { mesh, store, objects });
-  opened.push(() => Promise.resolve(ties.stop()));
-  const parts = { system, mesh, ties, charter, zoneLog, store, objects, secretKeys };
+  const { federation, charter } = openFederation(options, ports, { mesh, store, objects });
+  opened.push(() => Promise.resolve(federation.stop()));
+  const parts = { system, mesh, federation, charter, zoneLog, store, objects, secretKeys };
   const close = async (): Promise<void> => {
-    ties.stop();
+    federation.stop();
     await mesh.stop();
     secretKeys?.stop();
     await zoneLog.close();
@@ -144,9 +144,9 @@ function openRaftLog(
     health: peerHealth(mesh, clock),
     isWithdrawn: (peer) => isCordoned(known.objects, mesh.member(peer)?.facts.name),
     judge: (proposal) =>
-      known.judge === undefined
+      known.writeGuard === undefined
         ? stillOpening()
-        : known.judge(openedProposal(proposal, known.secretKeys)),
+        : known.writeGuard(openedProposal(proposal, known.secretKeys)),
     joinThrough: () => othersInZone(mesh, options.zone),
   });
 }

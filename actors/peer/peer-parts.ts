@@ -30,7 +30,7 @@ export interface OpenedParts {
   readonly system: ActorSystem;
   readonly mesh: Mesh;
   /** The federation links to other zones. */
-  readonly ties: FederationLinks;
+  readonly federation: FederationLinks;
   /** Changes the charter. */
   readonly charter: CharterClient;
   readonly zoneLog: ZoneLog;
@@ -48,32 +48,32 @@ export interface PeerParts extends OpenedParts {
 
 /** The parts that only a full peer has, not a witness: its Node, and what its pods need. */
 export interface NodeParts extends NodeRegistration {
-  readonly place: NodeAddresses;
+  readonly addresses: NodeAddresses;
   readonly driver: ContainerDriver;
   /** Undefined if pods have no images, or the engine's content cannot be read. */
   readonly images: SharedImages | undefined;
   readonly disk: VolumeDisk;
   readonly volumes: NodeVolumes;
   /** Removes this machine's volume replicas, once another machine has their data. */
-  readonly leaveCopies: () => Promise<Result<void>>;
+  readonly evacuateReplicas: () => Promise<Result<void>>;
   readonly devices: NodeDevices | undefined;
   /** Undefined where pods have no logs. */
   readonly logs: LogArchive | undefined;
-  readonly fronts: ListenerRegistry;
+  readonly listeners: ListenerRegistry;
   /** This peer's rules in the kernel. Absent where Services pass through this process. */
-  readonly packets: OpenedNftables | undefined;
+  readonly nftables: OpenedNftables | undefined;
   /** The ingress proxy; undefined if the machine has none. */
   readonly proxy: HttpProxy | undefined;
   /** Whether this node serves the cluster addresses of Services. */
   readonly hasClusterAddresses: boolean;
   /** Why the cluster addresses of Services do not work here, if they should. */
-  readonly rangeTrouble: string | undefined;
+  readonly serviceRangeProblem: string | undefined;
   /** Describes a network of this machine that overlaps the pod addresses of other machines. */
-  readonly podRangeTrouble: string | undefined;
+  readonly podRangeProblem: string | undefined;
   readonly streams: ReturnType<typeof createPodStreams>;
   readonly runningPods: RunningPods;
   /** Evaluates network policies for connections that this peer forwards in userspace. */
-  readonly judge: PolicyEvaluator;
+  readonly policyEvaluator: PolicyEvaluator;
   /** Undefined in the simulator. */
   readonly probe: NodeProbe | undefined;
   /** Undefined where pods are processes. */

@@ -145,13 +145,13 @@ export interface PodPorts {
   /** The device drivers of this machine, and the records of what they prepared. Absent if there can be none. */
   readonly openDevices?: () => Pick<NodeDevicesOptions, 'plugins' | 'records'>;
   /** Records the volumes that this machine has attached for its pods. Absent where volumes are only directories. */
-  readonly broughtVolumes?: MachineRecords<AttachmentRecord>;
+  readonly attachedVolumes?: MachineRecords<AttachmentRecord>;
   /** Mounts network and block volumes for this driver's pods. */
   readonly createVolumeMounts?: (driver: ContainerDriver) => VolumeMounts;
   /** Logs in to iSCSI targets. Absent in the simulator. */
   readonly iscsiDisks?: IscsiDisks;
   /** The DRBD devices of replicated volumes. Absent without a real machine. */
-  readonly copies?: ReplicaDevices;
+  readonly replicaDevices?: ReplicaDevices;
   /** The CSI drivers on this machine. Absent if the peer does not look for any. */
   readonly openStorageDrivers?: () => CsiDirectory;
   /** The machine's present DNS configuration. If absent, it is not known, and pods get what their engine chooses. */
@@ -234,7 +234,7 @@ export interface ApiPorts {
   /** Orders certificates for Ingresses. Absent where no authority can be reached. */
   readonly acme?: AcmeClient;
   /** Sends notifications to alert receivers. Absent if none can be reached. */
-  readonly tellReceiver?: NotifyReceiver;
+  readonly notifyReceiver?: NotifyReceiver;
   /** Creates the API resources that need the machine's keys or credentials. */
   readonly extras: (deps: PeerParts) => ApiOptions['extras'];
 }

@@ -79,13 +79,13 @@ async function compose(
   const { mesh, store, objects } = zoneParts;
   const openedPeer = { options, ports, parts: zoneParts, ask, convert, series, readLog };
   const duties = FEATURES.flatMap((feature) => feature.duties?.(openedPeer) ?? []);
-  known.judge = createPeerWriteGuard({
+  known.writeGuard = createPeerWriteGuard({
     store,
     objects,
     authorization,
     duties,
     // A peer that returns after a while is known by its Node before it has sent its name.
-    saidName: (peer) => mesh.member(peer)?.facts.name ?? nodeNameOf(objects.view, peer),
+    publishedName: (peer) => mesh.member(peer)?.facts.name ?? nodeNameOf(objects.view, peer),
     clock,
     log: log.child({ part: 'judge' }),
   });

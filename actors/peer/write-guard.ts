@@ -21,14 +21,14 @@ export interface WriteGuardDependencies {
   /** All duties of the zone. */
   readonly duties: readonly DutyDefinition[];
   /** The name that a peer claims to have. Only trusted in a zone without admission. */
-  readonly saidName: (peer: string) => string | undefined;
+  readonly publishedName: (peer: string) => string | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
 export function createPeerWriteGuard(deps: WriteGuardDependencies): ProposalGuard {
   const { store, objects, clock, log } = deps;
-  const nodeOf = memberNames(store.view, deps.saidName);
+  const nodeOf = memberNames(store.view, deps.publishedName);
   const duties = new Map(deps.duties.map((duty) => [duty.name, duty]));
   const users = createUserWriteGuard(deps.authorization, objects.view.kinds);
   const context = { view: store.view, duties, nodeOf, authorization: deps.authorization };
@@ -55,7 +55,7 @@ export function createPeerWriteGuard(deps: WriteGuardDependencies): ProposalGuar
 /** Finds names in the member list of the log. Every write needs this, so each record is only parsed once. */
 function memberNames(
   view: StoreView,
-  saidName: WriteGuardDependencies['saidName'],
+  saidName: WriteGuardDependencies['publishedName'],
 ): (peer: string) => string | undefined {
   const known = new Map<string, { readonly revision: number; readonly name: string | undefined }>();
   return (peer) => {

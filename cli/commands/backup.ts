@@ -28,7 +28,9 @@ async function backup(invocation: Invocation): Promise<number> {
   const { lockFor, newPassphrase, readBackupLabel } = await load();
   if (existsSync(path)) {
     await readBackupLabel(path).catch(() => {
-      throw refused(`${name} exists and is not a backup, so it was not overwritten. Choose another name.`);
+      throw refused(
+        `${name} exists and is not a backup, so it was not overwritten. Choose another name.`,
+      );
     });
   }
   const given = await givenPassphrase(args, terminal);
@@ -74,7 +76,8 @@ async function fetchTo(
     const { code } = error as NodeJS.ErrnoException;
     if (code !== 'ECONNRESET' && code !== 'ERR_STREAM_PREMATURE_CLOSE') throw asFailure(error);
     throw unreachablePeer(
-      'The peer closed the connection before the backup was complete, which happens when the download stalls for a minute: ' + 'nothing was written.',
+      'The peer closed the connection before the backup was complete, which happens when the download stalls for a minute: ' +
+        'nothing was written.',
     );
   }
 }

@@ -43,7 +43,7 @@ interface Streams {
 
 interface Ended {
   readonly code: number;
-  readonly complaint: string;
+  readonly error: string;
 }
 
 /** Runs a command in the container. */
@@ -65,13 +65,13 @@ async function runThere(
   });
   const streams = { input, out, err, interrupted: terminal.interrupted };
   const code = await runExec(client.peer(), pathTo(path, argv, wants), streams);
-  return { code, complaint: stderr.trim() };
+  return { code, error: stderr.trim() };
 }
 
-function check({ code, complaint }: Ended, action: string): void {
+function check({ code, error }: Ended, action: string): void {
   if (code === 0) return;
   const hint = code === 126 || code === 127 ? ' The container needs the program tar.' : '';
-  const [why = ''] = complaint.split('\n');
+  const [why = ''] = error.split('\n');
   throw refused(`Cannot ${action}: ${why || `tar exited with code ${code}`}.${hint}`);
 }
 

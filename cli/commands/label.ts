@@ -15,7 +15,7 @@ type Field = 'labels' | 'annotations';
 type Changes = Readonly<Record<string, string | null>>;
 
 interface LabelRequest {
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly changes: Changes;
 }
 
@@ -40,7 +40,7 @@ export function parseChanges(positionals: readonly string[], command: string): L
   if (wanted.length === 0) {
     throw wrongUsage('Specify a change: KEY=VALUE sets a key, KEY- removes it.', command);
   }
-  return { words: objectArgs, changes };
+  return { args: objectArgs, changes };
 }
 
 interface Found {
@@ -98,7 +98,7 @@ function changing(command: string, field: Field, done: string): Command {
     examples: [`skein ${command} node peer-2 skein.dev/rack=b`, `skein ${command} pods --all old-`],
     run: async (invocation) => {
       const { args, terminal } = invocation;
-      const { words, changes } = parseChanges(args.positionals, command);
+      const { args: words, changes } = parseChanges(args.positionals, command);
       const session = await invocation.session();
       const resources = await session.resources();
       const found = await findObjects(invocation, session, resources, words, command);

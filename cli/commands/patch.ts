@@ -91,7 +91,7 @@ export const patchCommand: Command = {
       });
       const version = before?.object.metadata?.resourceVersion;
       const isSame = version !== undefined && version === object.metadata?.resourceVersion;
-      writeOptions.tell(
+      writeOptions.report(
         { resource, object },
         isSame && dryRun === undefined ? 'patched (no change)' : 'patched',
       );

@@ -173,7 +173,7 @@ export const runCommand: Command = {
       return EXIT.done;
     }
     // Only the output of the pod is printed, without a message about its creation.
-    await makeBuilt(invocation, built, { ...writeOptions, tell: () => undefined });
+    await makeBuilt(invocation, built, { ...writeOptions, report: () => undefined });
     return attend(invocation, name, startMs);
   },
 };

@@ -45,7 +45,7 @@ export interface ChildOptions {
   readonly inside?: readonly string[];
   /** The compiled main file of this program. */
   readonly program: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   /** Written to its standard input, because the arguments of a process are visible to others and a token is secret. */
   readonly input?: string;
   /** The file for its standard error. */
@@ -81,7 +81,7 @@ export const exitText = ({ code, signal }: Exit): string =>
 export function startChild(options: ChildOptions): ChildPeer {
   const log = openSync(options.logFile, 'w', 0o600);
   const { inside = [], program } = options;
-  const [command, ...argv] = [...inside, process.execPath, program, ...options.words];
+  const [command, ...argv] = [...inside, process.execPath, program, ...options.args];
   const child: ChildProcess = spawn(command!, argv, {
     stdio: ['pipe', 'pipe', log, 'ipc'],
     detached: true,

@@ -33,7 +33,7 @@ export interface DemoClusterOptions {
   readonly pinned: PinnedPorts;
   /** Each peer creates a zone of its own, and the zones are federated. */
   readonly hasZones?: boolean;
-  readonly tell: (sentence: string) => void;
+  readonly print: (sentence: string) => void;
   readonly died: (peer: ChildPeer) => void;
   readonly interrupted: AbortSignal;
 }
@@ -92,7 +92,7 @@ async function createToken(access: PeerAccess, newZone?: string): Promise<string
 
 /** Does not start anything yet. */
 export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
-  const { directory, interrupted, tell, hasZones = false } = options;
+  const { directory, interrupted, print, hasZones = false } = options;
   const planFile = join(directory, 'ports.json');
   const kubeconfig = options.kubeconfig ?? join(directory, 'kubeconfig');
   const children = new Map<string, ChildPeer>();
@@ -125,14 +125,14 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
     const child = startChild({
       name,
       program: options.program,
-      words: argsOf(name, address),
+      args: argsOf(name, address),
       logFile: join(directory, `${name}.log`),
       ...(input === undefined ? {} : { input }),
     });
     children.set(name, child);
     const readyInfo = await untilReady(child, interrupted);
     ready.set(name, readyInfo);
-    tell(`${name} is ready: API ${readyInfo.api}, pid ${child.pid}`);
+    print(`${name} is ready: API ${readyInfo.api}, pid ${child.pid}`);
     void child.exited.then(() => {
       if (!isEnding && children.get(name) === child) options.died(child);
     });
@@ -190,7 +190,7 @@ export function createDemoCluster(options: DemoClusterOptions): DemoCluster {
     const child = startChild({
       name,
       program: options.program,
-      words: argsOf(name, undefined),
+      args: argsOf(name, undefined),
       logFile: join(directory, `${name}.log`),
     });
     children.set(name, child);

@@ -195,7 +195,7 @@ export async function runDemo(options: DemoOptions): Promise<number> {
     program,
     pinned,
     hasZones,
-    tell: report,
+    print: report,
     died,
     interrupted,
   });

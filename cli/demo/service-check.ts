@@ -52,7 +52,9 @@ export const frontOf = (
 ): Promise<Frontend> =>
   repeatUntil(`a frontend of ${service} with ${endpoints} endpoints`, options, async () => {
     const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
-    return status.fronts.find((frontend) => frontend.service === service && frontend.endpoints >= endpoints);
+    return status.fronts.find(
+      (frontend) => frontend.service === service && frontend.endpoints >= endpoints,
+    );
   });
 
 /** Resolves with one answer from each of `count` pods. */

@@ -79,7 +79,9 @@ function parseTest(text: string): Test {
   if (at === text.length) return { left: parsePath(text) };
   const operator = /^[!<>=~]+/.exec(text.slice(at))![0];
   if (!(OPERATORS as readonly string[]).includes(operator)) {
-    throw new TemplateError(`${operator} is not a comparison operator: use one of ${OPERATORS.join(' ')}`);
+    throw new TemplateError(
+      `${operator} is not a comparison operator: use one of ${OPERATORS.join(' ')}`,
+    );
   }
   const right = parsePath(text.slice(at + operator.length));
   return {

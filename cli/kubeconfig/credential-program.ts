@@ -22,13 +22,13 @@ const ANSWER_LIMIT_BYTES = 1024 * 1024;
 
 /** Resolves with the program's output. The program may ask the user, so it shares standard input and standard error. */
 function run(program: CredentialProgram, terminal: Surroundings): Promise<string> {
-  const { command, words, environment, apiVersion, installHint } = program;
+  const { command, args, environment, apiVersion, installHint } = program;
   const info = {
     apiVersion,
     kind: 'ExecCredential',
     spec: { interactive: terminal.isInteractive },
   };
-  const child = spawn(command, words, {
+  const child = spawn(command, args, {
     cwd: terminal.directory,
     env: {
       ...terminal.environment,

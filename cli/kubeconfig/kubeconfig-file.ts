@@ -9,7 +9,7 @@ import { asFailure, refused } from '../shell/failure.ts';
 /** A program that prints the user's credentials. */
 export interface CredentialProgram {
   readonly command: string;
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** The API version of its output, such as `client.authentication.k8s.io/v1`. */
   readonly apiVersion: string;
@@ -125,7 +125,7 @@ function programOf({ entry, directory }: Named): CredentialProgram | undefined {
   const variables = list('env').filter(isEntry);
   return {
     command: command.includes('/') ? resolve(directory, command) : command,
-    words: list('args').map(String),
+    args: list('args').map(String),
     environment: Object.fromEntries(
       variables.map((one) => [textOf(one, 'name') ?? '', textOf(one, 'value') ?? '']),
     ),

@@ -32,7 +32,7 @@ export interface WriteOptions {
   /** Query parameters for requests that change something. */
   readonly query: { readonly dryRun: 'All' | undefined; readonly fieldValidation: 'Strict' };
   /** Prints the object in the format of -o, or else a line such as `pod/web created`. */
-  readonly tell: (found: Found, done: string) => void;
+  readonly report: (found: Found, done: string) => void;
 }
 
 /** Parses the flags above. Throws wrong usage. */
@@ -50,7 +50,7 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
   return {
     dryRun,
     query: { dryRun: dryRun === 'server' ? 'All' : undefined, fieldValidation: 'Strict' },
-    tell: (found, done) => {
+    report: (found, done) => {
       const name = fullName(found.resource, found.object.metadata?.name ?? '');
       const text = printer?.print([found], true) ?? `${name} ${done}${NOTES[dryRun]}\n`;
       terminal.out(format === 'yaml' && printed++ > 0 ? `---\n${text}` : text);
@@ -66,12 +66,12 @@ export async function makeObject(
   done = 'created',
 ): Promise<void> {
   if (options.dryRun === 'client') {
-    options.tell({ resource, object }, done);
+    options.report({ resource, object }, done);
     return;
   }
   const { client, namespace } = await invocation.session();
   const within = object.metadata?.namespace ?? namespace;
   const path = withQuery(pathOf(resource, within), options.query);
   const made = await client.json<ApiObject>({ method: 'POST', path, body: object });
-  options.tell({ resource, object: made }, done);
+  options.report({ resource, object: made }, done);
 }

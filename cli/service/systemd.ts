@@ -18,7 +18,9 @@ export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 export function assertServices(verb: string, { isRoot }: Terminal): void {
   if (!hasSystemd()) {
     throw refused(
-      `Cannot ${verb} a service: this machine has no systemd. Configure its init system to run ` + '`skein up` with the same flags, to restart it whenever it exits, and to stop it with SIGTERM to the main process only: ' + 'the other processes are the keepers of its pods.',
+      `Cannot ${verb} a service: this machine has no systemd. Configure its init system to run ` +
+        '`skein up` with the same flags, to restart it whenever it exits, and to stop it with SIGTERM to the main process only: ' +
+        'the other processes are the keepers of its pods.',
     );
   }
   if (!isRoot) throw refused(`Only root can ${verb} a service: \`sudo skein ${verb} …\`.`);

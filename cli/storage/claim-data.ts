@@ -65,7 +65,8 @@ export async function saveClaims(
     const what = `${claim.namespace}/${claim.name}`;
     try {
       // Its empty volume must not replace the file that has its data.
-      if (claim.isPending) throw refused('its data has not been restored yet: run skein restore FILE --volumes');
+      if (claim.isPending)
+        throw refused('its data has not been restored yet: run skein restore FILE --volumes');
       const how = await withSnapshot(invocation, claim, async (held, isSnapshot) => {
         const freeze = !isSnapshot && args.isSet('freeze') === true;
         const [file, seal] = [fileOf(backup, claim), { label, lock, passphrase }];

@@ -15,7 +15,8 @@ const lockName = /^lock\.(\d+)\.([0-9a-z-]+)$/;
 /** Locks the directory for this process, or rejects with `conflict` and the pid of its holder. */
 export async function lockDirectory(directory: string): Promise<() => Promise<void>> {
   const started = await startOf(process.pid);
-  if (started === undefined) throw new Error(`cannot read the start time of process ${process.pid}`);
+  if (started === undefined)
+    throw new Error(`cannot read the start time of process ${process.pid}`);
   const own = `lock.${process.pid}.${started}`;
   const path = join(directory, own);
   try {

@@ -24,12 +24,12 @@ export function createDiskSpace(): DiskSpace {
 
 /** Called with each tick, and after a search for disk space. */
 export function considerDiskSpace(replica: Replica, ctx: ReplicaContext): void {
-  const { room, writes } = replica;
+  const { diskSpace, writes } = replica;
   const nowMs = ctx.clock.monotonicMs();
   const isShort = !writes.hasRoom();
-  if (isShort !== room.isShort) diskSpaceChanged(replica, ctx, isShort);
-  if (isShort && nowMs - room.soughtAtMs >= SPACE_CHECK_INTERVAL_MS) {
-    room.soughtAtMs = nowMs;
+  if (isShort !== diskSpace.isShort) diskSpaceChanged(replica, ctx, isShort);
+  if (isShort && nowMs - diskSpace.soughtAtMs >= SPACE_CHECK_INTERVAL_MS) {
+    diskSpace.soughtAtMs = nowMs;
     ctx.run(writes.seekRoom, () => ({ type: 'room-sought' }));
   }
   tellLeader(replica, nowMs);
@@ -38,8 +38,8 @@ export function considerDiskSpace(replica: Replica, ctx: ReplicaContext): void {
 }
 
 function diskSpaceChanged(replica: Replica, ctx: ReplicaContext, isShort: boolean): void {
-  const { raft, room } = replica;
-  room.isShort = isShort;
+  const { raft, diskSpace } = replica;
+  diskSpace.isShort = isShort;
   raft.setReluctant(isShort);
   if (isShort) ctx.log.warn('the disk is too full for the Raft log: free some space');
   else ctx.log.info('the disk has space for the Raft log again');
@@ -50,14 +50,14 @@ function diskSpaceChanged(replica: Replica, ctx: ReplicaContext, isShort: boolea
  * lost.
  */
 function tellLeader(replica: Replica, nowMs: number): void {
-  const { room, self } = replica;
-  const { isShort, told } = room;
+  const { diskSpace, self } = replica;
+  const { isShort, told } = diskSpace;
   const peer = leadingPeer(replica);
   if (peer === undefined || peer === self.peer) return;
   // A replica without a report counts as having space, so there is nothing to say.
   if (!isShort && told === undefined) return;
   if (isShort && told?.peer === peer && nowMs - told.atMs < DISK_REPORT_INTERVAL_MS) return;
-  room.told = isShort ? { peer, atMs: nowMs } : undefined;
+  diskSpace.told = isShort ? { peer, atMs: nowMs } : undefined;
   replica.replicaAt(peer).tell({ type: 'room', from: self, hasRoom: !isShort });
 }
 
@@ -67,20 +67,22 @@ export function handleDiskReport(
   { from, hasRoom }: Extract<RemoteMessage, { type: 'room' }>,
   nowMs: number,
 ): void {
-  replica.room.table.told(from.replica, hasRoom, nowMs);
+  replica.diskSpace.table.told(from.replica, hasRoom, nowMs);
   checkQuorumSpace(replica, nowMs);
 }
 
 /** A leader refuses writes when no majority can store them; otherwise they would wait in vain. */
 function checkQuorumSpace(replica: Replica, nowMs: number): void {
-  const { raft, room, self } = replica;
+  const { raft, diskSpace, self } = replica;
   const { role, conf } = raft.status();
-  room.table.told(self.replica, !room.isShort, nowMs);
-  const short = room.table.short(nowMs);
-  const isChanged = [...short].join() !== [...room.short].join();
-  room.short = short;
+  diskSpace.table.told(self.replica, !diskSpace.isShort, nowMs);
+  const short = diskSpace.table.short(nowMs);
+  const isChanged = [...short].join() !== [...diskSpace.short].join();
+  diskSpace.short = short;
   const isRefusing = role === 'leader' && lacksSpaceForQuorum(conf, short);
-  room.refusal = isRefusing ? majorityFull(peersOf(replica, short).map(replica.nameOf)) : undefined;
+  diskSpace.refusal = isRefusing
+    ? majorityFull(peersOf(replica, short).map(replica.nameOf))
+    : undefined;
   if (isChanged) postStatus(replica);
 }
 
@@ -95,12 +97,12 @@ function majorityFull(fullDisks: readonly string[]): SkeinError {
 
 /** First gives others time to report that they are no better: disks with the same log fill up together. */
 function handOverIfShort(replica: Replica, nowMs: number): void {
-  const { raft, room } = replica;
+  const { raft, diskSpace } = replica;
   const { role, transferee } = raft.status();
-  const isDue = role === 'leader' && room.isShort;
-  room.shortLeadSinceMs = isDue ? (room.shortLeadSinceMs ?? nowMs) : undefined;
-  if (room.shortLeadSinceMs === undefined || transferee !== 0) return;
-  if (nowMs - room.shortLeadSinceMs < raftTiming.electionTicks * TICK_MS) return;
+  const isDue = role === 'leader' && diskSpace.isShort;
+  diskSpace.shortLeadSinceMs = isDue ? (diskSpace.shortLeadSinceMs ?? nowMs) : undefined;
+  if (diskSpace.shortLeadSinceMs === undefined || transferee !== 0) return;
+  if (nowMs - diskSpace.shortLeadSinceMs < raftTiming.electionTicks * TICK_MS) return;
   const heir = successor(replica);
-  if (heir !== undefined && !room.short.has(heir)) raft.transferLeader(heir);
+  if (heir !== undefined && !diskSpace.short.has(heir)) raft.transferLeader(heir);
 }

@@ -56,7 +56,7 @@ const REPORT_TIMEOUT_MS = 5_000;
 
 export const createHoldings = (): Holdings => ({
   told: new Map(),
-  toldLeaderAtMs: Number.NEGATIVE_INFINITY,
+  reportedAtMs: Number.NEGATIVE_INFINITY,
 });
 
 /** Called with each tick. */
@@ -67,8 +67,8 @@ export function considerMemory(replica: Replica, nowMs: number): void {
   }
   if (machine.liveBytes() < shares.stateBytes * NEAR_PART) return;
   const peer = leadingPeer(replica);
-  if (peer === undefined || nowMs - holdings.toldLeaderAtMs < DISK_REPORT_INTERVAL_MS) return;
-  holdings.toldLeaderAtMs = nowMs;
+  if (peer === undefined || nowMs - holdings.reportedAtMs < DISK_REPORT_INTERVAL_MS) return;
+  holdings.reportedAtMs = nowMs;
   if (peer === self.peer) return;
   replica.replicaAt(peer).tell({ type: 'holds', from: self, bytes: shares.stateBytes });
 }

@@ -131,7 +131,7 @@ function transactionIn(replica: Replica, bytes: Uint8Array): Transaction | Skein
 
 function propose(replica: Replica, from: Sender, writes: readonly HandedWrite[]): void {
   if (writes.length === 0) return;
-  const { refusal } = replica.room;
+  const { refusal } = replica.diskSpace;
   if (replica.wasLeader && refusal !== undefined) return refuse(replica, from, writes, refusal);
   const outcome = replica.raft.propose(writes.map(({ command }) => command));
   if (!outcome.accepted) notTaken(replica, from, writes);

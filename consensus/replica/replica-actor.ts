@@ -58,7 +58,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
       packEntries: createEntryPacker(),
       rounds: createQuorumRounds(options.self.replica, options.session),
       writes: createLogWrites(options.log),
-      room: createDiskSpace(),
+      diskSpace: createDiskSpace(),
       holdings: createHoldings(),
       sender: createSnapshotSender(),
       receiver: createSnapshotReceiver(options.machine.restore, options.shares.snapshotBytes),
@@ -280,7 +280,7 @@ function tick(replica: Replica, ctx: ReplicaContext): void {
   if (replica.ticks % REFRESH_INTERVAL_TICKS === 0) refresh(replica, ctx);
   replica.ticks += 1;
   if (replica.ticks % STATUS_INTERVAL_TICKS === 0) postStatus(replica);
-  if (replica.ticks % PROGRESS_INTERVAL_TICKS === 0) replica.machine.tellProgress();
+  if (replica.ticks % PROGRESS_INTERVAL_TICKS === 0) replica.machine.notifyProgress();
 }
 
 /**

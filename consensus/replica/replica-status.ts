@@ -26,7 +26,9 @@ export function postStatus(replica: Replica): void {
     witnesses: peersOf(replica, [...conf.voters, ...conf.learners].filter(isWitness)),
     // A leader hears from its quorum within two heartbeats.
     staleMs: hasQuorum ? 0 : ticksSinceContact * TICK_MS,
-    ...(replica.room.short.size === 0 ? {} : { fullDisks: peersOf(replica, replica.room.short) }),
+    ...(replica.diskSpace.short.size === 0
+      ? {}
+      : { fullDisks: peersOf(replica, replica.diskSpace.short) }),
     stateBytes: machine.liveBytes(),
     ...(lagMs > 0 && { lagMs }),
     ...(slowDisk !== undefined && { slowDisk }),

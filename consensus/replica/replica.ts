@@ -118,7 +118,7 @@ export interface MemoryShares {
 /** The memory limits that replicas have reported, and when. */
 export interface Holdings {
   readonly told: Map<ReplicaId, { readonly peer: string; bytes: number; atMs: number }>;
-  toldLeaderAtMs: number;
+  reportedAtMs: number;
 }
 
 export interface ReplicaOptions {
@@ -198,7 +198,7 @@ export interface Replica extends ReplicaOptions {
   readonly packEntries: (entries: readonly Entry[]) => Uint8Array;
   readonly rounds: QuorumRounds;
   readonly writes: LogWrites;
-  readonly room: DiskSpace;
+  readonly diskSpace: DiskSpace;
   readonly holdings: Holdings;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;

@@ -126,7 +126,7 @@ export function votersChanged(replica: Replica): void {
 /** A witness, or a cordoned peer, leads only while no other can. True when it transfers its leadership. */
 function yieldLeadership(replica: Replica, ctx: ReplicaContext, status: RaftStatus): boolean {
   // A full disk is handled in disk-full.ts, where the leader first hears which other disks are full.
-  if (replica.leaving !== undefined || replica.room.isShort) return false;
+  if (replica.leaving !== undefined || replica.diskSpace.isShort) return false;
   const { machine, self, voterWatch, raft } = replica;
   const record = replicaRecord(machine.view, self.replica);
   if (record === undefined) return false;
@@ -165,7 +165,7 @@ function candidateOf(
 ) {
   const isSelf = id === replica.self.replica;
   const match = replica.raft.followers().get(id)?.match ?? 0;
-  const hasSpace = !replica.room.short.has(id);
+  const hasSpace = !replica.diskSpace.short.has(id);
   return {
     id,
     isWitness: record.isWitness === true,

@@ -70,7 +70,7 @@ export interface StateMachine {
   readonly view: StoreView;
   readonly watch: WatchHub['watch'];
   /** Tells watches without events since the last call the current revision. */
-  readonly tellProgress: () => void;
+  readonly notifyProgress: () => void;
   /** Revisions before this one are no longer kept. */
   readonly compacted: () => Revision;
   /** The bytes of the existing keys, as counted in `weights.ts`. */
@@ -161,7 +161,7 @@ export function createStateMachine({ limitBytes = maxStoreBytes } = {}): StateMa
       count: (from, end, revision) => state.keyspace.count(from, end, revision),
     },
     watch: hub.watch,
-    tellProgress: () => hub.tellProgress(state.keyspace.revision()),
+    notifyProgress: () => hub.notifyProgress(state.keyspace.revision()),
     compacted: () => state.keyspace.compacted(),
     liveBytes: () => state.keyspace.liveBytes(),
     growthRefusal: (transaction, limitBytes) =>

@@ -27,7 +27,7 @@ export interface WatchHub {
   readonly watch: (from: string, end: string, after: Revision, watcher: Watcher) => () => void;
   readonly publish: (change: Change) => void;
   /** Tells watches without events since the last call the current revision. Call it at a bounded rate. */
-  readonly tellProgress: (revision: Revision) => void;
+  readonly notifyProgress: (revision: Revision) => void;
   /** The keyspace was replaced; the watches know everything up to `seen`. */
   readonly resume: (seen: Revision) => void;
   readonly close: () => void;
@@ -38,7 +38,7 @@ export function createWatchHub(source: WatchSource): WatchHub {
   let nextId = 1;
 
   const notify = (watch: Watch, revision: Revision, events: readonly WatchEvent[]) => {
-    watch.told = revision;
+    watch.sentRevision = revision;
     watch.watcher.events(revision, events);
   };
 
@@ -65,7 +65,7 @@ export function createWatchHub(source: WatchSource): WatchHub {
         watcher.ended('compacted');
         return () => {};
       }
-      const notified = { told: after, toldBefore: after };
+      const notified = { sentRevision: after, sentBefore: after };
       const watch: Watch = { id: nextId++, from, end: rangeEnd, after, watcher, ...notified };
       registry.add(watch);
       catchUp(watch, after);
@@ -78,14 +78,14 @@ export function createWatchHub(source: WatchSource): WatchHub {
         if (registry.has(watch)) notify(watch, change.revision, events);
       }
     },
-    tellProgress: (revision) => {
+    notifyProgress: (revision) => {
       for (const watch of registry.all()) {
-        const isQuiet = watch.told === watch.toldBefore;
-        if (isQuiet && watch.told < revision && registry.has(watch)) {
-          watch.told = revision;
+        const isQuiet = watch.sentRevision === watch.sentBefore;
+        if (isQuiet && watch.sentRevision < revision && registry.has(watch)) {
+          watch.sentRevision = revision;
           watch.watcher.progress?.(revision);
         }
-        watch.toldBefore = watch.told;
+        watch.sentBefore = watch.sentRevision;
       }
     },
     resume: (seen) => {

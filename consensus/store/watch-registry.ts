@@ -12,9 +12,9 @@ export interface Watch {
   readonly after: Revision;
   readonly watcher: Watcher;
   /** Everything up to this revision has been reported. */
-  told: Revision;
+  sentRevision: Revision;
   /** The value of `told` at the last progress report: a watch with events since then needs none. */
-  toldBefore: Revision;
+  sentBefore: Revision;
 }
 
 /** Watches of the same range share one entry in the index. */

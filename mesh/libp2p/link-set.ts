@@ -252,8 +252,8 @@ export function createLinkSet(options: LinkSetOptions): LinkSet {
   };
   const onCloneFrame = (link: Link, frame: CloneFrame | undefined, nowMs: number): void => {
     if (frame?.type === 'own') link.life = frame.word;
-    if (frame?.type !== 'twin' || nowMs - link.twinToldMs < TWIN_PAUSE_MS) return;
-    link.twinToldMs = nowMs;
+    if (frame?.type !== 'twin' || nowMs - link.cloneReportedMs < TWIN_PAUSE_MS) return;
+    link.cloneReportedMs = nowMs;
     options.life.hear(frame.word);
     sendCloneFrame(link, { type: 'own', word: options.life.word() });
   };

@@ -48,7 +48,7 @@ export interface Link extends LinkPath {
   /** The last signed statement of the process at the other end, for clone detection. */
   life: IncarnationClaim | undefined;
   /** When that end last reported another process with this peer's identity. */
-  twinToldMs: number;
+  cloneReportedMs: number;
 }
 
 /** A peer to which a link is wanted, until `disconnect`. */
@@ -117,7 +117,7 @@ export function createLink(
     roundTripMs: undefined,
     retiredMs: Infinity,
     life: undefined,
-    twinToldMs: -Infinity,
+    cloneReportedMs: -Infinity,
   };
 }
 

@@ -237,7 +237,7 @@ export function createMembership(options: MembershipOptions, timing: MeshTiming)
   ): MembershipOutcome => {
     const doubt: MemberUpdate = { ...update, status: 'suspect' };
     const outcome = isNewer(doubt, known) ? take(doubt, known, nowMs) : NOTHING;
-    const isDue = suspicions.toldDead(update.peer, nowMs);
+    const isDue = suspicions.reportedDead(update.peer, nowMs);
     return isDue ? take(update, members.get(update.peer), nowMs) : outcome;
   };
 

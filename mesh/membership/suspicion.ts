@@ -19,7 +19,7 @@ interface Suspicion {
   /** The first one began the suspicion; the others confirm it. */
   readonly observers: Set<PeerId>;
   /** Whether another peer reports the suspect as dead. */
-  isToldDead: boolean;
+  isReportedDead: boolean;
   deadlineAtMs: number;
 }
 
@@ -40,7 +40,7 @@ export interface Suspicions {
    * Call this when another peer reports the suspect as dead. True if the suspect has had enough time to refute;
    * otherwise its remaining time is shortened.
    */
-  readonly toldDead: (peer: PeerId, nowMs: number) => boolean;
+  readonly reportedDead: (peer: PeerId, nowMs: number) => boolean;
   /** Gives the suspect at least this many times as long to refute. */
   readonly stretch: (peer: PeerId, timeoutFactor: number) => void;
   readonly end: (peer: PeerId) => void;
@@ -76,10 +76,10 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
   };
 
   const time = (suspicion: Suspicion): void => {
-    const { startedMs, excusedMs, patience: timeoutFactor, observers, isToldDead } = suspicion;
+    const { startedMs, excusedMs, patience: timeoutFactor, observers, isReportedDead } = suspicion;
     const patientMs = lastsMs(observers.size) * timeoutFactor;
     // The peer that reports the death has already waited long enough.
-    const lasts = isToldDead ? Math.min(patientMs, timing.hearsayMs) : patientMs;
+    const lasts = isReportedDead ? Math.min(patientMs, timing.hearsayMs) : patientMs;
     suspicion.deadlineAtMs = startedMs + excusedMs + lasts;
     isNextKnown = false;
   };
@@ -106,7 +106,7 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
         patience: timeoutFactor,
         excusedMs: 0,
         observers,
-        isToldDead: false,
+        isReportedDead: false,
         deadlineAtMs: 0,
       };
       suspicions.set(peer, suspicion);
@@ -129,10 +129,10 @@ export function createSuspicions(timing: MeshTiming, sizeOf: () => number): Susp
       time(suspicion);
       return true;
     },
-    toldDead: (peer, nowMs) => {
+    reportedDead: (peer, nowMs) => {
       const suspicion = suspicions.get(peer);
       if (suspicion === undefined) return false;
-      suspicion.isToldDead = true;
+      suspicion.isReportedDead = true;
       time(suspicion);
       return suspicion.deadlineAtMs <= nowMs;
     },

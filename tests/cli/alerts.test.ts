@@ -46,13 +46,13 @@ describe('alerts from the command line', () => {
       mesh: { self: 'one', member: () => undefined },
       objects: createObjects(store),
       clock: createSystemClock(),
-      tell: async (receiver: Receiver, notice: AlertNotification | undefined) => {
+      notify: async (receiver: Receiver, notice: AlertNotification | undefined) => {
         told.push({ receiver, notice });
         return receiver.url.hostname === 'away.test'
           ? failed(new SkeinError('unavailable', 'nobody there'))
           : ok(undefined);
       },
-      place: () => ({ cluster: 'office', dashboard: '' }),
+      source: () => ({ cluster: 'office', dashboard: '' }),
     };
     api = await startApiServer({ extras: alertResources(parts), store });
     await api.skein(['create', 'namespace', 'kube-system']);
@@ -91,7 +91,10 @@ describe('alerts from the command line', () => {
     assert.match(shown, /Machine p3 is lost\n {2}nobody hears it\n {2}-> Start it/);
     assert.match(await skein('-n', 'shop'), /^No alerts\./);
     store.setStatus({ staleMs: 3 * HOUR_MS });
-    assert.match(await skein(), /critical +3h\w* +no-quorum +Nothing can be changed: one has lost quorum/);
+    assert.match(
+      await skein(),
+      /critical +3h\w* +no-quorum +Nothing can be changed: one has lost quorum/,
+    );
     store.setStatus({ staleMs: 0 });
   });
 

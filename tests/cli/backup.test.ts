@@ -127,7 +127,7 @@ describe('backups from the command line', () => {
     const ran = await api.skein(['backup', 'new.backup']);
     assert.equal(ran.code, 0, ran.err);
     assert.match(ran.out, /^\w{5}(-\w{5}){3}\n$/);
-    assert.match(ran.err, /new\.backup holds cluster skein-1 as of .*Nobody keeps it/s);
+    assert.match(ran.err, /new\.backup holds cluster skein-1 as of .*It is not stored anywhere/s);
     assert.equal(statSync(join(api.directory, 'new.backup')).mode & 0o777, 0o600);
     const environment = { SKEIN_BACKUP_PASSPHRASE: ran.out.trim() };
     const asked = await up({ environment }, '--restore=new.backup');
@@ -149,12 +149,15 @@ describe('backups from the command line', () => {
     const broken = await api.skein(line);
     breaksOff = false;
     assert.equal(broken.code, 3);
-    assert.match(broken.err, /broke off before the backup was whole, .*: nothing was written/);
+    assert.match(
+      broken.err,
+      /closed the connection before the backup was complete, .*: nothing was written/,
+    );
     assert.deepEqual(readFileSync(path), earlier);
     assert.equal((await api.skein(line)).code, 0);
     assert.notDeepEqual(readFileSync(path), earlier);
     const wrong = await api.skein(['backup', 'passphrase']);
-    assert.match(wrong.err, /passphrase exists and is no backup: it was left as it is/);
+    assert.match(wrong.err, /passphrase exists and is not a backup, so it was not overwritten/);
     assert.equal(readFileSync(join(api.directory, 'passphrase'), 'utf8'), PASSPHRASE);
     assert.deepEqual(
       readdirSync(api.directory).filter((name) => name.endsWith('.part')),
@@ -237,7 +240,10 @@ describe('backups from the command line', () => {
 
     const restored = await skein('restore', ...file, 'pod/old');
     assert.equal(restored.out, 'pod/old restored\n', restored.err);
-    assert.match(restored.err, /accepted, although no longer valid: spec.containers\[0\].restartPolicy/);
+    assert.match(
+      restored.err,
+      /accepted, although no longer valid: spec.containers\[0\].restartPolicy/,
+    );
     const policy = await skein('get', 'pod/old', '-o=jsonpath={.spec.containers[0].restartPolicy}');
     assert.equal(policy.out, 'never');
   });
@@ -281,7 +287,7 @@ spec:
     await api.fixture.json('PUT', `${path}/status`, { ...pod, status });
     const saving = api.skein(['backup', 'used', '--volumes', '--passphrase-file=passphrase']);
     assert.equal((await endHolder()).spec?.nodeName, 'one');
-    assert.match((await saving).err, /Not saved, claim shop\/used/);
+    assert.match((await saving).err, /Failed to save claim shop\/used/);
   });
 
   it('let no pod start without its data', async () => {
@@ -300,7 +306,7 @@ spec:
     writeFileSync(join(api.directory, 'shop.backup.volumes', 'shop.data'), 'broken');
     const ran = await api.skein(restore);
     assert.equal(ran.code, 1, ran.err);
-    assert.match(ran.err, /persistentvolumeclaim\/data did not get its data: .* is no backup/);
+    assert.match(ran.err, /persistentvolumeclaim\/data did not get its data: .* is not a backup/);
     assert.match(ran.err, /Nothing after it was restored\. It was deleted again\./);
     assert.match(ran.err, /To restore without this data, move .*shop\.data away/);
     assert.notEqual((await read()).metadata?.deletionTimestamp, undefined);

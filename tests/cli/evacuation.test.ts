@@ -53,9 +53,9 @@ describe('replicas in several zones, from the command line', () => {
 
   before(async () => {
     const clock = createSystemClock();
-    const ties = { zones: () => [] };
+    const federation = { zones: () => [] };
     const mesh = { member: () => undefined, memberNamed: () => undefined };
-    const parts = { store, objects, mesh, clock, ties, charter: { change } };
+    const parts = { store, objects, mesh, clock, federation, charter: { change } };
     api = await startApiServer({ store, extras: [explanations(parts), evacuations(parts)] });
     await put(charterKey, charter);
     await put(ownZoneKey, 'paris');
@@ -79,7 +79,10 @@ describe('replicas in several zones, from the command line', () => {
 
   it('are explained by zone, with the price and what each loss would do', async () => {
     const out = await run('why', 'deployment/web');
-    match(out, /20 replicas in 2 zones, for 0\.072 an hour; an even distribution would cost 0\.2[0-9]*\./);
+    match(
+      out,
+      /20 replicas in 2 zones, for 0\.072 an hour; an even distribution would cost 0\.2[0-9]*\./,
+    );
     match(out, /office +12 +11 +0 +paris \+7, aws \+5/);
     match(out, /paris +8 +0 +0\.009 +aws \+8/);
   });

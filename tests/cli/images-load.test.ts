@@ -61,14 +61,14 @@ const saved: Files = {
 
 describe('images from a file', () => {
   let api: ApiServer;
-  let kept: LoadedBlobs;
+  let loadedBlobs: LoadedBlobs;
   const directory = mkdtempSync(join(tmpdir(), 'skein-load-'));
   const store = createMemoryStore();
 
   before(async () => {
     store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
-    kept = createDiskLoadedBlobs(join(directory, 'kept'));
-    const work = { images: { kept } as SharedImages };
+    loadedBlobs = createDiskLoadedBlobs(join(directory, 'kept'));
+    const work = { images: { loadedBlobs } as SharedImages };
     const mesh = createMemoryMeshes(['peer-1']).get('peer-1')!;
     api = await startApiServer({ store, extras: [loadedImagesResource({ store, mesh, work })] });
   });
@@ -96,7 +96,7 @@ describe('images from a file', () => {
   it('have the names and digests that they had', async () => {
     const { out, err } = await load(await archive(layout('registry.test/app:1'), true));
     assert.equal(out, 'registry.test/app:1 loaded, 5.2 MB\n', err);
-    assert.equal(await kept.size(digestOf(LAYER)), LAYER.length);
+    assert.equal(await loadedBlobs.size(digestOf(LAYER)), LAYER.length);
   });
 
   it('are read from older archives, several names at once', async () => {
@@ -141,14 +141,14 @@ describe('images from a file', () => {
 
   it('are complete only with the right bytes, and resume where they stopped', async () => {
     const digest = digestOf('whole');
-    assert.equal(valueOf(await kept.add(digest, 0, Buffer.from('wh'))), 2);
-    const late = await kept.add(digest, 0, Buffer.from('wh'));
+    assert.equal(valueOf(await loadedBlobs.add(digest, 0, Buffer.from('wh'))), 2);
+    const late = await loadedBlobs.add(digest, 0, Buffer.from('wh'));
     assert.ok(!late.ok && late.error.code === 'conflict');
-    assert.equal(await kept.begun(digest), 2);
-    valueOf(await kept.add(digest, 2, Buffer.from('ale')));
-    const wrong = await kept.finish(digest);
+    assert.equal(await loadedBlobs.begun(digest), 2);
+    valueOf(await loadedBlobs.add(digest, 2, Buffer.from('ale')));
+    const wrong = await loadedBlobs.finish(digest);
     assert.ok(!wrong.ok && wrong.error.code === 'corrupt');
-    assert.equal(await kept.begun(digest), 0);
-    assert.equal(await kept.size(digest), undefined);
+    assert.equal(await loadedBlobs.begun(digest), 0);
+    assert.equal(await loadedBlobs.size(digest), undefined);
   });
 });

@@ -18,7 +18,7 @@ describe('skein logs', () => {
   let api: ApiServer;
   const asked: PeerLogQuery[] = [];
   let found: FoundLogs;
-  const none: FoundLogs = { lines: [], isCut: false, silent: [], late: [], copies: [] };
+  const none: FoundLogs = { lines: [], isCut: false, unreachable: [], late: [], replicas: [] };
   const line = (pod: string, text: string, more = {}) => ({
     time: '2026-01-01T00:00:00.000000000Z',
     atMs: 1,
@@ -43,7 +43,7 @@ describe('skein logs', () => {
       extras: [
         logResource({
           view,
-          logSearch: { search, hasCopiesOf: () => false },
+          logSearch: { search, hasReplicasOf: () => false },
           clock: createSystemClock(),
         }),
       ],
@@ -64,8 +64,8 @@ describe('skein logs', () => {
     found = {
       ...none,
       lines: [line('web-0', 'one'), line('web-1', 'skein: a gap', { isGap: true })],
-      silent: [{ node: 'n2', why: 'it is dead' }],
-      copies: [{ node: 'n2', from: 'n3', untilMs: Date.UTC(2026, 0, 1, 14, 3, 20) }],
+      unreachable: [{ node: 'n2', why: 'it is dead' }],
+      replicas: [{ node: 'n2', from: 'n3', untilMs: Date.UTC(2026, 0, 1, 14, 3, 20) }],
     };
     const ran = await api.skein(['logs', 'deploy/web', '--since', '2h', '--tail', '50']);
     const out = 'web-0/main one\nweb-1/main skein: a gap\n';

@@ -94,7 +94,7 @@ describe('a backup', function () {
     assert.match(ran.err, /holds cluster skein-\w+ as of .*, revision \d+/);
     assert.match(
       ran.err,
-      /Not in it: images, logs, and the data of these claims: default\/data-db-0/,
+      /Not included: images, logs, and the data of these claims: default\/data-db-0/,
     );
     assert.doesNotMatch(readFileSync(file, 'latin1'), /hello|PRIVATE KEY/);
   });
@@ -222,7 +222,7 @@ spec:
     const { uid, mode } = statSync(written);
     const saved = await run(['backup', file, '--volumes', ...words]);
     assert.match(saved.err, /Saved the data of claim default\/data, file by file/);
-    assert.match(saved.err, /Not in it: images, logs\.\n/);
+    assert.match(saved.err, /Not included: images, logs\.\n/);
 
     await run(['delete', 'pod/writer', 'pvc/data', '--ignore-not-found']);
     await eventually(
@@ -266,7 +266,10 @@ describe('the schedule of backups', function () {
 
   it('makes the first at once, and tells the doctor what fails', async () => {
     assert.match(await schedule(cellar, '--keep=2'), /^\w{5}(-\w{5}){3}\n$/);
-    await eventually(doctor, ({ code, out }) => code === 1 && /there is no directory/.test(out));
+    await eventually(
+      doctor,
+      ({ code, out }) => code === 1 && /the directory .* does not exist/.test(out),
+    );
     mkdirSync(cellar);
     await eventually(
       () => zone.skein('solo', ['backup', 'schedule']),

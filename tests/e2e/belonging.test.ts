@@ -49,7 +49,10 @@ describe('peers that are removed', function () {
   it('alive: ends with a sentence, its pods run elsewhere, its vote and its Node are gone', async () => {
     await remove('ada', 'cyd');
     assert.equal((await zone.exited('cyd')).code, 1);
-    assert.match(zone.logOf('cyd'), /This peer stopped with an error: .*was removed from it at .*--token/);
+    assert.match(
+      zone.logOf('cyd'),
+      /This peer stopped with an error: .*was removed from it at .*--token/,
+    );
     const pods = await untilPods(zone.at('ada'), threeReady(['cyd']));
     assert.ok(pods.every((pod) => nodeOf(pod) !== 'cyd'));
     const nodes = await zone.skein('ada', ['get', 'nodes', '-o', 'name']);

@@ -85,7 +85,7 @@ export async function startCluster(): Promise<Cluster> {
     directory: path,
     program: PROGRAM,
     pinned: { mesh, api },
-    tell: () => undefined,
+    print: () => undefined,
     died: () => undefined,
     interrupted: new AbortController().signal,
   });

@@ -51,7 +51,7 @@ describe('a zone that lost its quorum for good', function () {
     const peer = startChild({
       name,
       program: PROGRAM,
-      words: [...verb, ...flagsOf(name)],
+      args: [...verb, ...flagsOf(name)],
       input,
       logFile: join(directory, `${name}.log`),
     });
@@ -122,7 +122,10 @@ describe('a zone that lost its quorum for good', function () {
     assert.deepEqual(readdirSync(join(dataOf('red'), 'log')), files);
     const recovered = await recover('--yes');
     assert.equal(recovered.code, 0, recovered.err);
-    assert.match(recovered.out, /recovered in epoch 2-[0-9a-f]{8}, with this peer as its only voter/);
+    assert.match(
+      recovered.out,
+      /recovered in epoch 2-[0-9a-f]{8}, with this peer as its only voter/,
+    );
     await launch('red', ['up']);
     await createNamespace('red', 'after');
     assert.match(await done('red', ['get', 'namespaces', '-o', 'name']), /^namespace\/before$/m);

@@ -68,7 +68,7 @@ describe('one peer on this machine', function () {
     peer = startChild({
       name: 'alone',
       program: PROGRAM,
-      words: upWords(join(directory, 'data'), [mesh, api]),
+      args: upWords(join(directory, 'data'), [mesh, api]),
       logFile: join(directory, 'log'),
     });
     ready = await peer.ready;
@@ -244,7 +244,7 @@ describe('one peer on this machine', function () {
     peer = startChild({
       name: 'alone',
       program: PROGRAM,
-      words: upWords(join(directory, 'data'), [mesh, api]),
+      args: upWords(join(directory, 'data'), [mesh, api]),
       logFile: join(directory, 'log'),
     });
     ready = await peer.ready;

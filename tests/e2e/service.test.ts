@@ -13,7 +13,7 @@ describe('skein install', function () {
     skipBecause(this, 'machine without systemd', hasSystemd() ? 'systemd runs' : undefined);
     const { code, err } = await skein(['install']);
     assert.equal(code, 1);
-    assert.match(err, /no systemd here .* run `skein up` with the same flags/);
+    assert.match(err, /has no systemd.* run `skein up` with the same flags/);
   });
 
   it('makes a service that keeps pods while it restarts, and takes it away', async function () {

@@ -60,7 +60,7 @@ export async function startSmallHeapPeer(): Promise<SmallHeapPeer> {
     name: 'small',
     inside: ['env', 'NODE_OPTIONS=--max-old-space-size=256'],
     program: PROGRAM,
-    words: [
+    args: [
       'up',
       '--name=small',
       `--data=${join(directory, 'data')}`,

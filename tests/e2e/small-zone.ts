@@ -142,7 +142,7 @@ export function createSmallZone(
       name,
       inside: place.inside,
       program: programs.get(name) ?? PROGRAM,
-      words: [...verb, ...wordsOf(name, place, words)],
+      args: [...verb, ...wordsOf(name, place, words)],
       logFile: join(path, `${name}.log`),
       ...(isJoining ? { input: given ?? token! } : {}),
     });

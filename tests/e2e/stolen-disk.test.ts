@@ -88,7 +88,10 @@ describe('a copied data directory', function () {
     const survey = (name: string) =>
       skein(['recover', '--dry-run', `--data=${join(path, name)}`]).then(({ out: text }) => text);
     assert.match(await survey('ada'), /^Secrets: +can be decrypted here$/m);
-    assert.match(await survey(node), /^Secrets: +cannot be decrypted here .* recover on one of those/m);
+    assert.match(
+      await survey(node),
+      /^Secrets: +cannot be decrypted here .* recover on one of those/m,
+    );
 
     // The other credentials in the node's copy stop working when its membership ends.
     const stolen = ['get', 'pods', '--kubeconfig', join(path, node, 'kubeconfig'), '--peer'];

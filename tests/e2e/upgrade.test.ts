@@ -208,7 +208,8 @@ async function raiseFormatLevel(
 ): Promise<void> {
   await eventually(
     () => zone.skein('ada', ['upgrade']),
-    ({ out }) => /at format level [12] and can be raised to 3[^]*Next: skein upgrade finish/.test(out),
+    ({ out }) =>
+      /at format level [12] and can be raised to 3[^]*Next: skein upgrade finish/.test(out),
   );
   await insist(() => zone.skein('ada', ['upgrade', 'finish']));
   await served();
@@ -231,7 +232,8 @@ async function raiseFormatLevel(
   await zone.stop('eve');
   zone.install('eve', old);
   // Retries as a service manager would: an early stream can crash this version before it prints its message.
-  const remedy = /run the newest program of the zone on this peer|upgrade this peer to the newest version/;
+  const remedy =
+    /run the newest program of the zone on this peer|upgrade this peer to the newest version/;
   do {
     await zone.start('eve').catch(() => undefined);
     await zone.exited('eve');

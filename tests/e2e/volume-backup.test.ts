@@ -117,7 +117,7 @@ describe('a backup with volumes on containerd', function () {
     assert.equal(zone.machineOf('peer-1').image('busybox:1'), image);
     await eventually(
       () => skein('get', 'events', '-n', 'shop'),
-      ({ out }) => out.includes('claim "data-db-0" waits for its data'),
+      ({ out }) => out.includes('claim "data-db-0" has not been restored yet'),
     );
     const { code, err } = await skein('restore', file, '--volumes', passphrase);
     assert.equal(code, 0, err);

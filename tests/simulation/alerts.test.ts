@@ -16,7 +16,7 @@ describe('alerts of a simulated zone', () => {
     const cluster = createCluster({
       seed: 22,
       size: PEERS,
-      tellReceiver: (member) => async (_receiver, notice) => {
+      notifyReceiver: (member) => async (_receiver, notice) => {
         if (notice !== undefined) heard.push({ by: member.name, notice });
         return ok(undefined);
       },
@@ -58,9 +58,7 @@ describe('alerts of a simulated zone', () => {
     await until('the lost quorum is told', () => heard.length > 1, 3 * MINUTE);
     await run(3 * MINUTE);
     const [{ name: last }] = cluster.up() as [Member];
-    assert.deepEqual(titles().slice(1), [
-      `[sim] Nothing can be changed: ${last} has lost quorum`,
-    ]);
+    assert.deepEqual(titles().slice(1), [`[sim] Nothing can be changed: ${last} has lost quorum`]);
     cluster.start(next);
     const isOver = (): boolean => titles().some((one) => one.includes('Over: Nothing can be'));
     await until('it is over', isOver, 5 * MINUTE);

@@ -163,7 +163,7 @@ export interface ClusterOptions {
   /** Gives each machine a storage driver; default: there is none. */
   readonly storage?: SimulatedStorage;
   /** Receives what a peer sends to alert receivers. */
-  readonly tellReceiver?: (member: Member) => PeerPorts['api']['tellReceiver'];
+  readonly notifyReceiver?: (member: Member) => PeerPorts['api']['notifyReceiver'];
 }
 
 export type UpMember = ReturnType<Cluster['up']>[number];
@@ -268,7 +268,7 @@ export function createCluster(options: ClusterOptions): Cluster {
         Math.max(0, ...engineListeners.map((told) => told(member, call, moment) ?? 0)),
       backups: options.backups?.(member, life),
       storage: options.storage,
-      tellReceiver: options.tellReceiver?.(member),
+      notifyReceiver: options.notifyReceiver?.(member),
     });
     host.schedule(0, () => {
       startPeer(optionsOf(members(), member, member === all[0], zone ?? 'sim'), ports).then(
@@ -397,12 +397,12 @@ function portsOf(
     onEngine,
     backups,
     storage,
-    tellReceiver,
+    notifyReceiver,
   }: Pick<PeerPorts, 'onFailure'> &
     Pick<EngineWatch, 'onEngine'> & {
       readonly backups: PeerPorts['api']['backups'];
       readonly storage: SimulatedStorage | undefined;
-      readonly tellReceiver: PeerPorts['api']['tellReceiver'];
+      readonly notifyReceiver: PeerPorts['api']['notifyReceiver'];
     },
 ): PeerPorts {
   const { host } = life;
@@ -469,7 +469,7 @@ function portsOf(
       },
       extras: () => [],
       ...(backups === undefined ? {} : { backups }),
-      ...(tellReceiver === undefined ? {} : { tellReceiver }),
+      ...(notifyReceiver === undefined ? {} : { notifyReceiver }),
     },
     onFailure,
   };

@@ -79,8 +79,8 @@ export async function raiseZones(
   }
   await until('all have the charter', () => written === zones.size, 10_000);
   const allHeard = (): boolean =>
-    stores().every(({ ties }) => {
-      const seen = ties.zones();
+    stores().every(({ federation }) => {
+      const seen = federation.zones();
       return seen.length === zones.size - 1 && seen.every(({ isHeard }) => isHeard);
     });
   await until('all zones hear each other', allHeard, 20_000);

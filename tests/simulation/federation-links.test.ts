@@ -11,7 +11,7 @@ const hears = (zones: TiedZones, zone: string, others: readonly string[]): boole
     .of(zone)
     .up()
     .every(({ life }) => {
-      const heard = life.peer.ties.zones().filter(({ isHeard }) => isHeard);
+      const heard = life.peer.federation.zones().filter(({ isHeard }) => isHeard);
       return heard.map(({ name }) => name).join() === others.join();
     });
 
@@ -20,7 +20,7 @@ describe('zones that are tied', () => {
     const zones = await raiseZones(1, { aws: 1, office: 4, paris: 3 });
     await zones.until('all peers hear all', () => hears(zones, 'office', ['aws', 'paris']), 10_000);
     const knowsParis = ({ life }: UpMember): boolean => {
-      const paris = life.peer.ties.zones().find(({ name }) => name === 'paris');
+      const paris = life.peer.federation.zones().find(({ name }) => name === 'paris');
       return paris?.news?.peers === 3 && paris.news.hasQuorum;
     };
     // A zone may be reachable through a third zone before its first update arrives.
@@ -31,7 +31,7 @@ describe('zones that are tied', () => {
     const zones = await raiseZones(2, { office: 4, paris: 1 });
     await zones.until('all peers hear paris', () => hears(zones, 'office', ['paris']), 10_000);
     const [paris] = zones.of('paris').up();
-    paris!.life.peer.ties.handle('offer', (from, header, stream) =>
+    paris!.life.peer.federation.handle('offer', (from, header, stream) =>
       respondToZone(stream, { from, header }),
     );
     const answers: unknown[] = [];
@@ -43,7 +43,7 @@ describe('zones that are tied', () => {
         answer: z.unknown(),
         withinMs: 5_000,
       } as const;
-      void requestFromZone(life.peer.ties, life.host.clock, question).then((answer) =>
+      void requestFromZone(life.peer.federation, life.host.clock, question).then((answer) =>
         answers.push(answer),
       );
     }
@@ -70,13 +70,14 @@ describe('zones that are tied', () => {
     zones
       .of('paris')
       .up()[0]!
-      .life.peer.ties.handle('offer', (from, _asked, stream) => respondToZone(stream, from));
+      .life.peer.federation.handle('offer', (from, _asked, stream) => respondToZone(stream, from));
     const [{ life }] = zones.of('office').up() as [UpMember];
     const question = { zone: 'paris', service: 'offer', ask: {}, answer: z.string() } as const;
     let answer: unknown;
-    void requestFromZone(life.peer.ties, life.host.clock, { ...question, withinMs: 5_000 }).then(
-      (said) => (answer = said),
-    );
+    void requestFromZone(life.peer.federation, life.host.clock, {
+      ...question,
+      withinMs: 5_000,
+    }).then((said) => (answer = said));
     await zones.until('an answer from paris', () => answer !== undefined, 10_000);
     deepEqual(answer, { ok: true, value: 'office' });
     zones.cut('office', 'aws');

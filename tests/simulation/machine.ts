@@ -100,7 +100,7 @@ function createSimulatedListener(): ProxyListener {
 /** A probe succeeds while its pod, or the container it names, runs. */
 export function createSimulatedProber(driver: ContainerDriver): Prober {
   return {
-    look: async (target) => {
+    probe: async (target) => {
       const [pods, containers] = [await driver.pods(), await driver.containers()];
       if (!pods.ok || !containers.ok) return 'the engine does not answer';
       const running = containers.value.filter(({ state }) => state === 'running');

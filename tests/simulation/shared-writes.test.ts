@@ -133,7 +133,7 @@ describe('a write in a shared namespace', function () {
       const user = { name: 'admin', groups: ['system:masters'] };
       const body = Buffer.from(JSON.stringify(named('x')));
       let answer: Result<ForwardedWriteResponse> | undefined;
-      void requestFromZone(life.peer.ties, life.host.clock, {
+      void requestFromZone(life.peer.federation, life.host.clock, {
         zone: 'paris',
         service: 'write',
         ask: {},
@@ -148,7 +148,8 @@ describe('a write in a shared namespace', function () {
 
   it('is refused at once with what to do while its home is silent', async () => {
     zones.cut('office', 'paris');
-    const isSilent = () => zones.of('office').up()[0]!.life.peer.ties.zones()[0]?.isHeard === false;
+    const isSilent = () =>
+      zones.of('office').up()[0]!.life.peer.federation.zones()[0]?.isHeard === false;
     await zones.until('paris is silent', isSilent, 20_000);
     const refused = await ask('office', 'PATCH', `${MAPS}/a`, { data: { a: '3' } });
     equal(refused.status, 503);

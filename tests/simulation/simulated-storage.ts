@@ -14,7 +14,7 @@ export interface SimulatedStorage {
   readonly ports: (
     machine: string,
     host: SimulatedPeer,
-  ) => Pick<PodPorts, 'broughtVolumes' | 'openStorageDrivers'>;
+  ) => Pick<PodPorts, 'attachedVolumes' | 'openStorageDrivers'>;
   /** Nothing is mounted after that. */
   readonly cutPower: (machine: string) => void;
   /** The machines that may write to the volume. */
@@ -57,7 +57,7 @@ export function createSimulatedStorage(wrong: (what: string) => void): Simulated
       for (const machines of mounts.values()) machines.delete(machine);
     },
     ports: (machine, host) => ({
-      broughtVolumes: {
+      attachedVolumes: {
         read: () => Promise.resolve(ok(kept.get(machine) ?? [])),
         write: (records) => {
           kept.set(machine, structuredClone(records));

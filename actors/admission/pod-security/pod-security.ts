@@ -86,7 +86,7 @@ const formatViolations = (violations: readonly Violation[]): string =>
 export function checkPodSecurity(view: View, request: AdmissionRequest): Refusal | undefined {
   if (!concernsSecurity(view, request)) return undefined;
   if (request.served.id === 'Namespace') return checkNamespace(view, request);
-  const { object, old, hearing, namespace, served } = request;
+  const { object, old, observer, namespace, served } = request;
   if (served.id === 'Pod' && old !== undefined && !isNewImage(object as Pod, old as Pod)) {
     return undefined;
   }
@@ -95,7 +95,7 @@ export function checkPodSecurity(view: View, request: AdmissionRequest): Refusal
   const pod = checkedPod(metadata, spec);
   const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata?.labels);
   const { enforce, audit, warn } = standards;
-  const note = (key: string, text: string): void => hearing.annotate(`${PREFIX}${key}`, text);
+  const note = (key: string, text: string): void => observer.annotate(`${PREFIX}${key}`, text);
   if (errors.length > 0) note('error', `Failed to parse policy: ${formatFieldErrors(errors)}`);
   const broken = (standard: Standard): string => formatViolations(violationsOf(standard, pod));
   const audited = broken(audit);
@@ -110,7 +110,7 @@ export function checkPodSecurity(view: View, request: AdmissionRequest): Refusal
     }
   }
   const warned = broken(warn);
-  if (warned !== '') hearing.warn(would(warn, warned));
+  if (warned !== '') observer.warn(would(warn, warned));
   return undefined;
 }
 
@@ -139,7 +139,7 @@ const invalidLabels = (
 
 /** Validates the labels. A request that makes them stricter gets warnings about the pods that would be refused. */
 function checkNamespace(view: View, request: AdmissionRequest): Refusal | undefined {
-  const { object, old, name, hearing } = request;
+  const { object, old, name, observer } = request;
   const next = standardsOf((object as Namespace).metadata?.labels);
   const before = standardsOf(old?.metadata?.labels);
   const isNew = old === undefined || !sameValue(next.errors, before.errors);
@@ -147,7 +147,7 @@ function checkNamespace(view: View, request: AdmissionRequest): Refusal | undefi
   const [enforce, was] = [next.standards.enforce, before.standards.enforce];
   const isRelaxed = enforce.version === was.version && !isStricter(enforce.level, was.level);
   if (old === undefined || isSame(enforce, was) || isRelaxed) return undefined;
-  for (const warning of podWarnings(view, name, enforce)) hearing.warn(warning);
+  for (const warning of podWarnings(view, name, enforce)) observer.warn(warning);
   return undefined;
 }
 

@@ -121,7 +121,7 @@ export async function evaluatePolicies(
   policies: readonly BoundValidation[],
   request: AdmissionRequest,
 ): Promise<Refusal | undefined> {
-  const { hearing } = request;
+  const { observer } = request;
   const denied: Denied[] = [];
   const audited: object[] = [];
   for (const policy of policies) {
@@ -139,7 +139,7 @@ export async function evaluatePolicies(
           denied.push({ ...failure, policy: policy.name, binding });
         }
         if (actions.includes('Warn')) {
-          hearing.warn(
+          observer.warn(
             `Validation failed for ValidatingAdmissionPolicy '${policy.name}' with binding '${binding}': ${message}`,
           );
         }
@@ -149,10 +149,10 @@ export async function evaluatePolicies(
         }
       }
     }
-    for (const [key, values] of notes) hearing.annotate(key, [...values].join(', '));
+    for (const [key, values] of notes) observer.annotate(key, [...values].join(', '));
   }
   if (audited.length > 0) {
-    hearing.annotate(FAILURES, JSON.stringify(audited.slice(0, FAILURES_LIMIT)));
+    observer.annotate(FAILURES, JSON.stringify(audited.slice(0, FAILURES_LIMIT)));
   }
   return denied[0] === undefined ? undefined : refusalFor(request, denied[0]);
 }

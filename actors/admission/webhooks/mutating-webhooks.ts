@@ -28,7 +28,7 @@ export const webhookMutator = (ports: MutatingWebhookPorts, hook: Hook): Mutator
     const { object } = result === undefined || isRefused ? concern.request : result;
     const mutated = !sameValue(object, concern.request.object);
     const note = JSON.stringify({ configuration, webhook: webhook.name, mutated });
-    request.hearing.annotate(`mutation.webhook.admission.k8s.io/${position}`, note);
+    request.observer.annotate(`mutation.webhook.admission.k8s.io/${position}`, note);
     if (isRefused) return result;
     return mutated ? convertedBack(ports.convert, request, object!) : request.object;
   },

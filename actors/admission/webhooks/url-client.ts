@@ -24,7 +24,7 @@ export interface UrlRequest {
   readonly method?: 'GET' | 'POST';
   /** The timeout for the whole response. */
   readonly timeoutMs: number;
-  readonly answerLimitBytes: number;
+  readonly responseLimitBytes: number;
 }
 
 /** Sends the body. Errors: unavailable, timeout, too-large. */
@@ -32,7 +32,7 @@ export type CallUrl = (request: UrlRequest) => Promise<Result<ServiceResponse>>;
 
 export const createUrlClient =
   (clock: Clock, sawCertificate?: CertificateObserver): CallUrl =>
-  ({ url, ca, headers, body, method = 'POST', timeoutMs, answerLimitBytes }) =>
+  ({ url, ca, headers, body, method = 'POST', timeoutMs, responseLimitBytes }) =>
     withHttpTimeout(clock, timeoutMs, async (signal) => {
       const response = await sendHttpRequest(url, {
         ...trusting(ca),
@@ -43,5 +43,5 @@ export const createUrlClient =
         agent: false,
         onSocket: (socket) => watchCertificate(socket as TLSSocket, serverAt(url), sawCertificate),
       });
-      return readHttpResponse(response, answerLimitBytes);
+      return readHttpResponse(response, responseLimitBytes);
     });

@@ -67,7 +67,7 @@ export function createWebhookClient(askService: CallService, askUrl: CallUrl): C
       headers: { accept: 'application/json', 'content-type': 'application/json' },
       body,
       timeoutMs,
-      answerLimitBytes: RESPONSE_LIMIT_BYTES,
+      responseLimitBytes: RESPONSE_LIMIT_BYTES,
     };
     if (service === undefined) return askUrl({ ...request, url: address, ca });
     const { namespace, name, port = 443 } = service;

@@ -72,7 +72,7 @@ export async function callHook<T extends object>(
   const { id, webhook, mayPatch } = hook;
   const { name, failurePolicy } = webhook;
   const isIgnored = failurePolicy === 'Ignore';
-  const { operation, hearing } = request;
+  const { operation, observer } = request;
   const askedMs = ports.clock.monotonicMs();
   const report = (outcome: CallOutcome): void => {
     const seconds = (ports.clock.monotonicMs() - askedMs) / 1_000;
@@ -85,13 +85,13 @@ export async function callHook<T extends object>(
     ports.log.warn(isIgnored ? 'a webhook failed and is ignored' : 'a webhook failed', { why });
     if (!isIgnored) return internalError(why);
     const which = mayPatch ? 'mutation' : 'validating';
-    hearing.annotate(`failed-open.${which}.webhook.admission.k8s.io/${index}`, name);
+    observer.annotate(`failed-open.${which}.webhook.admission.k8s.io/${index}`, name);
     return undefined;
   }
   for (const [key, value] of Object.entries(response.annotations)) {
-    hearing.annotate(`${name}/${key}`, value);
+    observer.annotate(`${name}/${key}`, value);
   }
-  response.warnings.forEach(hearing.warn);
+  response.warnings.forEach(observer.warn);
   if (!response.isAllowed) {
     const refusal = refusalOf(name, response.result);
     report({ type: 'denied', code: refusal.code });
@@ -125,7 +125,7 @@ async function responseOf(
   }
   const timeoutMs = Math.min(timeoutSeconds * 1_000, leftMs);
   const uid = randomUuid(random);
-  request.hearing.waits();
+  request.observer.waits();
   const body = reviewOf(request, form, version, uid);
   const answered = await askWebhook({ id, client, body, timeoutMs });
   const failure = describeFailure(answered);

@@ -70,7 +70,7 @@ export function createExtensionCatalog(
       path,
       headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
       timeoutMs: RESPONSE_TIMEOUT_MS,
-      answerLimitBytes: RESPONSE_LIMIT_BYTES,
+      responseLimitBytes: RESPONSE_LIMIT_BYTES,
     });
     return response.ok && response.value.status === 200 ? String(response.value.body) : undefined;
   };

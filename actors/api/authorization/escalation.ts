@@ -138,7 +138,7 @@ function notHeld(
   const covering = uncovered(authorization.rulesOf(user, namespace), wanted);
   if (covering.type === 'too-many') {
     const why =
-      `its rules expand to ${covering.deeds} individual permissions, and at most ${covering.limit} can be ` +
+      `its rules expand to ${covering.actions} individual permissions, and at most ${covering.limit} can be ` +
       'checked against your own: split it into several roles';
     return { type: 'not-held', why };
   }

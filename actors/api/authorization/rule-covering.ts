@@ -18,7 +18,7 @@ const COMPARISONS_LIMIT = 5_000_000;
 export type Covering =
   /** Empty when everything is covered. */
   | { readonly type: 'judged'; readonly missing: readonly PolicyRule[] }
-  | { readonly type: 'too-many'; readonly deeds: number; readonly limit: number };
+  | { readonly type: 'too-many'; readonly actions: number; readonly limit: number };
 
 const hasAll = (
   held: readonly string[] | undefined = [],
@@ -88,10 +88,10 @@ function* singleActions(rule: PolicyRule): Generator<PolicyRule> {
 /** The rules in `wanted` that `held` does not cover, grouped by resource. */
 export function uncovered(held: readonly PolicyRule[], wanted: readonly PolicyRule[]): Covering {
   const limit = Math.min(ACTIONS_LIMIT, Math.floor(COMPARISONS_LIMIT / held.length));
-  if (wanted.length > limit) return { type: 'too-many', deeds: wanted.length, limit };
+  if (wanted.length > limit) return { type: 'too-many', actions: wanted.length, limit };
   const left = wanted.filter((rule) => !held.some((own) => covers(own, rule)));
   const actions = left.reduce((sum, rule) => sum + actionsOf(rule), 0);
-  if (actions > limit) return { type: 'too-many', deeds: actions, limit };
+  if (actions > limit) return { type: 'too-many', actions, limit };
   const missing = new Map<string, { readonly what: object; readonly verbs: Set<string> }>();
   for (const rule of left) {
     for (const action of singleActions(rule)) {

@@ -88,7 +88,7 @@ export function createUserWriteGuard(authorization: Authorization, kinds: () => 
     return escalationOf(granting, after()!, before())?.why;
   };
 
-  return { refuseDeed: refuseAction, refuseWrite };
+  return { refuseAction, refuseWrite };
 }
 
 const SIGNED: ReadonlySet<KindId> = new Set([

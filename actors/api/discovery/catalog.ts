@@ -38,7 +38,7 @@ export interface ServedResource {
   /** Differs when objects are stored in another version than before. Absent where nothing is stored. */
   readonly storageVersionHash?: string;
   /** Absent for built-in kinds. */
-  readonly brought?: CustomSchema;
+  readonly customSchema?: CustomSchema;
 }
 
 export interface GroupVersion {
@@ -119,7 +119,7 @@ function servedKind(definition: ServedKind, stored: ServedKind): ServedResource 
   const { names, subresources, schema, definedAt: revision = 0 } = definition;
   return {
     ...names,
-    ...(typeof schema !== 'string' && { brought: { revision, written: schema.written } }),
+    ...(typeof schema !== 'string' && { customSchema: { revision, written: schema.written } }),
     verbs: OBJECT_VERBS,
     storageVersionHash: storageHash(stored.names),
     subresources: subresources.flatMap((name) => {

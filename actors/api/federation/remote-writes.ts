@@ -46,7 +46,7 @@ async function writeFor(
     headers: { ...headers, accept: 'application/json' },
     body,
     certificateUser: remoteUser(zone, user),
-    guest: { zone, version, uid },
+    remoteOrigin: { zone, version, uid },
   });
   const { warning = [] } = response.headers;
   return {

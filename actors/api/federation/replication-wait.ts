@@ -27,7 +27,7 @@ function sharingOfWritten(
   { metadata = {} }: KubernetesObject,
 ): Sharing | undefined {
   const { deletionTimestamp: _ending, ...living } = metadata;
-  if (route.subresource === 'status' || request.guest !== undefined) return undefined;
+  if (route.subresource === 'status' || request.remoteOrigin !== undefined) return undefined;
   if (!isMirrorable(kind, { metadata: living })) return undefined;
   const namespace = kind === 'Namespace' ? metadata.name : metadata.namespace;
   const sharing = sharingOf(gateway.store.view, namespace ?? '');
@@ -42,17 +42,17 @@ export async function awaitReplication(
   revision: number,
 ): Promise<void> {
   const { gateway, warnings } = exchange;
-  const { ties, clock } = gateway;
-  if (ties === undefined || !isPerson(exchange)) return;
+  const { federation, clock } = gateway;
+  if (federation === undefined || !isPerson(exchange)) return;
   const sharing = sharingOfWritten(exchange, kind, object);
   if (sharing === undefined) return;
-  const reachable = ties
+  const reachable = federation
     .zones()
     .filter(({ name, isHeard }) => isHeard && sharing.among.includes(name))
     .map(({ name }) => name);
   const asked = reachable.map(async (zone) => {
     const ask = { type: 'have', revision };
-    const response = await requestFromZone(ties, clock, {
+    const response = await requestFromZone(federation, clock, {
       zone,
       service: 'follow',
       ask,

@@ -43,7 +43,7 @@ function sharingOfWrite(
 /** The zone that has to do this write; undefined when it is this one. */
 export function homeOfWrite(exchange: Exchange): string | undefined {
   const { gateway, route, request } = exchange;
-  if (gateway.ties === undefined || request.guest !== undefined) return undefined;
+  if (gateway.federation === undefined || request.remoteOrigin !== undefined) return undefined;
   const sharing = sharingOfWrite(gateway, route);
   if (sharing === undefined || sharing.isHome) return undefined;
   return isOwn(exchange) ? undefined : sharing.home;

@@ -10,7 +10,7 @@ export interface ClientAuthorities {
   /** Their certificates identify users of this zone. */
   readonly clientAuthority: string;
   /** The certificate authorities of other zones, by zone. Their users get prefixed names here. Default: none. */
-  readonly guestAuthorities?: ReadonlyMap<string, string>;
+  readonly remoteZoneAuthorities?: ReadonlyMap<string, string>;
 }
 
 /**
@@ -18,8 +18,8 @@ export interface ClientAuthorities {
  * zone's, by having its name and no key id, because it would lock users out here. `own` is a certificate of this zone.
  */
 export function acceptedAuthorities(authorities: ClientAuthorities, own: string): string {
-  const { clientAuthority, guestAuthorities = new Map<string, string>() } = authorities;
-  const remoteAuthorities = [...guestAuthorities.values()].filter(
+  const { clientAuthority, remoteZoneAuthorities = new Map<string, string>() } = authorities;
+  const remoteAuthorities = [...remoteZoneAuthorities.values()].filter(
     (authority) => !new X509Certificate(own).checkIssued(new X509Certificate(authority)),
   );
   return [clientAuthority, ...remoteAuthorities].join('\n');
@@ -69,10 +69,10 @@ function read(socket: TLSSocket, authorities: ClientAuthorities): Shown | undefi
   const [name] = listed(subject.CN);
   if (name === undefined || name === '') return undefined;
   const user = { name, groups: listed(subject.O) };
-  const { clientAuthority, guestAuthorities = new Map<string, string>() } = authorities;
-  if (guestAuthorities.size > 0 && !hasSigned(clientAuthority, raw)) {
+  const { clientAuthority, remoteZoneAuthorities = new Map<string, string>() } = authorities;
+  if (remoteZoneAuthorities.size > 0 && !hasSigned(clientAuthority, raw)) {
     // Names of authorities prove nothing: another zone chooses its own.
-    const home = [...guestAuthorities].find(([, authority]) => hasSigned(authority, raw));
+    const home = [...remoteZoneAuthorities].find(([, authority]) => hasSigned(authority, raw));
     return home && { user: remoteUser(home[0], user), issuer: '' };
   }
   const [by = ''] = listed(issuer.CN);

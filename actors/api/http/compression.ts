@@ -46,7 +46,7 @@ export async function sendBody(
     next = await chunks.next();
   }
   const isLong = length > THRESHOLD_BYTES;
-  const leave = isLong ? budget.enterAnswer() : undefined;
+  const leave = isLong ? budget.beginResponse() : undefined;
   const isZipped =
     isLong && request.method !== 'HEAD' && acceptsGzip(request.headers['accept-encoding']);
   writeHead({
@@ -72,7 +72,7 @@ export async function sendBody(
     }
     for await (const chunk of all()) {
       response.write(chunk);
-      await drained(response, budget.answerBytes());
+      await drained(response, budget.responseBytes());
     }
     response.end();
   } catch (error) {

@@ -187,7 +187,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   const pages = createDashboardPages(packageText);
   const proxy = createHttpProxy(clock);
   const budget = createSendBudget(options.memoryBytes);
-  const sending = { clock, room: budget, outbox: createWatchOutbox(clock, budget) };
+  const sending = { clock, budget, outbox: createWatchOutbox(clock, budget) };
 
   const serve = async (message: ServerMessage): Promise<void> => {
     const { request, response } = message;

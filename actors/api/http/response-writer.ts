@@ -82,7 +82,7 @@ async function* cut(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
 export interface Sending {
   readonly clock: Clock;
   readonly outbox: WatchOutbox;
-  readonly room: SendBudget;
+  readonly budget: SendBudget;
 }
 
 /**
@@ -92,7 +92,7 @@ export interface Sending {
 export async function writeResponse(
   message: ServerMessage,
   apiResponse: Exclude<ApiResponse, { readonly type: 'proxy' }>,
-  { clock, outbox, room }: Sending,
+  { clock, outbox, budget }: Sending,
   onStop: (stop: () => void) => void,
 ): Promise<void> {
   const { response } = message;
@@ -100,7 +100,7 @@ export async function writeResponse(
   const head = (more: Readonly<Record<string, string>> = {}): void =>
     writeHead(response, status, withMore(headers, more));
   const send = async (bytes: Uint8Array): Promise<void> => {
-    if (bytes.length > THRESHOLD_BYTES) return sendBody(message, cut(bytes), head, room);
+    if (bytes.length > THRESHOLD_BYTES) return sendBody(message, cut(bytes), head, budget);
     // With a known length the answer is sent in one piece. An answer without a body may describe one that has a length
     // (304).
     head(bytes.length === 0 ? {} : { 'content-length': String(bytes.length) });
@@ -111,10 +111,10 @@ export async function writeResponse(
       await send(Buffer.from(textOf(apiResponse)));
       break;
     case 'list':
-      await sendBody(message, chunksOf(listPieces(apiResponse), clock), head, room);
+      await sendBody(message, chunksOf(listPieces(apiResponse), clock), head, budget);
       break;
     case 'pieces':
-      await sendBody(message, joined(apiResponse.pieces, clock), head, room);
+      await sendBody(message, joined(apiResponse.chunks, clock), head, budget);
       break;
     case 'text':
       await send(Buffer.from(apiResponse.text));

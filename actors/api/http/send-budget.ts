@@ -22,8 +22,8 @@ export interface SendBudget {
    * Called before a long answer begins, and returns a function to call at its end. Throws 429 if too many are in
    * progress.
    */
-  readonly enterAnswer: () => () => void;
-  readonly answerBytes: () => number;
+  readonly beginResponse: () => () => void;
+  readonly responseBytes: () => number;
   readonly enterWatch: () => () => void;
   readonly watchBytes: () => number;
 }
@@ -43,7 +43,7 @@ export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
   let responses = 0;
   let watches = 0;
   return {
-    enterAnswer: () => {
+    beginResponse: () => {
       if (responses >= mostResponses) {
         const why = `${responses} large responses are in progress, as many as this peer has memory for: try again in a moment, request fewer objects with limit, or use another peer`;
         throw tooManyRequests(why);
@@ -51,7 +51,7 @@ export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
       responses++;
       return () => void responses--;
     },
-    answerBytes: () => within(forResponses / COPIES / responses, ANSWER_BYTES),
+    responseBytes: () => within(forResponses / COPIES / responses, ANSWER_BYTES),
     enterWatch: () => {
       watches++;
       return () => void watches--;

@@ -90,7 +90,7 @@ const contentsOfPiece = async (
   pace: Pace,
 ): Promise<Contents> => {
   const { paths, definitions } = await contentsOf('v2', catalog, pace);
-  return { paths, definitions: definitions.filter((one) => !isCustom || one.isBrought) };
+  return { paths, definitions: definitions.filter((one) => !isCustom || one.isCustom) };
 };
 
 const finished = (

@@ -15,7 +15,7 @@ import { definitionSchema, listSchema, referencesOf, SCALAR_SCHEMAS } from './sc
 export interface Entry<T> {
   readonly name: string;
   /** Whether the entry belongs to a custom kind. */
-  readonly isBrought: boolean;
+  readonly isCustom: boolean;
   readonly make: () => T;
 }
 
@@ -39,7 +39,7 @@ export async function contentsOf(
   const paths: Path[] = [];
   const custom = new Map<string, () => JsonObject>();
   for (const resource of catalog.flatMap(({ resources }) => resources)) {
-    const { group, version, kind: name, brought: schema } = resource;
+    const { group, version, kind: name, customSchema: schema } = resource;
     if (schema !== undefined) {
       const kind = { group, version, kind: name };
       const make = (): JsonObject => customSchema(dialect, schema.written(), kind);
@@ -81,7 +81,7 @@ export async function contentsOf(
   const definitions = [...makers, ...lists]
     .map(([definition, make]) => ({
       name: publishedName(definition)!,
-      isBrought: custom.has(definition.replace(/List$/, '')) || custom.has(definition),
+      isCustom: custom.has(definition.replace(/List$/, '')) || custom.has(definition),
       make,
     }))
     .sort((left, right) => (left.name < right.name ? -1 : 1));

@@ -110,7 +110,7 @@ function operation(
     definition,
     parameters: promised(kind, action),
     body: method === 'get' ? undefined : bodyOf,
-    consumes: action === 'patch' ? patchTypesFor(resource.brought !== undefined) : ['*/*'],
+    consumes: action === 'patch' ? patchTypesFor(resource.customSchema !== undefined) : ['*/*'],
     produces: action === 'list' ? WATCHED : JSON_ONLY,
     answer: responseType,
     codes,
@@ -168,7 +168,7 @@ function asText(made: Operation, name: string, isConnect: boolean): Operation {
 export function pathsOf(resource: ServedResource): readonly Path[] {
   const { group, version, plural, namespaced, verbs, kind: name } = resource;
   const kind = { group, version, kind: name };
-  const definition = resource.brought ? definitionOf(kind, true) : definitionOf(kind);
+  const definition = resource.customSchema ? definitionOf(kind, true) : definitionOf(kind);
   const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`;
   const scope = namespaced ? `${root}/namespaces/{namespace}` : root;
   const target: OperationTarget = {

@@ -71,11 +71,11 @@ function answerDocument(
 const CUSTOM_LIMIT_BYTES = 16 * 1024 * 1024;
 
 const hasCustomKinds = ({ resources }: GroupVersion): boolean =>
-  resources.some(({ brought }) => brought !== undefined);
+  resources.some(({ customSchema }) => customSchema !== undefined);
 
 /** Changes when the definitions of these kinds do. */
 const revisionOf = ({ resources }: GroupVersion): string =>
-  resources.map(({ plural, brought }) => `${plural}@${brought?.revision}`).join();
+  resources.map(({ plural, customSchema }) => `${plural}@${customSchema?.revision}`).join();
 
 interface BuildCache<T> {
   readonly get: (key: string) => T | undefined;

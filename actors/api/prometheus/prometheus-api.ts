@@ -80,7 +80,7 @@ async function limited(
   const budget = source.openBudget(EVALUATION_WORK_LIMIT, charged);
   try {
     const chunks = budgetedPieces(await run(budget), budget, clock);
-    return { type: 'pieces', status: 200, headers: JSON_TYPE, pieces: chunks };
+    return { type: 'pieces', status: 200, headers: JSON_TYPE, chunks };
   } catch (error) {
     budget.close();
     throw error;

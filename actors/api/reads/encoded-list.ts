@@ -31,6 +31,6 @@ export async function encodedList(
     type: 'pieces',
     status: 200,
     headers: { 'content-type': CONTENT_TYPES.protobuf, ...warningHeaders(exchange) },
-    pieces: listFrame(head, length, mapped(texts, itemOf)),
+    chunks: listFrame(head, length, mapped(texts, itemOf)),
   };
 }

@@ -226,7 +226,7 @@ export async function list(exchange: Exchange): Promise<ApiResponse> {
       return encodeItem(message, object);
     };
     return encodedList(exchange, head, texts, (text) =>
-      exchange.keptItems(text.key + form, text.modRevision, () => encode(text)),
+      exchange.encodedItems(text.key + form, text.modRevision, () => encode(text)),
     );
   }
   const textOf = (text: KeyValue): string => asServed(text) ?? JSON.stringify(item(text));

@@ -49,7 +49,7 @@ export interface ApiRequest {
   /** The address that it came from, as far as known. */
   readonly from?: string | undefined;
   /** The zone that forwarded the request, if any. */
-  readonly guest?: RemoteOrigin;
+  readonly remoteOrigin?: RemoteOrigin;
 }
 
 export type Headers = Readonly<Record<string, string | readonly string[]>>;
@@ -101,7 +101,7 @@ export type ApiResponse =
       readonly type: 'pieces';
       readonly status: number;
       readonly headers: Headers;
-      readonly pieces: Iterable<Uint8Array>;
+      readonly chunks: Iterable<Uint8Array>;
     }
   | {
       readonly type: 'text';
@@ -194,13 +194,13 @@ type Lists = Extract<ApiResponse, { type: 'list' | 'pieces' }>;
 export const rereadable = (list: Lists): Lists =>
   list.type === 'list'
     ? { ...list, texts: [...list.texts] }
-    : { ...list, pieces: [...list.pieces] };
+    : { ...list, chunks: [...list.chunks] };
 
 /** The value of an answer with objects; undefined for other answers. For callers in the same process. */
 export function bodyOf(response: ApiResponse): unknown {
   if (response.type === 'json') return response.body;
   if (response.type === 'list') return JSON.parse([...listPieces(response)].join(''));
-  if (response.type === 'pieces') return decodeProtobuf(Buffer.concat([...response.pieces]));
+  if (response.type === 'pieces') return decodeProtobuf(Buffer.concat([...response.chunks]));
   return undefined;
 }
 

@@ -9,7 +9,10 @@ import { messageOfKind } from '../protobuf/messages.ts';
 import type { ApiEvent } from '../request/api-request.ts';
 
 /** Returns a function that encodes the object of an event. Objects as they are stored are shared with lists. */
-export function eventEncoder({ definition, keptItems }: Exchange): (event: ApiEvent) => ApiEvent {
+export function eventEncoder({
+  definition,
+  encodedItems,
+}: Exchange): (event: ApiEvent) => ApiEvent {
   const { id: kind } = definition;
   const itemOf = (object: KubernetesObject & TypeMeta): Uint8Array => {
     const encode = (): Uint8Array =>
@@ -18,7 +21,7 @@ export function eventEncoder({ definition, keptItems }: Exchange): (event: ApiEv
     // Only objects that are stored are frozen. Others, such as the last state of a deleted one, share its revision with
     // another state.
     if (!Object.isFrozen(object) || resourceVersion === undefined) return encode();
-    return keptItems(storeKey({ kind, namespace, name }), Number(resourceVersion), encode);
+    return encodedItems(storeKey({ kind, namespace, name }), Number(resourceVersion), encode);
   };
   return ({ type, object }) => {
     const given = object as KubernetesObject & TypeMeta;

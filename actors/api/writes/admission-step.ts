@@ -65,7 +65,7 @@ export interface Asked {
 }
 
 function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
-  const { definition, route, user, request, warnings, annotations, leaveSeat } = exchange;
+  const { definition, route, user, request, warnings, annotations, releaseSeat } = exchange;
   const { operation, object, old, other, untilMs } = asked;
   return {
     operation,
@@ -80,10 +80,10 @@ function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
     object,
     old,
     untilMs,
-    hearing: {
+    observer: {
       warn: (text) => void warnings.push(text),
       annotate: (key, value) => void annotations.set(key, value),
-      waits: leaveSeat,
+      waits: releaseSeat,
     },
   };
 }

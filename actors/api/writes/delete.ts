@@ -38,9 +38,9 @@ function checkPreconditions(
   options: DeleteOptions,
 ): void {
   const { metadata } = object;
-  const { guest } = exchange.request;
+  const { remoteOrigin } = exchange.request;
   const name = metadata?.name ?? '';
-  if (options.uid !== undefined && meantUid(guest, options.uid) !== metadata?.uid) {
+  if (options.uid !== undefined && meantUid(remoteOrigin, options.uid) !== metadata?.uid) {
     throw conflict(
       namesOf(exchange),
       name,
@@ -49,7 +49,7 @@ function checkPreconditions(
     );
   }
   const wanted = options.resourceVersion;
-  if (wanted !== undefined && meantVersion(guest, wanted) !== metadata?.resourceVersion) {
+  if (wanted !== undefined && meantVersion(remoteOrigin, wanted) !== metadata?.resourceVersion) {
     throw conflict(
       namesOf(exchange),
       name,

@@ -33,19 +33,19 @@ export async function patch(
   checkWriteOptions(exchange, false);
   checkDuplicateFields(exchange);
   const { definition, request } = exchange;
-  const { guest } = request;
+  const { remoteOrigin } = request;
   const schema =
     typeof definition.schema === 'string' ? patchSchemaOf(definition.schema) : undefined;
   const { object } = await change(
     exchange,
     (old, exchange) => {
-      const now = asServed(definition, asRemoteUserSees(guest, old)) as JsonObject;
+      const now = asServed(definition, asRemoteUserSees(remoteOrigin, old)) as JsonObject;
       // As in Kubernetes, a status is there before anybody wrote one, so a JSON patch can add to it.
       const patchable = definition.strategy.hasStatus ? { status: {}, ...now } : now;
       const patched = patchOf(patchable, schema);
       checkNames(exchange, patched);
       checkDecidedFrom(exchange, patched, old);
-      const whole = inOwnTerms(guest, definition.id, withNames(exchange, patched), old);
+      const whole = inOwnTerms(remoteOrigin, definition.id, withNames(exchange, patched), old);
       const next = prepareChanged(exchange, whole, old, part);
       return tracked(exchange, next, old, writtenOf(part));
     },

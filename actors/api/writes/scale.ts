@@ -127,7 +127,7 @@ export async function writeScale(exchange: Exchange): Promise<ApiResponse> {
   const { object } = await change(
     exchange,
     (old, exchange) => {
-      const scale = scaled(scaleOf(definition, asRemoteUserSees(request.guest, old)));
+      const scale = scaled(scaleOf(definition, asRemoteUserSees(request.remoteOrigin, old)));
       checkNames(exchange, scale);
       checkDecidedFrom(exchange, scale, old);
       const replicas = replicasOf(exchange, scale);

@@ -30,8 +30,8 @@ export function checkDecidedFrom(
   if (!isObject(metadata)) return;
   const { resourceVersion, uid } = metadata;
   const { name } = exchange.route;
-  const { guest } = exchange.request;
-  if ((uid ?? '') !== '' && meantUid(guest, uid) !== old.metadata?.uid) {
+  const { remoteOrigin } = exchange.request;
+  if ((uid ?? '') !== '' && meantUid(remoteOrigin, uid) !== old.metadata?.uid) {
     throw conflict(
       namesOf(exchange),
       name,
@@ -39,7 +39,7 @@ export function checkDecidedFrom(
     );
   }
   const isOutdated = (): boolean =>
-    meantVersion(guest, resourceVersion) !== old.metadata?.resourceVersion;
+    meantVersion(remoteOrigin, resourceVersion) !== old.metadata?.resourceVersion;
   if (namesRevision(metadata) && isOutdated()) {
     throw conflict(namesOf(exchange), name);
   }
@@ -94,7 +94,7 @@ export async function update(exchange: Exchange, part: Part): Promise<ApiRespons
     exchange,
     (old, exchange) => {
       checkDecidedFrom(exchange, named, old);
-      const whole = inOwnTerms(request.guest, definition.id, named, old);
+      const whole = inOwnTerms(request.remoteOrigin, definition.id, named, old);
       const next = prepareChanged(exchange, whole, old, part);
       return part === 'finalize' ? next : tracked(exchange, next, old, writtenOf(part));
     },

@@ -37,21 +37,21 @@ const costText = (what: string, cost: number, limit: number): string =>
   '(try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared)';
 
 /** The rules of one schema. */
-export function ruleVerdict({ schema, place }: PlacedSchema): RuleVerdict {
-  const isWhole = place.isRoot || isResource(schema);
+export function ruleVerdict({ schema, position }: PlacedSchema): RuleVerdict {
+  const isWhole = position.isRoot || isResource(schema);
   const rules = schema['x-kubernetes-validations'] ?? [];
   const errors: FieldError[] = [];
   const costs: RuleCost[] = [];
-  if (rules.length === 0 || place.isNested) return { errors, costs };
+  if (rules.length === 0 || position.isNested) return { errors, costs };
   const type = typeOfSchema(schema, 'self', isWhole);
-  const all = `${place.path}.x-kubernetes-validations`;
+  const all = `${position.path}.x-kubernetes-validations`;
   if (type === undefined) {
     return {
       errors: [forbidden(all, 'rules need a schema that declares the type of its values')],
       costs,
     };
   }
-  const times = place.times ?? Math.floor(REQUEST_LIMIT / (leastSize(schema) + 1));
+  const times = position.times ?? Math.floor(REQUEST_LIMIT / (leastSize(schema) + 1));
 
   const charge = (path: string, what: string, { worstCost }: Expression, each: number): void => {
     const cost = worstCost.cost * each;
@@ -59,7 +59,7 @@ export function ruleVerdict({ schema, place }: PlacedSchema): RuleVerdict {
     if (cost <= RULE_COST_LIMIT) return;
     const missing = [
       ...worstCost.unlimited,
-      ...(each > 1 && place.unlimited !== undefined ? [place.unlimited] : []),
+      ...(each > 1 && position.unlimited !== undefined ? [position.unlimited] : []),
     ];
     const hint = missing.length === 0 ? '' : `; without a limit: ${missing.join(', ')}`;
     errors.push(forbidden(path, costText(what, cost, RULE_COST_LIMIT) + hint));
@@ -79,8 +79,8 @@ export function ruleVerdict({ schema, place }: PlacedSchema): RuleVerdict {
     if (messageProblem !== undefined) {
       errors.push(invalid(`${at}.messageExpression`, rule.messageExpression, messageProblem));
     }
-    if (usesOld && place.unorderedList !== undefined) {
-      const why = `oldSelf cannot be used on the uncorrelatable portion of the schema within ${place.unorderedList}`;
+    if (usesOld && position.unorderedList !== undefined) {
+      const why = `oldSelf cannot be used on the uncorrelatable portion of the schema within ${position.unorderedList}`;
       errors.push(invalid(`${at}.rule`, rule.rule, why));
     }
     if (!usesOld && rule.optionalOldSelf !== undefined) {

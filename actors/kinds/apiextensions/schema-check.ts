@@ -58,13 +58,13 @@ export function schemaProblems(
 ): readonly FieldError[] {
   const errors = rootErrors(schema, path, hasStatus);
   const all = placedSchemas(schema, path);
-  for (const { schema: one, place } of all) {
-    errors.push(...schemaFormErrors(one, place));
-    if (!place.isNested) errors.push(...structuralErrors(one, place));
+  for (const { schema: one, position } of all) {
+    errors.push(...schemaFormErrors(one, position));
+    if (!position.isNested) errors.push(...structuralErrors(one, position));
   }
   // Defaults and rules only make sense in a schema that does.
   if (errors.length > 0) return errors.slice(0, ERRORS_LIMIT);
-  for (const { schema: one, place } of all) errors.push(...defaultErrors(one, place));
+  for (const { schema: one, position } of all) errors.push(...defaultErrors(one, position));
   if (errors.length > 0) return errors.slice(0, ERRORS_LIMIT);
   const verdicts = all
     .filter((one) => one.schema['x-kubernetes-validations'] !== undefined)

@@ -22,7 +22,7 @@ export interface SchemaPosition {
 
 export interface PlacedSchema {
   readonly schema: WrittenSchema;
-  readonly place: SchemaPosition;
+  readonly position: SchemaPosition;
 }
 
 const IDENTITY: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
@@ -93,7 +93,7 @@ function addConditions(all: PlacedSchema[], schema: WrittenSchema, position: Sch
 }
 
 function add(all: PlacedSchema[], schema: WrittenSchema, position: SchemaPosition): void {
-  all.push({ schema, place: position });
+  all.push({ schema, position });
   addFields(all, schema, position);
   addValues(all, schema, position);
   addConditions(all, schema, position);

@@ -179,11 +179,11 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
         .get(message.sandbox.config.uid)
         ?.ref.tell({ type: 'happened', event: message });
     case 'life-changed':
-      return lifeChanged(state, message.uid, message.life, ctx);
+      return lifeChanged(state, message.uid, message.lifecycle, ctx);
     case 'evict':
       return evict(state, message.victim, ctx);
     case 'pod-news':
-      return queueEvent(state, message.uid, message.news, ctx);
+      return queueEvent(state, message.uid, message.event, ctx);
     case 'flush':
       flushEvents(state, ctx);
       return flush(state, ctx);
@@ -315,9 +315,9 @@ function adopt(
     refusal,
   });
   const begun = { sandbox: undefined, containers: [] };
-  const life = beginLife(pod, begun, false, ctx.clock.wallMs());
+  const lifecycle = beginLife(pod, begun, false, ctx.clock.wallMs());
   const { namespace = '', name = '' } = pod.metadata ?? {};
-  state.pods.set(uid, { ref, namespace, name, life, isGone: false, isLeaving: false, given });
+  state.pods.set(uid, { ref, namespace, name, lifecycle, isGone: false, isLeaving: false, given });
   resizePod(state, pod, driverOf(state, pod), ctx);
 }
 
@@ -329,7 +329,8 @@ function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['f
   const others = (): readonly Stored<'Pod'>[] =>
     objects.view.podsOnNode(nodeName).filter((other) => {
       const known = other.metadata?.uid ?? '';
-      const isHolding = found.has(known) || pods.get(known)?.life.ending?.failure === undefined;
+      const isHolding =
+        found.has(known) || pods.get(known)?.lifecycle.ending?.failure === undefined;
       const isHere = found.has(known) || pods.has(known);
       return known !== uid && isHere && isHolding && !isPodTerminal(other);
     });
@@ -364,8 +365,8 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: Doing): v
 
 /** Pods that failed to start because of a missing object try again at once, without waiting for their back-off. */
 function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChange): void {
-  for (const [uid, { ref, life }] of pods) {
-    if (!isRefused(life)) continue;
+  for (const [uid, { ref, lifecycle }] of pods) {
+    if (!isRefused(lifecycle)) continue;
     const pod = objects.view.getByUid('Pod', uid);
     if (pod !== undefined && refersTo(pod, key, startReferences)) {
       ref.tell({ type: 'happened', event: { type: 'awaited-changed' } });
@@ -384,9 +385,9 @@ function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: D
 function lifeChanged(state: ContainersState, uid: string, life: PodLife, ctx: Doing): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
-  entry.life = life;
+  entry.lifecycle = life;
   if (life.ending !== undefined) state.starts.leave(uid);
-  state.tellServing(uid, !entry.isGone && isServing(life));
+  state.reportServing(uid, !entry.isGone && isServing(life));
   if (entry.isGone) {
     if (hasEnded(entry)) leave(state, uid, ctx);
     return;

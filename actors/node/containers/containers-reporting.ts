@@ -94,7 +94,7 @@ function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: Doing): PodSt
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isGone || !isHere(state, pod, uid)) return undefined;
   const nowMs = ctx.clock.wallMs();
-  const status = derivePodStatus(withActualResources(pod, entry.given), entry.life, {
+  const status = derivePodStatus(withActualResources(pod, entry.given), entry.lifecycle, {
     hostIP: state.hostIP,
     driver: state.driver.name,
     wildcardPorts: state.wildcards.get(uid) ?? [],

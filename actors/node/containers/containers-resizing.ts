@@ -98,9 +98,9 @@ function change(
 ): void {
   const uid = pod.metadata?.uid ?? '';
   say(state, uid, { type: 'under-way' }, ctx);
-  const { given, life } = entry;
+  const { given, lifecycle } = entry;
   const running = containers.flatMap((container) => {
-    const run = life.containers.find(({ name }) => name === container.name)?.run;
+    const run = lifecycle.containers.find(({ name }) => name === container.name)?.run;
     return run?.type === 'running' ? [{ container, id: run.id }] : [];
   });
   const inPlace = running.filter(({ container }) => !needsRestart(container, given));

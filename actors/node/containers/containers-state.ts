@@ -106,14 +106,14 @@ export interface ContainersArgs {
   /** The static pods of this peer; absent when there are none. */
   readonly staticPods?: StaticPodSource;
   /** Called with every pod here as soon as it is known whether it is ready; often repeated without a change. */
-  readonly tellServing: (uid: string, isServing: boolean) => void;
+  readonly reportServing: (uid: string, isServing: boolean) => void;
 }
 
 export interface PodEntry {
   readonly ref: ActorRef<PodMessage>;
   readonly namespace: string;
   readonly name: string;
-  life: PodLife;
+  lifecycle: PodLife;
   /** The pod was deleted from the store, or is bound elsewhere. */
   isGone: boolean;
   /** Whether the pod is being removed from this peer. */
@@ -177,8 +177,8 @@ export function isHere(
 }
 
 /** Whether the pod was asked to terminate, and none of it runs any more. */
-export const hasEnded = ({ life }: PodEntry): boolean =>
-  life.ending?.isAsked === true && life.sandbox.type === 'stopped';
+export const hasEnded = ({ lifecycle }: PodEntry): boolean =>
+  lifecycle.ending?.isAsked === true && lifecycle.sandbox.type === 'stopped';
 
 export function flushSoon(ctx: Doing): void {
   ctx.after('flush', FLUSH_MS, { type: 'flush' });

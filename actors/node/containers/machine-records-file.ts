@@ -39,7 +39,9 @@ export const createMachineRecordsFile = <T>(
         // Whatever is requested again is harmlessly redone. The rest stays in place until the machine reboots.
         const aside = `${path}.damaged`;
         await rename(path, aside);
-        log.error(`the record of ${KINDS[name]} is damaged; starting with an empty record`, { aside });
+        log.error(`the record of ${KINDS[name]} is damaged; starting with an empty record`, {
+          aside,
+        });
         return ok([]);
       }
       const { version, list } = content;

@@ -59,7 +59,7 @@ export interface ExtensionMemory {
   readonly onConversion: ConverterListener;
   readonly sawCertificate: CertificateObserver;
   /** Undefined if there is nothing to report. */
-  readonly tell: () => ExtensionReport | undefined;
+  readonly report: () => ExtensionReport | undefined;
 }
 
 export const converterId = (definition: string): string => `converter ${definition}`;
@@ -127,6 +127,6 @@ export function createExtensionMemory(clock: Clock): ExtensionMemory {
       answered(id, outcome.type === 'failed' ? outcome.why : undefined, isIgnored),
     onConversion: (definition, failure) => answered(converterId(definition), failure, false),
     sawCertificate,
-    tell: report,
+    report,
   };
 }

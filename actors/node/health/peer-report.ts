@@ -78,7 +78,7 @@ export interface PeerReportSource {
   readonly mesh: Pick<Mesh, 'self' | 'links' | 'member'>;
   readonly store?: Pick<Store, 'status'>;
   readonly survey?: SurveyMachine;
-  readonly extensions?: Pick<ExtensionMemory, 'tell'>;
+  readonly extensions?: Pick<ExtensionMemory, 'report'>;
   readonly watches?: () => PeerReport['watches'];
 }
 
@@ -99,7 +99,7 @@ export function peerReportOf(
   const direct = links.filter(({ path }) => path === 'direct');
   const settled = direct.filter(({ sinceMs }) => monotonicMs - sinceMs >= SETTLED_MS);
   const crooked = links.filter(isIndirect);
-  const extensions = memory?.tell();
+  const extensions = memory?.report();
   const slowDisk = store?.status().slowDisk;
   const slowestMs = Math.max(...direct.map(({ roundTripMs }) => roundTripMs ?? 0));
   return {

@@ -31,7 +31,7 @@ interface RegistryRequest {
 interface RegistryResponse {
   readonly response: Response;
   /** Call this whenever bytes arrive, to reset the idle timeout. */
-  readonly heard: () => void;
+  readonly onProgress: () => void;
 }
 
 /** A mirror with the registry's own name says how to reach the registry, which may have no certificate. */
@@ -109,9 +109,7 @@ export function createHttpsRegistries(): Registries {
       }
       if (!Number.isSafeInteger(sizeBytes)) {
         await response.body?.cancel();
-        return failed(
-          new SkeinError('unavailable', `${location.registry} sent no Content-Length`),
-        );
+        return failed(new SkeinError('unavailable', `${location.registry} sent no Content-Length`));
       }
       return ok({ sizeBytes, bytes: without(skipped, bodyOf(found.value)) });
     },
@@ -149,7 +147,8 @@ async function send(
   headers: RegistryRequest['headers'],
 ): Promise<RegistryResponse> {
   const giveUp = new AbortController();
-  const late = (): void => giveUp.abort(new SkeinError('timeout', 'the request to the registry timed out'));
+  const late = (): void =>
+    giveUp.abort(new SkeinError('timeout', 'the request to the registry timed out'));
   const timer = setTimeout(late, RESPONSE_TIMEOUT_MS);
   timer.unref();
   const response = await fetch(url, {
@@ -164,7 +163,7 @@ async function send(
     silence = setTimeout(late, IDLE_TIMEOUT_MS);
     silence.unref();
   };
-  return { response, heard: onProgress };
+  return { response, onProgress };
 }
 
 /** The Authorization header for a second attempt; undefined if there is nothing better to send. */
@@ -206,10 +205,10 @@ async function authorize(
   return token === undefined ? undefined : `Bearer ${token}`;
 }
 
-async function* bodyOf({ response, heard }: RegistryResponse): AsyncGenerator<Uint8Array> {
-  heard();
+async function* bodyOf({ response, onProgress }: RegistryResponse): AsyncGenerator<Uint8Array> {
+  onProgress();
   for await (const bytes of response.body ?? []) {
-    heard();
+    onProgress();
     yield bytes as Uint8Array;
   }
 }

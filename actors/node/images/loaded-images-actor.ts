@@ -17,7 +17,7 @@ const HOLDER_TIMEOUT_MS = 10 * 60_000;
 
 export interface LoadedImagesOptions {
   readonly self: string;
-  readonly kept: LoadedBlobs;
+  readonly loadedBlobs: LoadedBlobs;
   readonly loaded: () => readonly LoadedImage[];
   /** All peers with a container engine that have not left, and whether they live. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
@@ -35,7 +35,7 @@ interface LoadedImagesState extends LoadedImagesOptions {
   readonly goneMs: Map<string, number>;
   isBusy: boolean;
   /** Why an image was missing when that was logged last. */
-  told: string | undefined;
+  lastReported: string | undefined;
   readonly stop: () => void;
 }
 
@@ -44,7 +44,7 @@ export const loadedImagesActor: Actor<LoadedImagesMessage, LoadedImagesState, Lo
     start: (options, ctx) => {
       ctx.self.tell({ type: 'look' });
       const stop = options.watch(() => ctx.self.tell({ type: 'look' }));
-      return { ...options, goneMs: new Map(), isBusy: false, told: undefined, stop };
+      return { ...options, goneMs: new Map(), isBusy: false, lastReported: undefined, stop };
     },
     receive: (state, message, ctx) => {
       switch (message.type) {
@@ -69,15 +69,15 @@ function logOnce(
   { log }: Context<LoadedImagesMessage>,
 ): void {
   const why = outcome.ok ? undefined : outcome.error.message;
-  if (why !== undefined && why !== state.told)
+  if (why !== undefined && why !== state.lastReported)
     log.warn('failed to replicate a loaded image to this peer; retrying', { why });
-  state.told = why;
+  state.lastReported = why;
 }
 
 function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>): void {
   ctx.after('look', RECONCILE_INTERVAL_MS, { type: 'look' });
   if (state.isBusy) return;
-  const { kept, self, goneMs } = state;
+  const { loadedBlobs, self, goneMs } = state;
   const nowMs = ctx.clock.monotonicMs();
   const present = state.peers().flatMap(({ peer, isAlive }) => {
     if (isAlive) goneMs.delete(peer);
@@ -89,7 +89,7 @@ function reconcile(state: LoadedImagesState, ctx: Context<LoadedImagesMessage>):
   state.isBusy = true;
   ctx.run(
     async () => {
-      await kept.removeOthers(
+      await loadedBlobs.removeOthers(
         new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
       );
       await completeAll(state, own);
@@ -112,9 +112,12 @@ async function completeAll(state: LoadedImagesState, own: readonly LoadedImage[]
 }
 
 /** Throws the reason why it is not complete. */
-async function complete({ kept, ask }: LoadedImagesState, image: LoadedImage): Promise<void> {
+async function complete(
+  { loadedBlobs, ask }: LoadedImagesState,
+  image: LoadedImage,
+): Promise<void> {
   for (const { digest, sizeBytes } of image.blobs) {
-    const begun = await receiveChunk(kept, {
+    const begun = await receiveChunk(loadedBlobs, {
       digest,
       sizeBytes,
       offset: 0,
@@ -126,7 +129,7 @@ async function complete({ kept, ask }: LoadedImagesState, image: LoadedImage): P
     const opened = await ask(digest, offset);
     if (!opened.ok) throw opened.error;
     for await (const bytes of opened.value.bytes) {
-      const taken = await receiveChunk(kept, { digest, sizeBytes, offset, bytes });
+      const taken = await receiveChunk(loadedBlobs, { digest, sizeBytes, offset, bytes });
       if (!taken.ok) throw taken.error;
       offset = taken.value;
     }

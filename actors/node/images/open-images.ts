@@ -29,8 +29,8 @@ import { createSharedImages } from './shared-images.ts';
 
 export interface ImagePorts {
   readonly files: BlobFiles;
-  readonly kept: LoadedBlobs;
-  readonly openDoor: OpenImageServer;
+  readonly loadedBlobs: LoadedBlobs;
+  readonly openServer: OpenImageServer;
   readonly registries: Registries;
 }
 
@@ -53,7 +53,7 @@ export interface SharedImages {
   /** What this peer has. */
   readonly list: () => Promise<Result<ImageList>>;
   /** The blobs of loaded images. */
-  readonly kept: LoadedBlobs;
+  readonly loadedBlobs: LoadedBlobs;
   /** Asks other peers for a blob of a loaded image. */
   readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   readonly close: () => void;
@@ -104,7 +104,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
   });
   const images = createSharedImages({
     ...deps,
-    desk: pullServer,
+    server: pullServer,
     settings,
     hasOthers: () => peers().length > 1,
     lent: (image) => {
@@ -124,14 +124,15 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
       });
     },
   });
-  const list: SharedImages['list'] = () => listImages(engine, deps.kept, loadedImages(store.view));
+  const list: SharedImages['list'] = () =>
+    listImages(engine, deps.loadedBlobs, loadedImages(store.view));
   const stopServing = mesh.handleStream(LIST_PROTOCOL, (_peer, _header, stream) => {
     void list().then((listed) => serveImageList(stream, listed));
   });
   return {
     images,
     list,
-    kept: deps.kept,
+    loadedBlobs: deps.loadedBlobs,
     ask: async (digest, offset) => {
       const around = { self: mesh.self, peers: peers(), holders: [], isRegistryAway: true };
       let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));

@@ -33,7 +33,7 @@ const POD_POLL_INTERVAL_MS = 50;
 export interface PullRequest {
   /** Of the image's first manifest. */
   readonly digest: string;
-  readonly place: RegistryLocation;
+  readonly location: RegistryLocation;
   readonly isRegistryAway: boolean;
 }
 
@@ -52,7 +52,7 @@ export interface PullServer {
 
 export interface PullServerOptions {
   readonly content: EngineContent;
-  readonly kept: Pick<LoadedBlobs, 'open'>;
+  readonly loadedBlobs: Pick<LoadedBlobs, 'open'>;
   readonly arrivals: BlobDownloads;
   readonly registries: Registries;
   readonly mesh: Pick<Mesh, 'self' | 'openStream' | 'handleStream'>;
@@ -65,7 +65,7 @@ export interface PullServerOptions {
    * Whether a pod of that peer uses an image from this repository. A peer cannot make others fetch arbitrary content.
    */
   readonly isUsedBy: (peer: string, registry: string, repository: string) => boolean;
-  readonly openDoor: OpenImageServer;
+  readonly openServer: OpenImageServer;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -78,11 +78,11 @@ interface Pull extends PullRequest {
 }
 
 export async function openPullServer(options: PullServerOptions): Promise<PullServer> {
-  const { content, kept, arrivals, registries, mesh, clock, random } = options;
+  const { content, loadedBlobs, arrivals, registries, mesh, clock, random } = options;
   const pulls = new Map<string, Pull>();
 
   const sourceOf = (pull: Pull, { kind, digest }: RequestedBlob, step: BlobStep): BlobSource => {
-    const { place: location } = pull;
+    const { location } = pull;
     if (step.type === 'registry') return registrySource(registries, location, kind, digest);
     const { registry, repository, credentials } = location;
     const from = { registry, repository, kind, credentials };
@@ -109,7 +109,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
 
   const openHere = async (digest: string, offset: number): Promise<Result<OpenBlob>> => {
     const here = await content.open(digest, offset);
-    return here.ok ? here : kept.open(digest, offset);
+    return here.ok ? here : loadedBlobs.open(digest, offset);
   };
 
   const handle = async (request: ImageServerRequest): Promise<ImageServerResponse> => {
@@ -157,7 +157,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
     return true;
   };
 
-  const server = await options.openDoor(handle);
+  const server = await options.openServer(handle);
   const stopGiving = mesh.handleStream(BLOB_PROTOCOL, (peer, header, stream) => {
     void serveBlob(stream, header, (asked) => give(peer, asked), clock);
   });
@@ -168,7 +168,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
       const holders = shuffled(random, options.holders(pullRequest.digest));
       const pull: Pull = { ...pullRequest, holders, damaged: new Set() };
       pulls.set(password, pull);
-      const { registry, repository } = pullRequest.place;
+      const { registry, repository } = pullRequest.location;
       return {
         name: `${server.address}/${localImageName(registry, repository)}@${pullRequest.digest}`,
         credentials: { username: 'skein', password, server: `http://${server.address}` },

@@ -38,7 +38,7 @@ const WRONG_BLOB =
 
 export interface SharedImagesOptions {
   readonly engine: ImageStore;
-  readonly desk: PullServer;
+  readonly server: PullServer;
   readonly registries: Registries;
   readonly settings: () => ImageSettings;
   /** Whether there are others to share with. */
@@ -63,7 +63,7 @@ const isLocal = (registry: string): boolean =>
   /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i.test(registry);
 
 export function createSharedImages(options: SharedImagesOptions): ImageStore {
-  const { engine, desk, registries, settings, known, clock, log } = options;
+  const { engine, server, registries, settings, known, clock, log } = options;
   const content = engine.content!;
   /** Registries that did not answer, by the time at which they are asked again. */
   const away = new Map<string, { readonly untilMs: number; readonly error: SkeinError }>();
@@ -128,7 +128,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     const seen = await content.open(digest, 0);
     if (!seen.ok && seen.error.code === 'unsupported') return seen;
     for (let tried = 1; ; tried++) {
-      const pull = desk.open({ digest, place: location, isRegistryAway });
+      const pull = server.open({ digest, location, isRegistryAway });
       const pulled = await engine.pull(pull.name, pull.credentials);
       const damaged = new Set([...pull.close(), ...wrongBlobs(pulled)]);
       if (pulled.ok) {

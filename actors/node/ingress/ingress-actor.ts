@@ -44,12 +44,12 @@ const QUICK_RETRY_MS = 1_000;
 /** This machine's addresses may change without notification, so they are polled. */
 const ADDRESS_POLL_INTERVAL_MS = 60_000;
 
-export interface IngressOptions extends Pick<ServerReachability, 'frontOf'> {
+export interface IngressOptions extends Pick<ServerReachability, 'listenerOf'> {
   readonly nodeName: string;
   readonly view: ObjectView;
   readonly store: ClaimStore;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
-  readonly ways?: PodPaths | undefined;
+  readonly podPaths?: PodPaths | undefined;
   readonly proxy: HttpProxy;
   /** `standing` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
@@ -63,8 +63,8 @@ export type IngressMessage =
   | { readonly type: 'served'; readonly outcome: Result<void> };
 
 interface IngressState extends IngressOptions {
-  readonly outlook: EndpointHealthTracker;
-  readonly news: PendingChanges;
+  readonly endpointHealth: EndpointHealthTracker;
+  readonly changes: PendingChanges;
   /** By NAMESPACE/NAME of a Service, then by its port. */
   readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
   /** The marks of the parts that the proxy rejected, for as long as an object still asks for them. */
@@ -81,7 +81,7 @@ interface IngressState extends IngressOptions {
   /** Whether something changed while the previous update was being applied. */
   isStale: boolean;
   /** What was reported last. */
-  told: string;
+  lastReported: string;
   /** Whether the proxy was serving at the last update, and has not exited since. */
   isAnswering: boolean;
   /** Whether the proxy might be running; a previous run of this peer may have left one. */
@@ -110,8 +110,8 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
     const noted = (): void => ctx.self.tell({ type: 'changed' });
     const state: IngressState = {
       ...options,
-      news: pending,
-      outlook: createEndpointHealthTracker(
+      changes: pending,
+      endpointHealth: createEndpointHealthTracker(
         { node: options.nodeName },
         (node) => nodeHealthOf(options, node),
         () => options.view.get('Node', '', options.nodeName)?.metadata?.labels?.[ZONE_LABEL],
@@ -129,7 +129,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       isSettling: false,
       isServing: false,
       isStale: false,
-      told: '',
+      lastReported: '',
       isAnswering: false,
       mayRun: true,
       failures: 0,
@@ -172,7 +172,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
 };
 
 function watchChanges(
-  { nodeName, view, store, mesh, ways }: IngressOptions,
+  { nodeName, view, store, mesh, podPaths }: IngressOptions,
   pending: PendingChanges,
   noted: () => void,
 ): readonly (() => void)[] {
@@ -203,7 +203,7 @@ function watchChanges(
     mesh.onMember((event) => {
       if (changesNodeHealth(event)) ofMembers();
     }),
-    ...(ways === undefined ? [] : [ways.onChange(ofMembers)]),
+    ...(podPaths === undefined ? [] : [podPaths.onChange(ofMembers)]),
   ];
 }
 
@@ -226,15 +226,15 @@ function reconcile(state: IngressState, ctx: Ctx): void {
 }
 
 function serve(state: IngressState, ctx: Ctx): void {
-  const { view, news, outlook, servers, proxy, refused } = state;
-  if (news.ofRoutes || state.routes === undefined) {
+  const { view, changes, endpointHealth, servers, proxy, refused } = state;
+  if (changes.ofRoutes || state.routes === undefined) {
     state.routes = httpRoutes(view, state.nodeName, readClaimRecords(state.store.view));
   }
-  if (news.ofMembers) outlook.renew();
-  if (news.ofMembers || news.ofRoutes) servers.clear();
-  for (const service of news.services) servers.delete(service);
-  Object.assign(news, { ofRoutes: false, ofMembers: false });
-  news.services.clear();
+  if (changes.ofMembers) endpointHealth.renew();
+  if (changes.ofMembers || changes.ofRoutes) servers.clear();
+  for (const service of changes.services) servers.delete(service);
+  Object.assign(changes, { ofRoutes: false, ofMembers: false });
+  changes.services.clear();
   state.isStale = false;
   if (state.routes.doors.length === 0) return stopProxy(state, ctx);
   const responses = challengeResponses(view);
@@ -255,12 +255,12 @@ function serve(state: IngressState, ctx: Ctx): void {
 }
 
 function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[] {
-  const { servers, ways } = state;
+  const { servers, podPaths } = state;
   const key = `${backend.namespace}/${backend.service}`;
   const ofService = servers.get(key) ?? new Map<number, readonly ProxyServer[]>();
   servers.set(key, ofService);
   const isDirect = (node: string, address: string): boolean =>
-    ways?.isDirect(node, address) === true;
+    podPaths?.isDirect(node, address) === true;
   const found = ofService.get(backend.port) ?? serversOf(backend, { ...state, isDirect });
   ofService.set(backend.port, found);
   return found;
@@ -327,8 +327,8 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
 function reportStatus(state: IngressState, readiness: IngressReadiness | undefined): boolean {
   state.isAnswering = readiness?.isReady === true;
   const text = JSON.stringify(readiness) ?? 'none';
-  if (text === state.told) return false;
-  state.told = text;
+  if (text === state.lastReported) return false;
+  state.lastReported = text;
   state.report(readiness);
   return true;
 }

@@ -266,12 +266,17 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
   ];
 }
 
-export function sectionText({ name, lines, serverWords, slots }: LoadedSection): readonly string[] {
+export function sectionText({
+  name,
+  lines,
+  serverOptions,
+  slots,
+}: LoadedSection): readonly string[] {
   const server = (slot: LoadedSection['slots'][number], i: number): string => {
     const { address = '127.0.0.1', port = 1, weight = 1 } = slot ?? {};
     const at = address.includes(':') ? `[${address}]` : address;
     const state = slot === undefined ? ' disabled' : '';
-    return `server ${slotName(i)} ${at}:${port} weight ${weight}${serverWords}${state}`;
+    return `server ${slotName(i)} ${at}:${port} weight ${weight}${serverOptions}${state}`;
   };
   return [`backend ${name}`, ...[...lines, ...slots.map(server)].map((line) => `  ${line}`)];
 }

@@ -11,11 +11,11 @@ import type { ProxyServer } from './proxy-site.ts';
 
 export interface ServerReachability {
   readonly view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>;
-  readonly outlook: EndpointHealth;
+  readonly endpointHealth: EndpointHealth;
   /** Whether this machine reaches a pod of another one by its address. */
   readonly isDirect: (node: string, address: string) => boolean;
   /** Where this machine serves a port of a Service; undefined while it does not. */
-  readonly frontOf: (
+  readonly listenerOf: (
     backend: HttpBackend,
     clusterIP: string,
   ) => Omit<ProxyServer, 'weight'> | undefined;
@@ -28,13 +28,13 @@ export function serversOf(
   reachability: ServerReachability,
 ): readonly ProxyServer[] {
   const { namespace, service: name, port } = backend;
-  const { view, outlook } = reachability;
+  const { view, endpointHealth } = reachability;
   const service = view.get('Service', namespace, name);
   if (service === undefined) return [];
   const clusterIP = service.spec?.clusterIP ?? 'None';
   // The proxy connects to pods directly, so the Service needs no cluster IP.
   const addressed = { ...service, spec: { ...service.spec, clusterIP: '' } };
-  const route = routesOf(addressed, slicesOfService(view, namespace, name), outlook).find(
+  const route = routesOf(addressed, slicesOfService(view, namespace, name), endpointHealth).find(
     (one) => one.port === port && one.protocol === 'TCP',
   );
   const endpoints = route?.endpoints ?? [];
@@ -42,7 +42,7 @@ export function serversOf(
   const servers = direct.map((address) => ({ ...address, weight: 1 }));
   const left = endpoints.length - direct.length;
   const listener =
-    left === 0 || clusterIP === 'None' ? undefined : reachability.frontOf(backend, clusterIP);
+    left === 0 || clusterIP === 'None' ? undefined : reachability.listenerOf(backend, clusterIP);
   // The Service's address stands in for all pods that are reachable only through it, and is weighted accordingly.
   return listener === undefined
     ? servers
@@ -51,7 +51,7 @@ export function serversOf(
 
 function serverAddressOf(
   endpoint: Endpoint,
-  { view, outlook, isDirect }: ServerReachability,
+  { view, endpointHealth, isDirect }: ServerReachability,
 ): readonly Omit<ProxyServer, 'weight'>[] {
   // Users may write any number into an EndpointSlice, and HAProxy rejects a configuration with an invalid port.
   if (endpoint.port < 1 || endpoint.port > PORT_LIMIT) return [];
@@ -62,6 +62,6 @@ function serverAddressOf(
   }
   const { node, podUid, port } = endpoint;
   const address = view.getByUid('Pod', podUid)?.status?.podIP ?? '';
-  const isReached = address !== '' && (node === outlook.node || isDirect(node, address));
+  const isReached = address !== '' && (node === endpointHealth.node || isDirect(node, address));
   return isReached ? [{ address, port }] : [];
 }

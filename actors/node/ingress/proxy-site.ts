@@ -35,7 +35,7 @@ export interface ProxySection {
   /** Whether it carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
   /** The options after each server's address. */
-  readonly serverWords: string;
+  readonly serverOptions: string;
   readonly servers: readonly ProxyServer[];
 }
 
@@ -111,7 +111,7 @@ export function siteOf(
       sections.set(name, {
         name,
         lines: isClosed ? ['http-request return status 503'] : sectionLines(settings),
-        serverWords: serverWords(settings),
+        serverOptions: serverWords(settings),
         namespace: owner.namespace,
         backends: isClosed ? [] : backends,
       });
@@ -121,7 +121,7 @@ export function siteOf(
   const streamSectionOf = ({ owner, backends: all }: StreamRoute): string => {
     const name = `stream_${sectionName({ backends: all, settings: {} })}`;
     const [{ namespace }, backends] = [owner, isRefused(name, owner, 'settings') ? [] : all];
-    sections.set(name, { name, lines: [], isStream: true, serverWords: '', namespace, backends });
+    sections.set(name, { name, lines: [], isStream: true, serverOptions: '', namespace, backends });
     return name;
   };
   const maps = { exact: {} as Record<string, string>, prefix: {} as Record<string, string> };

@@ -45,7 +45,7 @@ export interface DiskLogArchiveOptions {
   /** How long logs are retained. Default: as long as the budget allows. */
   readonly keptMs?: number | undefined;
   /** Whether logs are replicated to other peers, and theirs to this one. Default: yes. */
-  readonly hasCopies?: boolean | undefined;
+  readonly hasReplicas?: boolean | undefined;
   /** A file with the URL of a Loki to which all lines are exported. */
   readonly exportFile?: string | undefined;
   readonly log: Logger;
@@ -58,7 +58,7 @@ export const inboxOf = (directory: string, budgetBytes: number): LogInbox | unde
     : { path: archivePaths(directory).inbox, limitBytes: budgetBytes / 4 };
 
 export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
-  const { directory, budgetBytes, keptMs, log, hasCopies = true, exportFile } = options;
+  const { directory, budgetBytes, keptMs, log, hasReplicas = true, exportFile } = options;
   const paths = archivePaths(directory);
   const inbox = inboxOf(directory, budgetBytes);
   let isPrepared = false;
@@ -72,13 +72,15 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
   try {
     const unwanted = [
       ...(inbox === undefined ? Object.values(paths) : []),
-      ...(inbox === undefined || !hasCopies ? [replicasIn(directory)] : []),
+      ...(inbox === undefined || !hasReplicas ? [replicasIn(directory)] : []),
     ];
     for (const path of unwanted) rmSync(path, { recursive: true, force: true });
     prepare();
   } catch (error) {
     // A peer starts even if its disk is full, and tries again with the next record.
-    log.warn('cannot prepare the archive for the logs of deleted pods; retrying later', { why: (error as Error).message });
+    log.warn('cannot prepare the archive for the logs of deleted pods; retrying later', {
+      why: (error as Error).message,
+    });
   }
   const searchers = createLogWorkers(SEARCHES_LIMIT, false);
   const packer = createLogWorkers(1, true);
@@ -148,7 +150,9 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
         close = () => watcher.close();
       } catch (error) {
         // New files can still be searched, and are compressed when pods of this peer end.
-        log.warn('failed to watch the log archive for new files', { why: (error as Error).message });
+        log.warn('failed to watch the log archive for new files', {
+          why: (error as Error).message,
+        });
       }
       return () => {
         watchers.delete(notifyAny);
@@ -157,7 +161,13 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
     },
     pack: async (living) => {
       const retainedSinceMs = keptMs === undefined ? undefined : Date.now() - keptMs;
-      const task = { type: 'pack', directory, budgetBytes, keptSinceMs: retainedSinceMs, living } as const;
+      const task = {
+        type: 'pack',
+        directory,
+        budgetBytes,
+        keptSinceMs: retainedSinceMs,
+        living,
+      } as const;
       let report: CompressReport = { packed: 0, deletedBytes: 0, bytes: 0 };
       for await (const output of packer.ask(task)) report = output as CompressReport;
       noteDeleted(report);
@@ -186,8 +196,8 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       exportFile === undefined
         ? undefined
         : createLokiTarget({ file: exportFile, cursor: join(directory, 'exported.json'), log }),
-    copies:
-      inbox === undefined || !hasCopies
+    replication:
+      inbox === undefined || !hasReplicas
         ? undefined
         : {
             held: createDiskHeldReplicas({ directory, budgetBytes, arrived, searchIn }),

@@ -57,6 +57,6 @@ export interface LogArchive {
   /** An external sink that also gets the logs. */
   readonly target?: LogTarget | undefined;
   /** Absent if this machine neither sends nor holds log replicas. */
-  readonly copies?: LogReplication | undefined;
+  readonly replication?: LogReplication | undefined;
   readonly close: () => void;
 }

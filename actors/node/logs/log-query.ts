@@ -11,7 +11,7 @@ import type { PeerLogQuery } from './peer-query.ts';
 
 export interface LogQuery {
   /** The query, without the caller's authorisation scope. */
-  readonly question: Omit<PeerLogQuery, 'scope'>;
+  readonly query: Omit<PeerLogQuery, 'scope'>;
   /** Only this node is asked. */
   readonly node: string | undefined;
 }
@@ -122,7 +122,7 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
   const isOfEvents = query.get('events') === 'true';
   return ok({
     node: query.get('node') ?? undefined,
-    question: {
+    query: {
       what: isOfEvents ? 'events' : 'logs',
       ...when('namespace', query.get('namespace')),
       ...when('pod', query.get('pod')),

@@ -34,7 +34,7 @@ export interface LogSearchDependencies {
   /** Undefined where no pods run. */
   readonly searchHere: SearchHere | undefined;
   /** Undefined if this peer holds no log replicas. */
-  readonly copies?: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> | undefined;
+  readonly replicas?: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> | undefined;
 }
 
 /** A node whose logs were read from a replica. */
@@ -46,7 +46,7 @@ export interface ReplicaSource {
 }
 
 export interface FoundLogs extends MergedResults {
-  readonly copies: readonly ReplicaSource[];
+  readonly replicas: readonly ReplicaSource[];
 }
 
 export interface LogSearch {
@@ -60,7 +60,7 @@ export interface LogSearch {
     only?: string,
   ) => Promise<FoundLogs>;
   /** Whether any peer holds replicas of this node's logs. The node may have left the cluster. */
-  readonly hasCopiesOf: (node: string) => boolean;
+  readonly hasReplicasOf: (node: string) => boolean;
   readonly close: () => void;
 }
 
@@ -72,11 +72,11 @@ interface OpenAnswer {
 type Part = FoundLine | ResultEnd;
 
 export function createLogSearch(deps: LogSearchDependencies): LogSearch {
-  const { mesh, clock, searchHere, copies } = deps;
+  const { mesh, clock, searchHere, replicas } = deps;
   const searchAny = (query: PeerLogQuery): AsyncIterable<unknown> | undefined =>
     query.copyOf === undefined
       ? searchHere?.(query)
-      : copies && searchReplica(copies, query, query.copyOf);
+      : replicas && searchReplica(replicas, query, query.copyOf);
   const close =
     searchHere === undefined
       ? () => undefined
@@ -159,7 +159,7 @@ export function createLogSearch(deps: LogSearchDependencies): LogSearch {
           next: () => rest.race(next()),
         }));
         const merged = await mergeResults(inTime, query.limit);
-        return { ...merged, silent: [...unreachable, ...merged.silent], copies: found };
+        return { ...merged, unreachable: [...unreachable, ...merged.unreachable], replicas: found };
       } finally {
         for (const { cancel } of deadlines) cancel();
         // Cancel the responses that are still open, including those that only begin now.
@@ -171,7 +171,7 @@ export function createLogSearch(deps: LogSearchDependencies): LogSearch {
         }
       }
     },
-    hasCopiesOf: (node) => findLogReplicas(mesh.members(), [], node).length > 0,
+    hasReplicasOf: (node) => findLogReplicas(mesh.members(), [], node).length > 0,
     close,
   };
 }

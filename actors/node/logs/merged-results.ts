@@ -18,7 +18,7 @@ export interface MergedResults {
   readonly lines: readonly NodeLine[];
   /** There are older lines. */
   readonly isCut: boolean;
-  readonly silent: readonly { readonly node: string; readonly why: string }[];
+  readonly unreachable: readonly { readonly node: string; readonly why: string }[];
   /** Peers whose search timed out, and how far back they got. */
   readonly late: readonly { readonly node: string; readonly searchedToMs: number }[];
 }
@@ -96,7 +96,7 @@ export async function mergeResults(
   return {
     lines: (isSplit ? dropOldestTimestamp(lines) : lines).toReversed(),
     isCut,
-    silent: unreachable,
+    unreachable,
     late,
   };
 }

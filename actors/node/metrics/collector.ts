@@ -45,7 +45,7 @@ export interface CollectorDependencies {
 export interface Collector {
   readonly collect: (signal: AbortSignal) => Promise<void>;
   /** What is missing and why, as sentences; none when all is well. */
-  readonly troubles: () => readonly string[];
+  readonly problems: () => readonly string[];
   readonly description: Descriptions['of'];
 }
 
@@ -140,7 +140,7 @@ export function createCollector(deps: CollectorDependencies): Collector {
   const { readOwn, scrape, clock } = deps;
   const descriptions = createDescriptions();
   let failures: ReadonlyMap<string, Failure> = new Map();
-  let state: Omit<MetricsState, 'diskTrouble'> = { ownRefused: 0, usage: [], problems: [] };
+  let state: Omit<MetricsState, 'diskProblem'> = { ownRefused: 0, usage: [], problems: [] };
   let store: SeriesStore | undefined;
 
   const collect: Collector['collect'] = async (signal) => {
@@ -175,7 +175,7 @@ export function createCollector(deps: CollectorDependencies): Collector {
 
   return {
     collect,
-    troubles: () => metricsFindings({ ...state, diskTrouble: store?.trouble() }),
+    problems: () => metricsFindings({ ...state, diskProblem: store?.problem() }),
     description: descriptions.of,
   };
 }

@@ -12,7 +12,7 @@ const NAMED = 4;
 const NEARLY_FULL = 0.8;
 
 export interface MetricsState {
-  readonly diskTrouble: string | undefined;
+  readonly diskProblem: string | undefined;
   readonly ownRefused: number;
   /** The largest first. */
   readonly usage: readonly NamespaceUsage[];
@@ -42,7 +42,7 @@ function interleaved(problems: readonly ScrapeProblem[]): readonly string[] {
 }
 
 export function metricsFindings(state: MetricsState): readonly string[] {
-  const { diskTrouble, ownRefused, usage, problems } = state;
+  const { diskProblem, ownRefused, usage, problems } = state;
   const overShare = usage
     .filter(({ dropped }) => dropped > 0)
     .map(({ namespace, dropped }) => ({
@@ -50,7 +50,7 @@ export function metricsFindings(state: MetricsState): readonly string[] {
       sentence: `namespace ${namespace} has used its share of the ${POD_SERIES_LIMIT} series, counting those that ended recently: ${dropped} series are dropped`,
     }));
   return [
-    ...(diskTrouble === undefined ? [] : [`metrics cannot be written to the disk: ${diskTrouble}`]),
+    ...(diskProblem === undefined ? [] : [`metrics cannot be written to the disk: ${diskProblem}`]),
     ...(ownRefused === 0 ? [] : [`there are too many series: ${ownRefused} new ones are dropped`]),
     ...usageSentences(usage),
     ...interleaved([...overShare, ...problems]),

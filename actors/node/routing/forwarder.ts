@@ -38,9 +38,9 @@ export interface EndpointDialers {
   /** The same with datagrams, as a stream of `datagram-stream.ts`. Absent where none are forwarded. */
   readonly dialDatagrams?: (host: string, port: number) => Promise<Result<Duplex>>;
   /** Connects to pods in other zones. */
-  readonly elsewhere: Pick<RemoteZoneRouter, 'zones' | 'connect'>;
+  readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'connect'>;
   /** The network policy evaluator. Without it, all connections are allowed. */
-  readonly judge?: PolicyEvaluator;
+  readonly policyEvaluator?: PolicyEvaluator;
 }
 
 export function createForwarder(
@@ -54,7 +54,7 @@ export function createForwarder(
     client: string,
     protocol: Route['protocol'],
     to: Endpoint | { address: ''; port: number },
-  ): boolean => reach.judge?.mayReach(client, { protocol, ...to }) ?? true;
+  ): boolean => reach.policyEvaluator?.mayReach(client, { protocol, ...to }) ?? true;
 
   const connectTo = async (
     endpoint: Endpoint,
@@ -89,9 +89,9 @@ export function createForwarder(
     if (route.protocol !== 'TCP') return undefined;
     // The pod that it would reach in another zone is unknown here, and so is its address.
     if (!mayReach(client, 'TCP', { address: '', port: route.port })) return undefined;
-    const { elsewhere } = reach;
-    for (const { name } of elsewhere.zones(route).slice(0, ATTEMPTS_LIMIT)) {
-      const reached = await elsewhere.connect(name, route, client);
+    const { remoteZones } = reach;
+    for (const { name } of remoteZones.zones(route).slice(0, ATTEMPTS_LIMIT)) {
+      const reached = await remoteZones.connect(name, route, client);
       if (reached.ok) return reached.value;
       missed();
     }

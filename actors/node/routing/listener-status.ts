@@ -22,14 +22,14 @@ export interface ListenerStatus {
 /** The state that the API and the status page read. */
 export interface ListenerRegistry {
   /** The present state, which is computed when it is read. */
-  readonly fronts: readonly ListenerStatus[];
+  readonly listeners: readonly ListenerStatus[];
   readonly show: (read: () => readonly ListenerStatus[]) => void;
 }
 
 export function createListenerRegistry(): ListenerRegistry {
   let read = (): readonly ListenerStatus[] => [];
   return {
-    get fronts() {
+    get listeners() {
       return read();
     },
     show: (shown) => (read = shown),
@@ -46,17 +46,17 @@ export function listenerStatusesOf(
   {
     slots,
     routes,
-    elsewhere,
+    remoteZones,
   }: {
     readonly slots: ReadonlyMap<string, OpenSocket>;
     readonly routes: RouteTable;
-    readonly elsewhere: Pick<RemoteZoneRouter, 'zones'>;
+    readonly remoteZones: Pick<RemoteZoneRouter, 'zones'>;
   },
   frontendsOf: (route: Route) => readonly Frontend[] = () => [],
 ): readonly ListenerStatus[] {
   const listenerAt = (route: Route, address: string): ListenerStatus => {
     const { namespace, service, portName, port, endpoints } = route;
-    const away = elsewhere.zones(route).reduce((sum, { pods }) => sum + pods, 0);
+    const away = remoteZones.zones(route).reduce((sum, { pods }) => sum + pods, 0);
     const listener = { namespace, service, portName, port, address, endpoints: endpoints.length };
     return { ...listener, ...(away > 0 && { elsewhere: away }) };
   };

@@ -46,12 +46,12 @@ export interface RoutingOptions extends ListenAddresses, PortOwnership {
   readonly datagramListener?: ProxyListener;
   readonly forwarder: Forwarder;
   readonly balancer: Balancer;
-  readonly elsewhere: Pick<RemoteZoneRouter, 'zones' | 'isShared' | 'onShared'>;
-  readonly fronts: ListenerRegistry;
+  readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'isShared' | 'onShared'>;
+  readonly listeners: ListenerRegistry;
   /** Absent if Services go only through the userspace proxy. */
   readonly kernel?: KernelServices;
   /** The pods of other machines that the kernel reaches. Default: none. */
-  readonly ways?: PodPaths;
+  readonly podPaths?: PodPaths;
 }
 
 export type RoutingMessage =
@@ -76,13 +76,13 @@ interface PendingChanges {
   readonly services: Set<string>;
   ofMembers: boolean;
   /** Whether the actor already has a message about them. */
-  isTold: boolean;
+  isNotified: boolean;
 }
 
 interface RoutingState extends RoutingOptions {
   readonly routes: RouteTable;
-  readonly outlook: EndpointHealthTracker;
-  readonly news: PendingChanges;
+  readonly endpointHealth: EndpointHealthTracker;
+  readonly changes: PendingChanges;
   readonly slots: Map<string, Slot>;
   /** The sockets that could not be opened, by name: logged once, then tried again. */
   readonly refused: Map<string, ProxySocket>;
@@ -90,7 +90,7 @@ interface RoutingState extends RoutingOptions {
   /** The sockets that the kernel's rules need and that are still being opened at startup. */
   readonly first: Set<string>;
   /** Tells the nftables writer that all of these sockets are open. */
-  readonly tellFirst: () => void;
+  readonly notifyFirst: () => void;
   readonly refreshPods: (() => void) | undefined;
   /** The ports that had several claimants at the last update of the kernel. */
   contested: readonly number[];
@@ -103,7 +103,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     const pending: PendingChanges = {
       services: new Set(allServices(view)),
       ofMembers: false,
-      isTold: false,
+      isNotified: false,
     };
     const { kernel } = options;
     const markSynced = kernel?.begin() ?? (() => undefined);
@@ -116,12 +116,12 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       refreshPods: pods?.refresh,
       contested: contestedPorts(options),
       routes: createRouteTable(),
-      outlook: createEndpointHealthTracker(
+      endpointHealth: createEndpointHealthTracker(
         { node: nodeName, ...(kernel !== undefined && { isDirect: directness(options) }) },
         (node) => nodeHealthOf(options, node),
         zone,
       ),
-      news: pending,
+      changes: pending,
       slots: new Map(),
       refused: new Map(),
       stops: [
@@ -129,22 +129,22 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         ...[stopPorts, pods?.stop].filter((stop) => stop !== undefined),
       ],
       first: new Set(),
-      tellFirst: markSynced,
+      notifyFirst: markSynced,
       isSettling: false,
     };
-    options.fronts.show(() =>
+    options.listeners.show(() =>
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
     );
     refresh(state, ctx);
     for (const [name, { socket }] of state.slots)
       if (socket.takes === 'rest') state.first.add(name);
-    if (state.first.size === 0) state.tellFirst();
+    if (state.first.size === 0) state.notifyFirst();
     return state;
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'changed':
-        state.news.isTold = false;
+        state.changes.isNotified = false;
         // The first change is handled at once, and those that follow closely are handled together.
         if (!state.isSettling) {
           state.isSettling = true;
@@ -166,7 +166,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         break;
       case 'opened':
         handleOpened(state, ctx, message);
-        if (state.first.delete(message.slot) && state.first.size === 0) state.tellFirst();
+        if (state.first.delete(message.slot) && state.first.size === 0) state.notifyFirst();
         break;
     }
     return state;
@@ -181,24 +181,24 @@ type Ctx = Context<RoutingMessage>;
 
 /** The kernel reaches local pods, and pods on machines to which it has a path. */
 const directness =
-  ({ nodeName, ways }: RoutingOptions) =>
+  ({ nodeName, podPaths }: RoutingOptions) =>
   (node: string, address: string): boolean =>
     node === nodeName
       ? specialIpProblems(address).length === 0
-      : ways?.isDirect(node, address) === true;
+      : podPaths?.isDirect(node, address) === true;
 
 const allServices = (view: ObjectView): readonly string[] =>
   view.list('Service').map(({ metadata }) => `${metadata?.namespace}/${metadata?.name}`);
 
 /** Collects changes, and sends the actor one message for them. */
 function watchChanges(
-  { view, mesh, ways, elsewhere }: RoutingOptions,
+  { view, mesh, podPaths, remoteZones }: RoutingOptions,
   pending: PendingChanges,
   notify: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {
-    if (!pending.isTold) notify();
-    pending.isTold = true;
+    if (!pending.isNotified) notify();
+    pending.isNotified = true;
   };
   const changed = (change: ObjectChange): void => {
     if (change.kind !== 'Node') {
@@ -219,19 +219,21 @@ function watchChanges(
       pending.ofMembers = true;
       noted();
     }),
-    elsewhere.onShared(() => {
+    remoteZones.onShared(() => {
       for (const service of allServices(view)) pending.services.add(service);
       noted();
     }),
-    ...(ways === undefined ? [] : [ways.onChange(pathsChanged)]),
+    ...(podPaths === undefined ? [] : [podPaths.onChange(pathsChanged)]),
   ];
 }
 
 /** Updates the routes and sockets of the changed Services. */
 function refresh(state: RoutingState, ctx: Ctx): void {
-  const { view, news, routes, outlook, slots } = state;
+  const { view, changes: news, routes, endpointHealth, slots } = state;
   if (news.ofMembers) {
-    const slices = outlook.renew().flatMap((target) => view.listLeadingTo('EndpointSlice', target));
+    const slices = endpointHealth
+      .renew()
+      .flatMap((target) => view.listLeadingTo('EndpointSlice', target));
     for (const service of slices.flatMap(serviceOfSlice)) news.services.add(service);
     news.ofMembers = false;
   }
@@ -283,12 +285,15 @@ function reassignPorts(state: RoutingState): void {
   state.refreshPods?.();
 }
 
-function routesNow({ view, outlook, elsewhere }: RoutingState, key: string): readonly Route[] {
+function routesNow(
+  { view, endpointHealth, remoteZones }: RoutingState,
+  key: string,
+): readonly Route[] {
   const [namespace, name] = key.split('/') as [string, string];
   const proxied = proxiedService(view, namespace, name);
   if (proxied === undefined) return [];
-  const routes = routesOf(proxied.service, proxied.slices, outlook);
-  if (!elsewhere.isShared(namespace)) return routes;
+  const routes = routesOf(proxied.service, proxied.slices, endpointHealth);
+  if (!remoteZones.isShared(namespace)) return routes;
   return routes.map((route) => ({ ...route, isShared: true }));
 }
 

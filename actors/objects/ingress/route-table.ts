@@ -99,7 +99,7 @@ export function httpRoutes(view: View, node?: string, records = NO_CLAIMS): Rout
   const hasIngresses = ingresses.routes.length > 0 || fallback !== undefined;
   const doors = distinctPorts([...(hasIngresses ? DEFAULT_LISTEN_PORTS : []), ...gateways.doors]);
   const routes = [...ingresses.routes, ...gateways.routes];
-  const places = [...gateways.places, ...reservedHostPorts(reservations, doors, routes)];
+  const places = [...gateways.ports, ...reservedHostPorts(reservations, doors, routes)];
   const hosts = arrangeRoutes(routes, places, claims, owners, problems);
   const certificates = [...ingresses.certificates, ...gateways.certificates];
   return {

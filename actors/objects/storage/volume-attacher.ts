@@ -63,7 +63,10 @@ export interface VolumeAttacher {
   readonly name: string;
   /** Undefined for volumes of other types. Has no side effects, so it may be called at any time. */
   readonly volumeFor: (asked: RequestedVolume) => Result<AttachedVolume> | undefined;
-  readonly bring: (volume: AttachedVolume, asked: RequestedVolume) => Promise<Result<AttachedPath>>;
+  readonly attach: (
+    volume: AttachedVolume,
+    asked: RequestedVolume,
+  ) => Promise<Result<AttachedPath>>;
   /** Also called if `bring` failed, because the volume may be partly attached. */
   readonly takeAway: (volume: AttachedVolume) => Promise<Result<void>>;
   /** Present if each pod gets a path of its own. */

@@ -41,7 +41,7 @@ export type VolumeReplicas = Readonly<z.infer<typeof schema>>;
 
 /** The record, with the revision at which it was read. */
 export interface ReadVolumeReplicas {
-  readonly copies: VolumeReplicas;
+  readonly replicas: VolumeReplicas;
   readonly revision: number;
 }
 
@@ -65,7 +65,7 @@ export function readVolumeReplicas(
 ): ReadVolumeReplicas | undefined {
   const kv = records.get(volumeReplicasKey(volume));
   const replicas = kv && decodeVolumeReplicas(kv.value);
-  return replicas && { copies: replicas, revision: kv.modRevision };
+  return replicas && { replicas, revision: kv.modRevision };
 }
 
 /** All replicated volumes of the zone, by name. */
@@ -75,7 +75,7 @@ export const allVolumeReplicas = (
   new Map(
     records.range(VOLUME_REPLICAS_PREFIX, prefixEnd(VOLUME_REPLICAS_PREFIX)).kvs.flatMap((kv) => {
       const replicas = decodeVolumeReplicas(kv.value);
-      const read = replicas && { copies: replicas, revision: kv.modRevision };
+      const read = replicas && { replicas, revision: kv.modRevision };
       return read === undefined ? [] : [[kv.key.slice(VOLUME_REPLICAS_PREFIX.length), read]];
     }),
   );
@@ -90,8 +90,8 @@ export function soleSnapshotRefusal(
 ): string | undefined {
   const names = [...allVolumeReplicas(records)]
     .filter(
-      ([volume, { copies }]) =>
-        volume.startsWith(SNAPSHOT_PREFIX) && copies.current.join() === node,
+      ([volume, { replicas }]) =>
+        volume.startsWith(SNAPSHOT_PREFIX) && replicas.current.join() === node,
     )
     .map(([volume]) => volume);
   return names.length === 0

@@ -30,7 +30,7 @@ export function backups(ports: BackupPorts): ExtraResource {
       return refuse('invalid', 'spec.lock must be derived from a passphrase, as skein backup does');
     }
     const holderApi = ports.authority() === undefined ? ports.holderApi() : undefined;
-    if (holderApi !== undefined) return ok({ elsewhere: holderApi });
+    if (holderApi !== undefined) return ok({ redirectTo: holderApi });
     if (underWay >= AT_ONCE_LIMIT) {
       return refuse(
         'overloaded',

@@ -93,7 +93,7 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): Ext
       const { api } = member.facts;
       return api === undefined
         ? refuse('not-found', `the peer of node ${node} has not announced its API address`)
-        : ok({ elsewhere: api });
+        : ok({ redirectTo: api });
     }
     const podUid = pod.metadata?.uid ?? '';
     const path = await work?.volumes.findPath(podUid, volume);

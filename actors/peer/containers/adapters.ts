@@ -48,7 +48,7 @@ export interface DriversPlace {
   readonly address: string;
   /** The sockets on which engines may listen. Default: the usual ones. */
   readonly sockets?: readonly string[];
-  readonly places: { readonly pods: string; readonly engine: string; readonly drivers: string };
+  readonly paths: { readonly pods: string; readonly engine: string; readonly drivers: string };
   /** Receives the logs of removed containers. Default: they are deleted. */
   readonly logInbox?: LogInbox | undefined;
 }
@@ -58,7 +58,7 @@ type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
 /** Throws `unavailable` when an engine is asked for and none answers. */
 export async function hostDrivers(asked: Asked, location: DriversPlace): Promise<HostDrivers> {
   const { log } = asked;
-  const before = await readChoice(location.places);
+  const before = await readChoice(location.paths);
   const choice = await choose(asked, before, location);
   for (const name of before?.drivers ?? []) {
     const isSame = name === 'process' || choice.socket === before?.socket;
@@ -70,7 +70,7 @@ export async function hostDrivers(asked: Asked, location: DriversPlace): Promise
     await removeLeftPods(make(undefined), log);
   }
   if (JSON.stringify(choice) !== JSON.stringify(before)) {
-    const written = writePrivateFile(location.places.drivers, `${JSON.stringify(choice)}\n`);
+    const written = writePrivateFile(location.paths.drivers, `${JSON.stringify(choice)}\n`);
     // If the drivers are unchanged, a failed write is ignored, so that a peer can also start when its disk is full.
     await (wayOf(choice) === wayOf(before) ? written.catch(() => undefined) : written);
   }
@@ -129,14 +129,14 @@ export async function makerOf(
   name: DriverName,
   { socket }: Pick<Choice, 'socket'>,
   log: Logger,
-  { peer, address, places, logInbox }: DriversPlace,
+  { peer, address, paths, logInbox }: DriversPlace,
 ): Promise<HostDrivers['create']> {
   const own = log.child({ part: 'driver' });
   if (name === 'process') {
     return (range) =>
       createProcessContainerDriver({
-        directory: places.pods,
-        workDirectory: podWorkDirectory(peer, places.pods),
+        directory: paths.pods,
+        workDirectory: podWorkDirectory(peer, paths.pods),
         ...(range === undefined ? {} : { addressRange: range }),
         logInbox,
         log: own,
@@ -148,7 +148,7 @@ export async function makerOf(
     createCriContainerDriver({
       socket: socket!,
       owner: peer,
-      directory: places.engine,
+      directory: paths.engine,
       nodeAddress: address,
       logInbox,
       log: own,
@@ -232,7 +232,7 @@ const engineField = ({ socket }: Choice): Readonly<Record<string, string>> =>
 export async function readChoice({
   drivers,
   pods,
-}: DriversPlace['places']): Promise<Choice | undefined> {
+}: DriversPlace['paths']): Promise<Choice | undefined> {
   try {
     return JSON.parse(await readFile(drivers, 'utf8')) as Choice;
   } catch (error) {

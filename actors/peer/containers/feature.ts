@@ -45,7 +45,7 @@ function spawnContainers(
   work: RunningNode,
 ): ActorRef<ContainersMessage> {
   const { system, mesh, store, objects } = deps;
-  const { place, driver, volumes, devices, hasClusterAddresses, fencing } = work;
+  const { addresses, driver, volumes, devices, hasClusterAddresses, fencing } = work;
   const { name: node } = options;
   let listed = (): void => undefined;
   const engine = new Promise<void>((resolve) => (listed = resolve));
@@ -64,7 +64,7 @@ function spawnContainers(
     {
       nodeName: node,
       peer: mesh.self,
-      hostIP: place.nodeAddress,
+      hostIP: addresses.nodeAddress,
       api: hasClusterAddresses
         ? `${apiAddressOf(network)}:${API_SERVICE.port}`
         : options.api.replace('https://', ''),
@@ -82,7 +82,7 @@ function spawnContainers(
       ...(staticPods !== undefined && { staticPods }),
       objects,
       store,
-      tellServing: (uid, isServing) => health.tell({ type: 'serves', uid, isServing }),
+      reportServing: (uid, isServing) => health.tell({ type: 'serves', uid, isServing }),
     },
     supervision,
   );

@@ -25,7 +25,7 @@ export const registrationOf = (
   signal,
 });
 
-export type PodAccess = Pick<NodeParts, 'driver' | 'streams' | 'judge' | 'runningPods'>;
+export type PodAccess = Pick<NodeParts, 'driver' | 'streams' | 'policyEvaluator' | 'runningPods'>;
 
 /** After a crash the fence opens the driver too, before the pods are taken over. */
 function openingOnce(driver: ContainerDriver): ContainerDriver {
@@ -53,5 +53,5 @@ export function openPodAccess(
     mayConnect: ({ from, client, podUid, port, protocol }) =>
       evaluator.mayReach(client, { podUid, port, protocol }, mesh.member(from)?.facts.name),
   });
-  return { driver: openingOnce(driver), streams, judge: evaluator, runningPods };
+  return { driver: openingOnce(driver), streams, policyEvaluator: evaluator, runningPods };
 }

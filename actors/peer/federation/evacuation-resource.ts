@@ -16,17 +16,22 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 export interface EvacuationParts {
   readonly store: Pick<Store, 'view'>;
   readonly objects: Pick<Objects, 'view'>;
-  readonly ties: Pick<FederationLinks, 'zones'>;
+  readonly federation: Pick<FederationLinks, 'zones'>;
   readonly charter: Pick<CharterClient, 'change'>;
 }
 
 /** The most pods that a response lists. */
 const STAYING_LIMIT = 100;
 
-export function evacuations({ store, objects, ties, charter }: EvacuationParts): ExtraResource {
+export function evacuations({
+  store,
+  objects,
+  federation,
+  charter,
+}: EvacuationParts): ExtraResource {
   const object = (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
-    const capacity = freeCapacity(view, store.view, ties);
+    const capacity = freeCapacity(view, store.view, federation);
     const loss = lossOf(view, store.view, zone, capacity);
     const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
     return {

@@ -26,34 +26,34 @@ import { zoneEntry } from './zone-entry.ts';
 
 export const federationFeature: Feature = {
   duties: ({ parts, ports: { clock } }) => {
-    const { store, objects, mesh, ties, charter } = parts;
+    const { store, objects, mesh, federation, charter } = parts;
     const entry = (): ReturnType<typeof zoneEntry> => zoneEntry(store, mesh);
     const offerHere = createOffers({ ...parts, clock });
-    const writeLate = createWriteReplayer(ties, clock);
+    const writeLate = createWriteReplayer(federation, clock);
     return [
       charterDuty(parts),
-      entryDuty({ store, charter, mesh, ties, entry, from: [clusterKey, peersPrefix] }),
-      ...distributionDuties({ store, objects, ties, clock, offerHere }),
-      ...mirroringDuties({ store, objects, ties, charter, writeLate }),
+      entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
+      ...distributionDuties({ store, objects, federation, clock, offerHere }),
+      ...mirroringDuties({ store, objects, federation, charter, writeLate }),
     ];
   },
   recordRules: () => [...charterRules, ...distributionRules, ...mirroringRules],
   start: ({ options: { name: node }, ports, parts, access, streams }) => {
     const { clock, random, log, api } = ports;
-    const { store, objects, mesh, ties } = parts;
-    const evaluator = access?.judge ?? createPolicyEvaluator(objects.view, node);
-    const pods = { view: objects.view, mesh, streams, judge: evaluator };
+    const { store, objects, mesh, federation } = parts;
+    const evaluator = access?.policyEvaluator ?? createPolicyEvaluator(objects.view, node);
+    const pods = { view: objects.view, mesh, streams, policyEvaluator: evaluator };
     const service = routeRemoteConnections({ node, records: store.view, ...pods, clock, random });
     const closers = [
-      acceptCrossZoneConnections(ties, {
+      acceptCrossZoneConnections(federation, {
         service,
         ...(api.enter !== undefined && { api: api.enter }),
       }),
-      answerOffers({ ties, offerHere: createOffers({ ...parts, clock }) }),
+      answerOffers({ federation, offerHere: createOffers({ ...parts, clock }) }),
     ];
     return {
       onApi: (server) =>
-        void closers.push(serveRemoteWrites(ties, server, log.child({ part: 'gateway' }))),
+        void closers.push(serveRemoteWrites(federation, server, log.child({ part: 'gateway' }))),
       prepareStop: () => closers.forEach((close) => close()),
     };
   },
@@ -64,17 +64,23 @@ export function openFederation(
   { zone: name }: PeerOptions,
   ports: PeerPorts,
   { mesh, store, objects }: Pick<OpenedParts, 'mesh' | 'objects' | 'store'>,
-): Pick<OpenedParts, 'charter'> & { readonly ties: ReturnType<typeof openFederationLinks> } {
+): Pick<OpenedParts, 'charter'> & { readonly federation: ReturnType<typeof openFederationLinks> } {
   const { clock, random, log } = ports;
-  const ties = openFederationLinks(ports, mesh, store);
+  const federation = openFederationLinks(ports, mesh, store);
   const charter = createCharterClient({
     store,
-    ties,
+    federation,
     clock,
     random,
     name,
     entry: () => zoneEntry(store, mesh),
   });
-  serveSubscribers({ store, view: objects.view, ties, clock, log: log.child({ part: 'follow' }) });
-  return { ties, charter };
+  serveSubscribers({
+    store,
+    view: objects.view,
+    federation,
+    clock,
+    log: log.child({ part: 'follow' }),
+  });
+  return { federation, charter };
 }

@@ -42,7 +42,7 @@ const LINK_POLL_INTERVAL_MS = 100;
 /** Sent along with the joining zone's entry. Behind NAT, the accepting zone has no other source for its public address. */
 const joinDetails = z.object({ dialled: z.string().max(300).optional() });
 
-type FederationParts = Pick<OpenedParts, 'store' | 'charter' | 'mesh' | 'ties'>;
+type FederationParts = Pick<OpenedParts, 'store' | 'charter' | 'mesh' | 'federation'>;
 
 /** Errors: those of a token, conflict (the name is taken), and those of a change of the charter. */
 export async function acceptZone(
@@ -90,7 +90,7 @@ export interface FederationRequest {
  */
 export async function federate(
   { address, token: text, name: wanted }: FederationRequest,
-  { store, charter, mesh, ties }: FederationParts,
+  { store, charter, mesh, federation }: FederationParts,
   identity: Identity,
   clock: Clock,
 ): Promise<Result<readonly string[]>> {
@@ -125,7 +125,8 @@ export async function federate(
   const zone = Object.keys(granted.zones).find(
     (one) => granted.zones[one]?.cluster === federated.value.cluster,
   )!;
-  if (await waitForLink(ties, [zone], clock, LINK_TIMEOUT_MS)) return ok(otherZones(store.view));
+  if (await waitForLink(federation, [zone], clock, LINK_TIMEOUT_MS))
+    return ok(otherZones(store.view));
   const tried = withoutWildcards(granted.zones[zone]!.addresses).join(', ') || 'none';
   const sentence =
     `zone ${zone} accepted zone ${name}, but no link between them came up within ${LINK_TIMEOUT_MS / 1_000} s (addresses of ${zone}: ${tried}). ` +
@@ -157,17 +158,26 @@ async function waitForLink(
  * flags does nothing: a zone must start while the others are down. Throws the errors of `federate`.
  */
 export async function federateOnStart(
-  { options: { tie }, kept, identity, clock }: Prepared,
+  { options: { tie }, credentials, identity, clock }: Prepared,
   deps: FederationParts,
 ): Promise<void> {
   const others = otherZones(deps.store.view);
-  if (tie === undefined || (others.length > 0 && kept.current().isFederating !== true)) return;
-  if (others.length === 0 || !(await waitForLink(deps.ties, others, clock, RELINK_TIMEOUT_MS))) {
-    await kept.change((before) => ({ ...before, isFederating: true }));
-    const federated = await federate({ ...tie, name: kept.current().zone }, deps, identity, clock);
+  if (tie === undefined || (others.length > 0 && credentials.current().isFederating !== true))
+    return;
+  if (
+    others.length === 0 ||
+    !(await waitForLink(deps.federation, others, clock, RELINK_TIMEOUT_MS))
+  ) {
+    await credentials.change((before) => ({ ...before, isFederating: true }));
+    const federated = await federate(
+      { ...tie, name: credentials.current().zone },
+      deps,
+      identity,
+      clock,
+    );
     if (!federated.ok) throw federated.error;
   }
-  await kept.change((before) => ({ ...before, isFederating: undefined }));
+  await credentials.change((before) => ({ ...before, isFederating: undefined }));
 }
 
 export const federationPorts = ({ options, meshPort }: Prepared): FederationAddressing => ({

@@ -13,10 +13,10 @@ import { federate } from './federating.ts';
 import type { Prepared } from '../host/host-preparation.ts';
 
 export function zoneResources(prepared: Prepared, deps: PeerParts): readonly ExtraResource[] {
-  const { identity, clock, kept } = prepared;
+  const { identity, clock, credentials } = prepared;
   const tie = (request: FederationRequest) => federate(request, deps, identity, clock);
-  const ownNews = () => zoneStatusOf(deps.mesh, deps.store, kept.current().zone);
-  const ports = { ...deps, clock, zone: kept.current().zone, ownNews, tie };
+  const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, credentials.current().zone);
+  const ports = { ...deps, clock, zone: credentials.current().zone, ownStatus, federate: tie };
   const ofCharter = [zones(ports), zoneTies(ports), zoneChanges(deps)];
   return [...ofCharter, evacuations(deps), acceptances(ports), unreplicatedWriteResource(ports)];
 }

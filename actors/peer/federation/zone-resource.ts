@@ -15,14 +15,14 @@ import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.
 
 export interface ZoneParts {
   readonly store: Pick<Store, 'view'>;
-  readonly ties: Pick<FederationLinks, 'zones'>;
+  readonly federation: Pick<FederationLinks, 'zones'>;
   readonly clock: Clock;
   /** The name of this zone while it has no charter. */
   readonly zone: string;
   /** The status that this zone publishes to others. */
-  readonly ownNews: () => ZoneObservation['news'];
+  readonly ownStatus: () => ZoneObservation['news'];
   /** Returns the names of the other zones. */
-  readonly tie: (request: FederationRequest) => Promise<Result<readonly string[]>>;
+  readonly federate: (request: FederationRequest) => Promise<Result<readonly string[]>>;
 }
 
 type ZoneState = 'here' | 'open' | 'silent' | 'returning' | 'drained';
@@ -41,7 +41,7 @@ export function zones(deps: ZoneParts): ExtraResource {
     const charter = charterOf(view);
     const standings = failoverStatesOf(view);
     const observations = new Map(
-      deps.ties.zones().map((observation) => [observation.name, observation]),
+      deps.federation.zones().map((observation) => [observation.name, observation]),
     );
     const names = Object.keys(charter?.zones ?? { [self]: undefined }).sort();
     return names.map((name) =>
@@ -72,7 +72,7 @@ export function zones(deps: ZoneParts): ExtraResource {
 }
 
 function zoneObject(
-  { clock, ownNews }: ZoneParts,
+  { clock, ownStatus }: ZoneParts,
   name: string,
   isHere: boolean,
   charter: Charter | undefined,
@@ -80,7 +80,7 @@ function zoneObject(
   failover: FailoverState | undefined,
 ) {
   const entry = charter?.zones[name];
-  const status = isHere ? ownNews() : observation?.news;
+  const status = isHere ? ownStatus() : observation?.news;
   const quietMs =
     observation && !observation.isHeard ? clock.monotonicMs() - observation.sinceMs : undefined;
   const state = (): ZoneState => {
@@ -126,7 +126,7 @@ function zoneObject(
 }
 
 /** Federates this zone with the zone of another peer. */
-export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
+export const zoneTies = ({ federate }: Pick<ZoneParts, 'federate'>): ExtraResource => ({
   plural: 'zoneties',
   singular: 'zonetie',
   kind: 'ZoneTie',
@@ -145,7 +145,7 @@ export const zoneTies = ({ tie }: Pick<ZoneParts, 'tie'>): ExtraResource => ({
         'spec.name must be a string: the name of this zone in the federation',
       );
     }
-    const federated = await tie({ address, token, name });
+    const federated = await federate({ address, token, name });
     if (!federated.ok) return federated;
     return reply({ kind: 'ZoneTie', apiVersion, metadata: {}, status: { zones: federated.value } });
   },

@@ -36,8 +36,8 @@ export interface AlertParts {
   readonly mesh: Pick<Mesh, 'member' | 'self'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly clock: Clock;
-  readonly tell: NotifyReceiver;
-  readonly place: () => NotificationSource;
+  readonly notify: NotifyReceiver;
+  readonly source: () => NotificationSource;
 }
 
 export const alertResources = (deps: AlertParts): ExtraResources => [
@@ -226,7 +226,7 @@ function silences({ store, clock }: AlertParts): ExtraResource {
 }
 
 /** Sends a test notification to a receiver from this peer. */
-function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
+function tests({ objects, clock, notify, source }: AlertParts): ExtraResource {
   const kind = 'AlertTest';
   return {
     plural: 'alerttests',
@@ -242,8 +242,8 @@ function tests({ objects, clock, tell, place }: AlertParts): ExtraResource {
       const receiver = receiverOf(object, objects.view);
       if (!receiver.ok) return receiver;
       const isBeat = receiver.value.type === 'heartbeat';
-      const notice = isBeat ? undefined : testNotification(place(), user.name, clock.wallMs());
-      const told = await tell(receiver.value, notice, new AbortController().signal);
+      const notice = isBeat ? undefined : testNotification(source(), user.name, clock.wallMs());
+      const told = await notify(receiver.value, notice, new AbortController().signal);
       if (told.ok) return reply({ kind, apiVersion, metadata: { name }, status: { told: true } });
       // A receiver's error is not a server error of this API.
       return refuse('invalid', `failed to notify ${name}: ${told.error.message}`);

@@ -35,9 +35,9 @@ export const alertWork = (
   readLog: AlertWork['readLog'],
   clock: Clock,
 ): AlertWork => ({
-  tell: notify,
+  notify,
   readLog,
-  place: () => clusterIdentityOf(deps),
+  source: () => clusterIdentityOf(deps),
   examine: async () => {
     const examination = await examine(examinationParts(deps, clock));
     const { silent, dead, nameOf } = examination;
@@ -54,8 +54,8 @@ export function watchQuorum(deps: OpenedParts, notify: NotifyReceiver | undefine
     store,
     mesh,
     view: objects.view,
-    tell: notify,
-    place: () => clusterIdentityOf(deps),
+    notify,
+    source: () => clusterIdentityOf(deps),
   };
   system.spawn('quorum-watch', quorumWatchActor, args, supervision);
 }

@@ -23,11 +23,11 @@ interface Examiner {
   readonly mesh: ExaminationDependencies['mesh'];
   readonly store: Pick<Store, 'status' | 'view'>;
   readonly objects: Pick<OpenedParts['objects'], 'view'>;
-  readonly ties: Pick<OpenedParts['ties'], 'zones'>;
+  readonly federation: Pick<OpenedParts['federation'], 'zones'>;
 }
 
 export const examinationParts = (
-  { system, mesh, store, objects, ties }: Examiner,
+  { system, mesh, store, objects, federation }: Examiner,
   clock: Clock,
 ): ExaminationDependencies => ({
   system,
@@ -36,7 +36,7 @@ export const examinationParts = (
   view: objects.view,
   register: { status: store.status, members: () => membersIn(store) },
   backup: () => backupTroubleOf(store.view, clock.wallMs()),
-  losses: () => lossesExceedingCapacity(objects.view, store.view, ties),
+  losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),
 });

@@ -16,18 +16,22 @@ import { probes } from './probe/probe-resource.ts';
 
 export const healthFeature: Feature = {
   duties: ({ parts, ports: { api, clock }, readLog }) =>
-    api.tellReceiver === undefined
+    api.notifyReceiver === undefined
       ? []
-      : alertDuties(parts.store, parts.objects, alertWork(parts, api.tellReceiver, readLog, clock)),
+      : alertDuties(
+          parts.store,
+          parts.objects,
+          alertWork(parts, api.notifyReceiver, readLog, clock),
+        ),
   recordRules: () => alertRules,
   start: (peer) => {
     const { options, ports, parts, node } = peer;
     const { clock } = ports;
-    const { tellReceiver: tell } = ports.api;
+    const { notifyReceiver: notify } = ports.api;
     spawnDoctor(peer);
-    if (options.safeMode === undefined) watchQuorum(parts, tell);
+    if (options.safeMode === undefined) watchQuorum(parts, notify);
     const alerts =
-      tell && alertResources({ ...parts, clock, tell, place: () => clusterIdentityOf(parts) });
+      notify && alertResources({ ...parts, clock, notify, source: () => clusterIdentityOf(parts) });
     return {
       resources: [
         diagnoses(examinationParts(parts, clock)),

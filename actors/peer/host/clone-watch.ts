@@ -15,7 +15,7 @@ import type { Prepared } from './host-preparation.ts';
 
 type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> & {
   readonly options: Pick<Prepared['options'], 'log' | 'dataDirectory'>;
-  readonly kept: { readonly current: () => Pick<Credentials, 'name' | 'membershipKey'> };
+  readonly credentials: { readonly current: () => Pick<Credentials, 'name' | 'membershipKey'> };
 };
 
 /** Two processes with one identity learn of each other within this time, through a peer that both are linked to. */
@@ -32,7 +32,7 @@ export interface CloneWatch {
 
 /** `mustEnd` is called once, with a message for the operator. */
 export function watchForClone(
-  { identity, kept, options, startedMs, meshAddress, clock }: Parts,
+  { identity, credentials, options, startedMs, meshAddress, clock }: Parts,
   mustEnd: (why: SkeinError) => void,
 ): CloneWatch {
   const { log, dataDirectory } = options;
@@ -44,7 +44,7 @@ export function watchForClone(
   /** `places` has the addresses of both processes, for the message. */
   const resolveConflict = (otherMs: number, where: string): void => {
     if (otherMs === startedMs || over !== undefined) return;
-    const { name } = kept.current();
+    const { name } = credentials.current();
     const both = `two machines have the identity of peer ${name}, ${where}, probably because one was cloned`;
     const remedy =
       'on the clone remove the data directory, then join it as a new peer: skein join ADDRESS --token TOKEN --name NAME';
@@ -58,7 +58,7 @@ export function watchForClone(
   };
 
   const ask = async (address: string): Promise<void> => {
-    const authorityKey = Buffer.from(kept.current().membershipKey, 'base64');
+    const authorityKey = Buffer.from(credentials.current().membershipKey, 'base64');
     // Uses a new identity, because a peer refuses connections from its own.
     const found = await askIdentity({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;

@@ -69,9 +69,9 @@ export function machinePorts({
   options,
   clock,
   random,
-  places,
+  paths,
   identity,
-  kept,
+  credentials,
   drivers,
   logs,
   address,
@@ -81,7 +81,7 @@ export function machinePorts({
   const deviceLog = options.log.child({ part: 'devices' });
   const announcer = createLanAddressAnnouncer(random);
   const ownPorts = [options.meshListen.port, options.apiListen.port];
-  const metrics = hostMetrics(places.metrics, options);
+  const metrics = hostMetrics(paths.metrics, options);
   return {
     clock,
     random,
@@ -90,7 +90,7 @@ export function machinePorts({
     processing: crashRecord.processing,
     mesh: {
       signer: createPeerSigner(identity),
-      addressBook: createFileAddressBook(places.addressBook, options.log),
+      addressBook: createFileAddressBook(paths.addressBook, options.log),
       probeKernel: probeKernelByTcp,
       timing: MESH_TIMINGS[options.network ?? 'lan'],
       ...(options.join !== undefined && {
@@ -98,13 +98,13 @@ export function machinePorts({
           askIdentity({
             address: options.join!.address,
             identity,
-            authorityKey: Buffer.from(kept.current().membershipKey, 'base64'),
+            authorityKey: Buffer.from(credentials.current().membershipKey, 'base64'),
           }),
       }),
     },
     zoneLog: {
       disk: nodeDisk(),
-      directory: places.log,
+      directory: paths.log,
       keepSecretKeys: (store) =>
         createSecretKeyring({
           store,
@@ -132,10 +132,10 @@ export function machinePorts({
     pods: {
       createDriver: drivers.create,
       createVolumeDisk: (driver) =>
-        createHostVolumeDisk(driver, identity.peer, places.volumes, options.log),
+        createHostVolumeDisk(driver, identity.peer, paths.volumes, options.log),
       createPodKey,
       createVolumeMounts: (driver) =>
-        createHostVolumeMounts(driver, identity.peer, places.volumes, options.log),
+        createHostVolumeMounts(driver, identity.peer, paths.volumes, options.log),
       iscsiDisks: createNodeIscsiDisks(options.log.child({ part: 'volumes' })),
       ...(deviceDrivers !== undefined && {
         openStorageDrivers: () =>
@@ -147,11 +147,11 @@ export function machinePorts({
           deviceDrivers === undefined
             ? NO_PLUGINS
             : openPluginDirectory(deviceDrivers, clock, deviceLog),
-        records: createMachineRecordsFile(places.deviceClaims, 'claims', deviceLog),
+        records: createMachineRecordsFile(paths.deviceClaims, 'claims', deviceLog),
       }),
-      copies: createDrbdDevices({ directory: places.copies, address }),
-      broughtVolumes: createMachineRecordsFile(
-        places.broughtVolumes,
+      replicaDevices: createDrbdDevices({ directory: paths.copies, address }),
+      attachedVolumes: createMachineRecordsFile(
+        paths.attachedVolumes,
         'volumes',
         options.log.child({ part: 'volumes' }),
       ),
@@ -160,15 +160,15 @@ export function machinePorts({
       ...(drivers.socket !== undefined && {
         openNetwork: () => hostPodNetwork(drivers.socket!, identity),
         images: {
-          files: createDiskBlobFiles(places.images),
-          kept: createDiskLoadedBlobs(places.loadedImages),
-          openDoor: openLoopbackImageServer,
+          files: createDiskBlobFiles(paths.images),
+          loadedBlobs: createDiskLoadedBlobs(paths.loadedImages),
+          openServer: openLoopbackImageServer,
           registries: createHttpsRegistries(),
         },
       }),
       ...(staticPods !== undefined && { staticPods: createStaticPodDirectory(staticPods) }),
-      probe: hostProbe(places.probe),
-      files: createLocalPodFiles(`${podWorkDirectory(identity.peer, places.pods)}/files`),
+      probe: hostProbe(paths.probe),
+      files: createLocalPodFiles(`${podWorkDirectory(identity.peer, paths.pods)}/files`),
     },
     ...(metrics !== undefined && { metrics }),
     services: {
@@ -181,7 +181,7 @@ export function machinePorts({
           nodeAddress,
           isOpen: drivers.names.includes('cri'),
           peer: identity.peer,
-          places,
+          paths,
           clock,
           ownPorts,
           isLent: announcer.isLent,

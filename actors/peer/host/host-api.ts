@@ -13,14 +13,14 @@ import type { Prepared } from './host-preparation.ts';
 import { enterApi, remoteAuthorities, remoteApis } from '../federation/api-adapters.ts';
 
 export const tlsOf = (
-  { kept }: Prepared,
+  { credentials }: Prepared,
   { cluster }: HostAdmission,
   { store }: Peer,
 ): TlsMaterial => ({
-  key: kept.current().servingKey,
-  certificate: kept.current().servingCertificate,
+  key: credentials.current().servingKey,
+  certificate: credentials.current().servingCertificate,
   clientAuthority: trustedApis(cluster()),
-  guestAuthorities: remoteAuthorities(store.view),
+  remoteZoneAuthorities: remoteAuthorities(store.view),
 });
 
 /** The ports of the API that depend on this machine alone. */
@@ -28,12 +28,12 @@ export const machineApi = ({
   api,
   audit,
   clock,
-}: Prepared): Pick<ApiPorts, 'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'tellReceiver'> => ({
+}: Prepared): Pick<ApiPorts, 'acme' | 'audit' | 'enter' | 'frontProxyKeys' | 'notifyReceiver'> => ({
   acme: createHttpsAcmeClient(clock),
   audit,
   enter: () => enterApi(api),
   frontProxyKeys,
-  tellReceiver: createNotificationSender(clock),
+  notifyReceiver: createNotificationSender(clock),
 });
 
 export const serveApi = (
@@ -45,7 +45,7 @@ export const serveApi = (
     host: prepared.options.apiListen.host,
     port: prepared.apiPort,
     tls: tlsOf(prepared, admission, peer),
-    zones: remoteApis(peer.ties, prepared.clock),
+    zones: remoteApis(peer.federation, prepared.clock),
     warningFor: (issuer) => ageingWarning(admission.cluster(), issuer),
     gateway: peer.gateway,
     clock: prepared.clock,

@@ -28,7 +28,7 @@ export const dataPaths = (directory: string) => ({
   deviceClaims: join(directory, 'device-claims.json'),
   /** The local replicas of replicated volumes. */
   copies: join(directory, 'copies'),
-  broughtVolumes: join(directory, 'brought-volumes.json'),
+  attachedVolumes: join(directory, 'brought-volumes.json'),
   /** The result of the last `skein doctor --probe`. */
   probe: join(directory, 'probe.json'),
   /** The state of the current run, from which the next start detects a crash loop. */

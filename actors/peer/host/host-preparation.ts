@@ -29,13 +29,13 @@ export interface Prepared {
   readonly random: Random;
   /** When this process started. It tells two processes with one identity apart. */
   readonly startedMs: number;
-  readonly places: ReturnType<typeof dataPaths>;
+  readonly paths: ReturnType<typeof dataPaths>;
   readonly identity: Identity;
   readonly drivers: HostDrivers;
   readonly logs: HostLogs;
   /** An address of this machine by which others reach it. */
   readonly address: string;
-  readonly kept: StoredCredentials;
+  readonly credentials: StoredCredentials;
   readonly meshListen: string;
   readonly meshPort: number;
   /** `host:port` at which this machine accepts peers. Never a wildcard. */
@@ -80,7 +80,7 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
     const meshHost = options.meshListen.host;
     const address = machineAddress(meshHost);
     const logs = hostLogs(paths.podLogs, options);
-    const location = { peer: identity.peer, address, places: paths, logInbox: logs.inbox };
+    const location = { peer: identity.peer, address, paths, logInbox: logs.inbox };
     const drivers = await hostDrivers({ ...options, ...choice }, location);
     const local = { host: reachableHost(meshHost), port: meshPort };
     const announced = options.announce ?? [local];
@@ -109,12 +109,12 @@ export async function prepare(given: HostOptions): Promise<Prepared> {
       clock,
       random,
       startedMs: clock.wallMs() + random.float(),
-      places: paths,
+      paths,
       identity,
       drivers,
       logs,
       address,
-      kept: createStoredCredentials(paths.credentials, credentials),
+      credentials: createStoredCredentials(paths.credentials, credentials),
       meshListen: `${meshHost}:${meshPort}`,
       meshPort,
       meshAddress: addressText(local),

@@ -12,10 +12,10 @@ import { version } from '../version.ts';
 import type { Prepared } from './host-preparation.ts';
 
 export const backupSource = (
-  { kept, clock }: Prepared,
+  { credentials, clock }: Prepared,
   { authority }: HostAdmission,
   deps: OpenedParts,
-): BackupSource => ({ parts: deps, zone: kept.current().zone, authority, clock });
+): BackupSource => ({ parts: deps, zone: credentials.current().zone, authority, clock });
 
 export function resourcesOf(
   prepared: Prepared,
@@ -23,7 +23,7 @@ export function resourcesOf(
   deps: PeerParts,
   leave: () => ReturnType<typeof leaveZone>,
 ) {
-  const { name, zone } = prepared.kept.current();
+  const { name, zone } = prepared.credentials.current();
   const own = skeinResources(deps, {
     clock: prepared.clock,
     name,
@@ -34,7 +34,7 @@ export function resourcesOf(
     revokeToken: admission.revokeToken,
     removePeer: admission.remove,
     rotation: admission.rotation,
-    wishRotation: admission.wishRotation,
+    requestRotation: admission.requestRotation,
     createBearer: async ({ user, groups, ttlMs }) => {
       const expiresAtMs = prepared.clock.wallMs() + ttlMs;
       const signed = await admission.signBearer({ user, groups, expiresAtMs });

@@ -11,7 +11,7 @@ export function createMemberTransport(
   deps: {
     readonly options: HostOptions;
     readonly identity: Identity;
-    readonly kept: StoredCredentials;
+    readonly credentials: StoredCredentials;
     readonly meshListen: string;
     readonly clock: Clock;
     readonly random: Random;
@@ -22,7 +22,7 @@ export function createMemberTransport(
   pass: () => Uint8Array | undefined,
   twin: (startedMs: number) => void,
 ): ReturnType<typeof createLibp2pTransport> {
-  const { options, identity, kept, meshListen, clock, random } = deps;
+  const { options, identity, credentials: kept, meshListen, clock, random } = deps;
   const { announce } = options;
   const credentials = kept.current();
   return createLibp2pTransport({

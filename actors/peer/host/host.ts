@@ -127,7 +127,7 @@ function createMember(
 }
 
 function peerOptions(prepared: Prepared, { admission, twin, end }: Member): PeerOptions {
-  const { options, kept, crashRecord } = prepared;
+  const { options, credentials: kept, crashRecord } = prepared;
   const credentials = kept.current();
   return {
     name: credentials.name,
@@ -169,10 +169,10 @@ function hosted(
     await server.close(CLOSE_GRACE_MS);
     await peer.stop({ endPods });
     end.release();
-    await removeIfEmpty(podWorkDirectory(prepared.identity.peer, prepared.places.pods));
+    await removeIfEmpty(podWorkDirectory(prepared.identity.peer, prepared.paths.pods));
     await prepared.unlock();
   };
-  const { kept, identity, meshAddress, api, places } = prepared;
+  const { credentials: kept, identity, meshAddress, api, paths } = prepared;
   const credentials = kept.current();
   return {
     name: credentials.name,
@@ -180,9 +180,9 @@ function hosted(
     peerId: identity.peer,
     meshAddress,
     api,
-    nodeAddress: peer.work?.place.nodeAddress,
+    nodeAddress: peer.work?.addresses.nodeAddress,
     tiedTo: otherZones(peer.store.view),
-    kubeconfig: places.kubeconfig,
+    kubeconfig: paths.kubeconfig,
     ended: end.ended,
     stop: () => (stopping ??= stop(end.mustEndPods())),
     stopPods: () => (stopping ??= stop(true)),

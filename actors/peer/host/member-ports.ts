@@ -29,12 +29,14 @@ export function memberPorts(
   prepared: Prepared,
   { admission, twin, end, peer }: Member,
 ): PeerPorts & { readonly releaseAddress: () => void } {
-  const { options, clock, kept, crashRecord } = prepared;
+  const { options, clock, credentials, crashRecord } = prepared;
   let releaseAddress: (() => void) | undefined;
   const machine = machinePorts(prepared);
   const pass = (): Uint8Array | undefined => {
     const authority = admission.authority();
-    return authority && zoneCertificate(authority, kept.current(), prepared.identity.peer, clock);
+    return (
+      authority && zoneCertificate(authority, credentials.current(), prepared.identity.peer, clock)
+    );
   };
   const transport = createMemberTransport(prepared, admission, admission.heard, pass, twin.met);
   return {
@@ -71,7 +73,7 @@ export function memberPorts(
       certificates: { subjectOf, signClient: admission.signClient },
       backups: (deps) => {
         const source = { ...backupSource(prepared, admission, deps), parts: deps };
-        const own = { name: kept.current().name, random: prepared.random };
+        const own = { name: credentials.current().name, random: prepared.random };
         return scheduledBackups({ ...source, ...own, work: () => peer()?.work });
       },
       ...machineApi(prepared),

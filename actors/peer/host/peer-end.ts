@@ -25,7 +25,7 @@ export interface PeerEnd {
 /** How long API requests in progress may still take when the peer stops. */
 export const CLOSE_GRACE_MS = 2_000;
 
-export function createPeerEnd({ options, clock, kept, crashRecord }: Prepared): PeerEnd {
+export function createPeerEnd({ options, clock, credentials, crashRecord }: Prepared): PeerEnd {
   let end: PeerEnd['end'] = () => undefined;
   const ended = new Promise<Error | undefined>((resolve) => (end = resolve));
   const failing = new AbortController();
@@ -36,14 +36,14 @@ export function createPeerEnd({ options, clock, kept, crashRecord }: Prepared): 
   };
   const endMembership: PeerEnd['endMembership'] = async (why) => {
     membership.isOver = true;
-    await kept
+    await credentials
       .change((before) => ({ ...before, ended: why.message }))
       .catch((error: unknown) =>
         options.log.warn('failed to record the end of the membership', { why: String(error) }),
       );
     fail(why);
   };
-  const { name } = kept.current();
+  const { name } = credentials.current();
   const leave: PeerEnd['leave'] = async (deps, api) => {
     if (crashRecord.safeMode !== undefined) {
       const sentence = `${name} is in safe mode and cannot stop its pods: use skein peers remove`;
@@ -53,7 +53,7 @@ export function createPeerEnd({ options, clock, kept, crashRecord }: Prepared): 
     const left = await leaveZone(name, deps, evictThrough(api, name), clock);
     membership.isLeaving = left.ok;
     if (!left.ok) return left;
-    await kept.end();
+    await credentials.end();
     membership.isOver = true;
     // The answer to the request must be sent before the peer ends.
     clock.setTimer(CLOSE_GRACE_MS, () => end(undefined));

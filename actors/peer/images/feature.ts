@@ -61,7 +61,7 @@ function spawnLoadedImages({ system, mesh, store }: OpenedParts, { images }: Nod
   if (images === undefined) return;
   const options: LoadedImagesOptions = {
     self: mesh.self,
-    kept: images.kept,
+    loadedBlobs: images.loadedBlobs,
     loaded: () => loadedImages(store.view),
     peers: () =>
       mesh

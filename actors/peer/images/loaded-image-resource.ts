@@ -65,7 +65,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
       .members()
       .find(({ status, facts }) => status === 'alive' && facts.drivers?.includes('cri') === true);
     const api = other?.facts.api;
-    if (api !== undefined) return Promise.resolve(ok({ elsewhere: api }));
+    if (api !== undefined) return Promise.resolve(ok({ redirectTo: api }));
     return refuse(
       'invalid',
       'no machine of this cluster has containerd, so images cannot be loaded',
@@ -82,7 +82,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
     if (!asked.success) {
       return refuse('invalid', 'spec must have either piece, or image and digest');
     }
-    const loadedBlobs = work?.images?.kept;
+    const loadedBlobs = work?.images?.loadedBlobs;
     if (loadedBlobs === undefined) return redirect();
     if ('piece' in asked.data) {
       const { data, ...position } = asked.data.piece;

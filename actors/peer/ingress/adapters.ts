@@ -20,7 +20,7 @@ export interface HostProxyOptions {
   /** Whether other machines must reach the proxy. */
   readonly isOpen: boolean;
   readonly peer: string;
-  readonly places: Pick<ReturnType<typeof dataPaths>, 'ingress'>;
+  readonly paths: Pick<ReturnType<typeof dataPaths>, 'ingress'>;
   readonly clock: Clock;
   /** Where the peer itself listens. */
   readonly ownPorts: readonly number[];
@@ -32,12 +32,12 @@ export interface HostProxyOptions {
 }
 
 export function createHostProxy(options: HostProxyOptions): HttpProxy {
-  const { nodeAddress, isOpen, peer, places, clock, ownPorts, isLent } = options;
+  const { nodeAddress, isOpen, peer, paths, clock, ownPorts, isLent } = options;
   const isRoot = process.getuid?.() === 0;
   return createHaproxy({
     // The files include private keys, and this directory is in memory.
     directory:
-      isRoot && process.platform === 'linux' ? runtimePath(peer, 'ingress') : places.ingress,
+      isRoot && process.platform === 'linux' ? runtimePath(peer, 'ingress') : paths.ingress,
     addresses: () =>
       isOpen ? outerAddresses(nodeAddress).filter((one) => !isLent(one)) : [nodeAddress],
     ports: isOpen ? {} : OWN_PORTS,

@@ -29,28 +29,28 @@ export const ingressFeature: Feature = {
 function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store }: OpenedParts,
-  { proxy, fronts, hasClusterAddresses, podNetwork, status }: RunningNode,
+  { proxy, listeners, hasClusterAddresses, podNetwork, status }: RunningNode,
 ): void {
   if (proxy === undefined) return;
-  const frontOf: IngressOptions['frontOf'] = ({ namespace, service, port }, clusterIP) => {
+  const listenerOf: IngressOptions['listenerOf'] = ({ namespace, service, port }, clusterIP) => {
     if (hasClusterAddresses) return { address: clusterIP, port };
-    const listener = fronts.fronts.find(
+    const listener = listeners.listeners.find(
       (one) => one.namespace === namespace && one.service === service && one.port === port,
     );
     const [, address, at] = /^(.*):(\d+)$/.exec(listener?.address ?? '') ?? [];
     return address === undefined ? undefined : { address, port: Number(at) };
   };
   const report: IngressOptions['report'] = (readiness) =>
-    status.tell({ type: 'ingress', standing: readiness });
+    status.tell({ type: 'ingress', ingress: readiness });
   const options = {
     nodeName,
     view: objects.view,
     store,
     mesh,
     proxy,
-    frontOf,
+    listenerOf,
     report,
-    ways: podNetwork?.ways,
+    podPaths: podNetwork?.podPaths,
   };
   system.spawn('ingress', ingressActor, options, supervision);
 }

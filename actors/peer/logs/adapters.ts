@@ -26,7 +26,7 @@ export function hostLogs(
     directory,
     budgetBytes: logBudgetBytes ?? usualBudget(dataDirectory),
     keptMs: logKeptMs,
-    hasCopies: hasLogCopies,
+    hasReplicas: hasLogCopies,
     exportFile: logExportFile,
     log: log.child({ part: 'logs' }),
   };

@@ -63,7 +63,7 @@ const openLogSearch = (
     mesh,
     clock,
     searchHere: work === undefined ? work : searchHere(work),
-    copies: work?.logs?.copies?.held,
+    replicas: work?.logs?.replication?.held,
   });
 
 /** Archives this machine's pod logs, replicates them to another peer, and stores the replicas of other peers. */
@@ -73,10 +73,10 @@ function spawnArchive(
   { logs, driver }: NodeParts,
 ): void {
   if (logs === undefined) return;
-  const { copies, own, target, watch } = logs;
+  const { replication, own, target, watch } = logs;
   const sending = own && { node, own, watch, liveLogs: () => liveLogs({ driver }) };
-  if (sending !== undefined && copies !== undefined) {
-    const { held, keptMs } = copies;
+  if (sending !== undefined && replication !== undefined) {
+    const { held, keptMs } = replication;
     system.spawn(logReplicationProtocol.path, logReceiverActor, { mesh, held }, supervision);
     const hasPods = (): boolean => objects.view.podsOnNode(node).length > 0;
     const copying = { ...sending, mesh, system, keptMs, hasPods };

@@ -24,7 +24,7 @@ const SEND_TIMEOUT_MS = 120_000;
 
 export interface LogsParts {
   readonly view: Pick<ObjectView, 'list' | 'getByUid'>;
-  readonly logSearch: Pick<LogSearch, 'search' | 'hasCopiesOf'>;
+  readonly logSearch: Pick<LogSearch, 'search' | 'hasReplicasOf'>;
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
 }
 
@@ -46,10 +46,10 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
     if (!read.ok) return read;
     const scope = scopeOf(view, read.value, may);
     if (!scope.ok) return scope;
-    const { question, node } = read.value;
+    const { query: question, node } = read.value;
     const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
     const isHere = node === undefined || nodes.includes(node);
-    if (!isHere && !logSearch.hasCopiesOf(node)) {
+    if (!isHere && !logSearch.hasReplicasOf(node)) {
       return failed(new SkeinError('not-found', `there is no node "${node}"`));
     }
     // A user who may read nothing causes no work on the nodes, and learns nothing about them.
@@ -75,10 +75,10 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
 /** What the user may read: everything, certain namespaces, or single pods in them. */
 function scopeOf(
   view: LogsParts['view'],
-  { question }: LogQuery,
+  { query }: LogQuery,
   may: ExtraRequest['may'],
 ): Result<PeerLogQuery['scope']> {
-  const { what, namespace: wanted, pod } = question;
+  const { what, namespace: wanted, pod } = query;
   const action = (namespace: string, name = ''): UserAction =>
     what === 'events'
       ? { verb: 'list', group: '', resource: 'events', subresource: '', namespace, name }
@@ -106,8 +106,8 @@ function scopeOf(
 }
 
 function* documents(
-  { lines, isCut, silent, late, copies }: FoundLogs,
-  { what }: LogQuery['question'],
+  { lines, isCut, unreachable, late, replicas }: FoundLogs,
+  { what }: LogQuery['query'],
   view: LogsParts['view'],
 ): Generator<string> {
   const gone = new Map<string, boolean>();
@@ -134,12 +134,12 @@ function* documents(
   }
   const end = {
     end: true,
-    silent,
+    silent: unreachable,
     late: late.map(({ node, searchedToMs }) => ({ node, since: timeText(searchedToMs) })),
     copies:
-      copies.length === 0
+      replicas.length === 0
         ? undefined
-        : copies.map(({ node, from, untilMs }) => ({ node, from, until: timeText(untilMs) })),
+        : replicas.map(({ node, from, untilMs }) => ({ node, from, until: timeText(untilMs) })),
     until: isCut ? lines[0]?.time : undefined,
   };
   yield `${JSON.stringify(end)}\n`;

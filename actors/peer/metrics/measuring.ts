@@ -63,7 +63,7 @@ export function startMeasuring(
     view,
     mesh,
     clock: ports.clock,
-    answers: metrics?.answers,
+    engine: metrics?.engine,
   });
   const allocated = (): ReturnType<typeof heldBy> | undefined =>
     work === undefined ? undefined : heldBy(deps.store.view, options.name);
@@ -73,7 +73,7 @@ export function startMeasuring(
     exposition,
     series,
     survey: () => {
-      const problems = metrics?.collector.troubles() ?? [];
+      const problems = metrics?.collector.problems() ?? [];
       return problems.length === 0 ? {} : { metrics: [...problems] };
     },
     close: async () => {
@@ -85,7 +85,7 @@ export function startMeasuring(
 
 interface KeptSeries {
   readonly collector: Collector;
-  readonly answers: ReturnType<typeof createLocalQueryEngine>;
+  readonly engine: ReturnType<typeof createLocalQueryEngine>;
   readonly close: () => Promise<void>;
 }
 
@@ -118,9 +118,9 @@ function keepSeries(
       measureMachine: metrics.measureMachine,
       measureClaims: metrics.measureClaims,
       claimsInUse: volumes.claimsInUse,
-      tellsZone: () => exportsZoneSeries(mesh, store.status().leader),
+      exportsZoneSeries: () => exportsZoneSeries(mesh, store.status().leader),
       printPeer,
-      tellUsage: (sample) => usage.tell({ type: 'told', sample }),
+      reportUsage: (sample) => usage.tell({ type: 'told', sample }),
       clock,
     }),
     targets: async () => {
@@ -140,7 +140,7 @@ function keepSeries(
     description: collector.description,
     clock,
   });
-  return { collector, answers: engine, close: series.close };
+  return { collector, engine, close: series.close };
 }
 
 /** Whether this peer exports the zone-wide series: the leader does, or else the first peer that stores series. */

@@ -94,10 +94,10 @@ async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Pr
 }
 
 function kubeconfigPlace(
-  { places, kept, api }: Prepared,
+  { paths, credentials, api }: Prepared,
   admission: HostAdmission,
 ): KubeconfigLocation {
-  const { cluster, name } = kept.current();
+  const { cluster, name } = credentials.current();
   const apiAuthority = trustedApis(admission.cluster());
-  return { path: places.kubeconfig, cluster, name, server: api, apiAuthority };
+  return { path: paths.kubeconfig, cluster, name, server: api, apiAuthority };
 }

@@ -91,7 +91,7 @@ export interface HostAdmission
   readonly cluster: () => TrustedCluster;
   readonly rotation: () => RotationStatus;
   /** Errors: forbidden (nothing to finish yet), conflict. */
-  readonly wishRotation: (
+  readonly requestRotation: (
     request: RotationRequest['wish'],
     behalf: Behalf,
   ) => Promise<Result<void>>;
@@ -110,7 +110,7 @@ export interface HostAdmission
 export interface HostAdmissionOptions {
   readonly log: Logger;
   readonly identity: Identity;
-  readonly kept: StoredCredentials;
+  readonly credentials: StoredCredentials;
   readonly addresses: readonly string[];
   readonly clock: Clock;
   readonly random: Random;
@@ -125,7 +125,7 @@ const starting = (): Result<never> =>
   failed(new SkeinError('unavailable', 'this peer is still starting: try again in a moment'));
 
 export function createHostAdmission(options: HostAdmissionOptions): HostAdmission {
-  const { clock, random, identity, kept, issuer } = options;
+  const { clock, random, identity, credentials: kept, issuer } = options;
   const log = options.log.child({ part: 'admission' });
   const founded = foundingAuthority(kept.current());
   let working:
@@ -179,16 +179,16 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       system,
       clock,
       checkProof: isJoinProven,
-      checkTieProof: isFederationProven,
+      checkFederationProof: isFederationProven,
       issuer,
-      desk: signer,
+      signer,
       authority: keeping.current,
       apiKeys: () => keysOf(keeping.current(), signersOf(cluster()).apis),
       holders,
     });
     working = { admission, parts: deps, keeping };
     deps.secretKeys?.begin(admission.secretKeys);
-    system.spawn(joiningProtocol.path, joiningActor, { admission, desk: signer });
+    system.spawn(joiningProtocol.path, joiningActor, { admission, signer });
     endedMembers = watchEndedMembers(store, (record) => {
       if (record.peer === identity.peer) return selfEnded(record);
       const cut = clock.setTimer(DISCONNECT_DELAY_MS, () => {
@@ -314,7 +314,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
         ];
       }),
     rotation: () => rotationStatus(working?.parts, cluster()),
-    wishRotation: (wanted, behalf) =>
+    requestRotation: (wanted, behalf) =>
       atWork(({ parts: deps }) => requestRotation(wanted, deps, behalf)),
     signBearer: (claims) => atWork(({ admission }) => admission.signBearer(claims)),
     standing: (peer, certifiedAtMs) =>

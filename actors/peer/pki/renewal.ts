@@ -25,7 +25,7 @@ import {
 
 export interface RenewalParts {
   readonly identity: Identity;
-  readonly kept: StoredCredentials;
+  readonly credentials: StoredCredentials;
   readonly admission: Pick<JoiningService, 'renew' | 'signClient'>;
   /** The authorities that sign now. */
   readonly cluster: () => TrustedCluster;
@@ -60,7 +60,13 @@ export const keepAdministrator = (
     deps,
   );
 
-function membershipOf({ identity, kept, admission, clock, cluster }: RenewalParts): Renewable {
+function membershipOf({
+  identity,
+  credentials: kept,
+  admission,
+  clock,
+  cluster,
+}: RenewalParts): Renewable {
   return {
     what: 'membership',
     period: () => {
@@ -94,7 +100,7 @@ function membershipOf({ identity, kept, admission, clock, cluster }: RenewalPart
 }
 
 function servingOf(
-  { identity, kept, admission, cluster }: RenewalParts,
+  { identity, credentials: kept, admission, cluster }: RenewalParts,
   hosts: () => readonly string[],
   replace: () => void,
 ): Renewable {

@@ -9,7 +9,7 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 export interface RotationPorts {
   readonly rotation: () => RotationStatus;
   /** Errors: unsupported, conflict, unavailable. */
-  readonly wishRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
+  readonly requestRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
 }
 
 /** There is one at a time, and any name is accepted. */
@@ -35,7 +35,7 @@ export function authorityRotations(ports: RotationPorts): ExtraResource {
           `spec.finish must be true or false, not ${JSON.stringify(finish)}`,
         );
       }
-      const requested = await ports.wishRotation(finish ? 'finish' : 'begin', behalf);
+      const requested = await ports.requestRotation(finish ? 'finish' : 'begin', behalf);
       return requested.ok ? respond('current') : requested;
     },
   };

@@ -21,7 +21,7 @@ export interface ResourceParts {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly store: Pick<Store, 'status' | 'view'>;
   /** Undefined on a witness. */
-  readonly work: Pick<NodeParts, 'fronts' | 'place'> | undefined;
+  readonly work: Pick<NodeParts, 'listeners' | 'addresses'> | undefined;
 }
 
 export interface ResourcePorts extends TokenPorts, RotationPorts {
@@ -163,8 +163,8 @@ function peerStatuses(deps: ResourceParts, ports: ResourcePorts): ExtraResource 
           learners: learners.map(nameOf),
           witnesses: witnesses.map(nameOf),
           ...(fullDisks === undefined ? {} : { fullDisks: fullDisks.map(nameOf) }),
-          nodeAddress: work?.place.nodeAddress,
-          fronts: work?.fronts.fronts ?? [],
+          nodeAddress: work?.addresses.nodeAddress,
+          fronts: work?.listeners.listeners ?? [],
         },
       });
     },

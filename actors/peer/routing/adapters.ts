@@ -30,7 +30,7 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
       const reserved = await engine.reserveAddresses(`${addresses}/${NETWORK_NAME}`);
       return reserved.ok ? engine.configure(engineConfiguration(ranges, addresses)) : reserved;
     },
-    wireKeys: wireGuardKeysOf(identity),
+    wireGuardKeys: wireGuardKeysOf(identity),
     remove: async () => {
       await links.run([...REMOVE_ALL, `rm -rf ${RUNTIME_ROOT}/${identity.peer}`]);
       await engine.remove();
@@ -39,7 +39,7 @@ export function hostPodNetwork(socket: string, identity: Identity): MachinePodNe
 }
 
 /** The WireGuard keys are derived from the identity, so a restart of the peer interrupts no traffic. */
-function wireGuardKeysOf({ signing }: Identity): MachinePodNetwork['wireKeys'] {
+function wireGuardKeysOf({ signing }: Identity): MachinePodNetwork['wireGuardKeys'] {
   const secret = sha256(Buffer.concat([signing.seed, Buffer.from('skein pod network')]));
   const { privateKey, publicKey } = sealingKeyFrom(secret);
   const textOf = (key: Uint8Array): string => Buffer.from(key).toString('base64');

@@ -39,22 +39,22 @@ export const routingFeature: Feature = {
   start: ({ options, ports, parts, node }) => {
     const resources = [networks(parts)];
     if (node === undefined) return { resources };
-    const { packets, podNetwork, rangeTrouble, podRangeTrouble } = node;
+    const { nftables, podNetwork, serviceRangeProblem, podRangeProblem } = node;
     // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.
-    void node.registered.then(packets?.rules.expect('the zone'));
+    void node.registered.then(nftables?.rules.expect('the zone'));
     spawnRouting(options, ports, parts, node);
     spawnPodNetwork(options, parts, node);
     return {
       resources,
       survey: async () => ({
-        ...(rangeTrouble !== undefined && { serviceRange: rangeTrouble }),
-        ...(podRangeTrouble !== undefined && { podRange: podRangeTrouble }),
+        ...(serviceRangeProblem !== undefined && { serviceRange: serviceRangeProblem }),
+        ...(podRangeProblem !== undefined && { podRange: podRangeProblem }),
         ...(await surveyPodNetwork(podNetwork)),
       }),
       stop: async ({ endPods }) => {
-        packets?.close();
+        nftables?.close();
         // If this peer has no nftables rules, the pod network belongs to another peer of the machine.
-        if (endPods && packets !== undefined) await podNetwork?.remove();
+        if (endPods && nftables !== undefined) await podNetwork?.remove();
         podNetwork?.links.close();
       },
     };

@@ -30,11 +30,11 @@ export function enforcePolicies(
   node: string,
   ports: PeerPorts,
   { system, store, objects }: OpenedParts,
-  { driver, packets, podNetwork, runningPods }: NodeParts,
+  { driver, nftables, podNetwork, runningPods }: NodeParts,
   listed: () => void,
 ): ContainerDriver {
   const { view } = objects;
-  if (packets === undefined) {
+  if (nftables === undefined) {
     const started = (uid: string, addresses: readonly string[]): Promise<Result<void>> => {
       runningPods.started(uid, addresses);
       return Promise.resolve(ok(undefined));
@@ -43,11 +43,11 @@ export function enforcePolicies(
   }
   const network = networkOf(store.view);
   const put = (set: string, key: string): void =>
-    packets.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);
+    nftables.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);
   // Connections that reach a cluster IP undiverted go to the userspace proxy, which evaluates policies itself.
   for (const key of network.services) put(PROXY_LISTENERS, key);
   put(DNS_ADDRESSES, dnsAddressOf(network));
-  const paths = podNetwork?.ways ?? createPodPathTable();
+  const paths = podNetwork?.podPaths ?? createPodPathTable();
   const budget = policyBudget(ports.zoneLog.memory?.bytes ?? Infinity);
   const limits = { budget, processing: ports.processing ?? untraced };
   const policies = system.spawn(
@@ -55,9 +55,9 @@ export function enforcePolicies(
     policiesActor,
     {
       view,
-      rules: packets.rules,
+      rules: nftables.rules,
       memory: createPolicyMemory(view, node, runningPods, paths.isDirect, limits),
-      ways: paths,
+      podPaths: paths,
       report: (overBudget) => reportOverBudget(overBudget, { node, budget, objects }, ports),
     },
     supervision,
@@ -74,7 +74,7 @@ export function enforcePolicies(
     return failed(new SkeinError(response.error.code, why));
   };
   // The engine may still run pods that the zone has deleted, and only the engine knows them.
-  const markPodsSynced = packets.rules.expect('the pods of this machine');
+  const markPodsSynced = nftables.rules.expect('the pods of this machine');
   return createAnnouncingDriver(
     driver,
     started,

@@ -16,7 +16,7 @@ import { supervision } from '../supervision.ts';
 /** Undefined where pods are processes. */
 export function openPodNetwork({ pods, clock }: PeerPorts): WorkingPodNetwork | undefined {
   const machine = pods.openNetwork?.();
-  return machine && { ...machine, door: createNetworkGate(clock), ways: createPodPathTable() };
+  return machine && { ...machine, gate: createNetworkGate(clock), podPaths: createPodPathTable() };
 }
 
 /** Pods wait until there is a network for them. */
@@ -24,23 +24,23 @@ export const joinPods = (
   driver: ContainerDriver,
   network: WorkingPodNetwork | undefined,
 ): ContainerDriver =>
-  network === undefined ? driver : createNetworkedDriver(driver, network.door.pass);
+  network === undefined ? driver : createNetworkedDriver(driver, network.gate.pass);
 
 export function spawnPodNetwork(
   { name: node }: PeerOptions,
   { system, mesh, store, objects }: OpenedParts,
-  { podNetwork, packets, place }: NodeParts,
+  { podNetwork, nftables, addresses }: NodeParts,
 ): void {
   if (podNetwork === undefined) return;
   const around = {
     node,
-    address: place.nodeAddress,
+    address: addresses.nodeAddress,
     store,
     view: objects.view,
     mesh,
   };
   const memory = createPodNetworkMemory();
-  const options = { ...podNetwork, ...around, rules: packets?.rules, memory };
+  const options = { ...podNetwork, ...around, rules: nftables?.rules, memory };
   system.spawn('pod-network', podNetworkActor, options, supervision);
 }
 
@@ -52,8 +52,8 @@ export async function surveyPodNetwork(
   network: WorkingPodNetwork | undefined,
 ): Promise<Pick<MachineSurvey, 'podNetwork' | 'podWays'>> {
   if (network === undefined) return {};
-  const podNetwork = network.door.trouble();
-  const reports = await network.ways.examine();
+  const podNetwork = network.gate.problem();
+  const reports = await network.podPaths.examine();
   const podWays = reports.filter(({ isOpen, link }) => !isOpen || link === 'skein-mesh');
   return {
     ...(podNetwork !== undefined && { podNetwork }),

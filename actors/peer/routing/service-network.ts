@@ -9,7 +9,7 @@ import type { PeerPorts } from '../peer-ports.ts';
 
 export type ServiceNetwork = Pick<
   NodeParts,
-  'hasClusterAddresses' | 'packets' | 'podRangeTrouble' | 'rangeTrouble'
+  'hasClusterAddresses' | 'nftables' | 'podRangeProblem' | 'serviceRangeProblem'
 > & {
   /** Addresses of the machine's networks that no Service may claim. */
   readonly reserved: ReturnType<typeof reservedIn>;
@@ -30,25 +30,25 @@ export async function openServiceNetwork(
       why: second.error.message,
     });
   }
-  const rangeTrouble = range?.ok === false ? range.error.message : undefined;
-  if (rangeTrouble !== undefined) {
+  const serviceRangeProblem = range?.ok === false ? range.error.message : undefined;
+  if (serviceRangeProblem !== undefined) {
     log.warn('pods on this machine cannot reach Services by cluster IP or name', {
-      why: rangeTrouble,
+      why: serviceRangeProblem,
     });
   }
   const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
-  const packets =
+  const nftables =
     openMachine && (await openNftables(openMachine, () => networkOf(store.view), clock, log));
-  const podRangeTrouble = podRangeConflict(network.pods, used);
-  if (podRangeTrouble !== undefined) {
-    log.warn('this machine cannot reach all pods of other machines', { why: podRangeTrouble });
+  const podRangeProblem = podRangeConflict(network.pods, used);
+  if (podRangeProblem !== undefined) {
+    log.warn('this machine cannot reach all pods of other machines', { why: podRangeProblem });
   }
   const hasClusterAddresses = range?.ok === true;
   return {
     hasClusterAddresses,
-    packets,
-    rangeTrouble,
-    podRangeTrouble,
+    nftables,
+    serviceRangeProblem,
+    podRangeProblem,
     reserved: reservedIn(used),
   };
 }

@@ -26,14 +26,22 @@ import { supervision } from '../supervision.ts';
 export function spawnRouting(
   { name: node }: PeerOptions,
   ports: PeerPorts,
-  { system, mesh, ties, store, objects }: OpenedParts,
-  { place, fronts, packets, podNetwork, hasClusterAddresses, streams, judge }: NodeParts,
+  { system, mesh, federation, store, objects }: OpenedParts,
+  {
+    addresses,
+    listeners,
+    nftables,
+    podNetwork,
+    hasClusterAddresses,
+    streams,
+    policyEvaluator,
+  }: NodeParts,
 ): void {
   const network = networkOf(store.view);
   const ranges = createServiceRanges(store.view);
   const balancer = createBalancer();
-  const elsewhere = createRemoteZoneRouter(store, ties, ports.clock);
-  const reach = { streams, dial, dialDatagrams, elsewhere, judge };
+  const remoteZones = createRemoteZoneRouter(store, federation, ports.clock);
+  const reach = { streams, dial, dialDatagrams, remoteZones, policyEvaluator };
   const { listener, datagramListener, ownPorts = [] } = ports.services;
   system.spawn(
     'routing',
@@ -48,21 +56,21 @@ export function spawnRouting(
       isInZoneRange: (address) => rangeOwnerOf(address, networkOf(store.view)) !== undefined,
       forwarder: createForwarder(reach, balancer, ports.clock),
       balancer,
-      elsewhere,
-      ...place,
+      remoteZones,
+      ...addresses,
       nodeName: node,
       hasClusterAddresses,
-      fronts,
-      ...(packets !== undefined && {
+      listeners,
+      ...(nftables !== undefined && {
         ports: createPortWatch(store, objects.view, node),
         kernel: createKernelServices({
-          ...packets,
+          ...nftables,
           network,
           isService: ranges.has,
-          isLedByOthers: (address) => isProxiedByOthers(objects.view, address),
+          isProxiedByOthers: (address) => isProxiedByOthers(objects.view, address),
         }),
       }),
-      ...(podNetwork !== undefined && { ways: podNetwork.ways }),
+      ...(podNetwork !== undefined && { podPaths: podNetwork.podPaths }),
     },
     supervision,
   );
@@ -71,8 +79,8 @@ export function spawnRouting(
   const added = {
     store,
     open: openServiceRange,
-    rules: packets?.rules,
-    shell: packets?.shell,
+    rules: nftables?.rules,
+    shell: nftables?.shell,
     memory: { opened: new Set<string>(), shown: network.services },
   };
   system.spawn('added-ranges', addedRangesActor, added, supervision);
@@ -80,10 +88,10 @@ export function spawnRouting(
   system.spawn('pool', poolActor, pool, supervision);
   const names = { view: objects.view, network, sockets, resolvers };
   system.spawn('dns', dnsActor, names, supervision);
-  if (packets === undefined || podNetwork === undefined) return;
+  if (nftables === undefined || podNetwork === undefined) return;
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.
   const address = dnsAddressOf(network);
-  const relief = { node, address, ways: podNetwork.ways, rules: packets.rules };
+  const relief = { node, address, podPaths: podNetwork.podPaths, rules: nftables.rules };
   system.spawn('name-relief', dnsFailoverActor, relief, supervision);
   const reliefAddress = (): string | undefined =>
     podRangesOf(objects.view.get('Node', '', node), network.pods)

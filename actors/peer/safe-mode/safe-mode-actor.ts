@@ -16,7 +16,7 @@ export interface SafeModeOptions {
   readonly safeMode: SafeMode;
   readonly objects: Objects;
   readonly driver: Pick<ContainerDriver, 'open' | 'containers'>;
-  readonly tellRunning: (uid: string, isRunning: boolean) => void;
+  readonly reportRunning: (uid: string, isRunning: boolean) => void;
 }
 
 type Message =
@@ -56,7 +56,7 @@ export const safeModeActor: Actor<Message, SafeModeOptions, SafeModeOptions> = {
 
 /** Nothing restarts a container now, so Services must leave out the pods that have none running. */
 async function reportRunning(state: SafeModeOptions): Promise<Result<void>> {
-  const { driver, objects, node, tellRunning } = state;
+  const { driver, objects, node, reportRunning: tellRunning } = state;
   const opened = await driver.open();
   const listed = opened.ok ? await driver.containers() : opened;
   if (!listed.ok) return listed;

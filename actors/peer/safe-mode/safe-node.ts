@@ -33,7 +33,7 @@ export async function startSafeNode(
   );
   const reportRunning = (uid: string, isServing: boolean): void =>
     health.tell({ type: 'serves', uid, isServing });
-  const options = { node, safeMode, objects, driver: access.driver, tellRunning: reportRunning };
+  const options = { node, safeMode, objects, driver: access.driver, reportRunning };
   system.spawn('safe-mode', safeModeActor, options, supervision);
   return access;
 }

@@ -27,7 +27,7 @@ export function clusterSnapshot({
     objects: view,
     records: store.view,
     mesh,
-    census: podCounts,
+    podCounts,
     nominated: () => [],
   };
   return createClusterReader(sources).read(clock.wallMs());

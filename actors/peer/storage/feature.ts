@@ -38,8 +38,8 @@ export function openVolumes(
   { name: nodeName }: PeerOptions,
   ports: PeerPorts,
   deps: OpenedParts,
-  { driver, place }: Pick<NodeParts, 'driver' | 'place'>,
-): Pick<NodeParts, 'disk' | 'leaveCopies' | 'volumes'> {
+  { driver, addresses }: Pick<NodeParts, 'driver' | 'addresses'>,
+): Pick<NodeParts, 'disk' | 'evacuateReplicas' | 'volumes'> {
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
   const replicas = openVolumeReplicas(nodeName, ports, deps);
@@ -47,10 +47,10 @@ export function openVolumes(
   const { createPodKey } = ports.pods;
   const volumes = createNodeVolumes({
     nodeName,
-    hostIP: place.nodeAddress,
+    hostIP: addresses.nodeAddress,
     objects: deps.objects.view,
     disk,
-    ...(attached !== undefined && { brought: attached }),
+    ...(attached !== undefined && { attached }),
     ...(createPodKey !== undefined && { signers: signersBy(createPodKey, deps) }),
     signToken: ports.api.accountTokens.sign,
     isAgeing: ports.api.accountTokens.isAgeing,
@@ -58,5 +58,5 @@ export function openVolumes(
     random,
     log: log.child({ part: 'volumes' }),
   });
-  return { disk, volumes, leaveCopies: replicas.leave };
+  return { disk, volumes, evacuateReplicas: replicas.leave };
 }

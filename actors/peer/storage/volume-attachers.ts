@@ -26,7 +26,7 @@ export function openAttachedVolumes(
 ): AttachedVolumes | undefined {
   const { clock, random, pods } = ports;
   const {
-    broughtVolumes: records,
+    attachedVolumes: records,
     createVolumeMounts,
     iscsiDisks: disks,
     openStorageDrivers,

@@ -18,7 +18,7 @@ export interface VolumeReplicas {
 /** Does nothing if the machine has no DRBD adapter. */
 export function openVolumeReplicas(
   node: string,
-  { pods: { copies: devices } }: PeerPorts,
+  { pods: { replicaDevices: devices } }: PeerPorts,
   { system, store, objects }: OpenedParts,
 ): VolumeReplicas {
   if (devices === undefined) return { bringers: [], leave: () => Promise.resolve(ok(undefined)) };
@@ -26,9 +26,7 @@ export function openVolumeReplicas(
   const keeper = system.spawn('copies', replicasActor, args, supervision);
   const attacher = createDrbdAttacher(
     (volume, desired) =>
-      new Promise<Result<void>>((settle) =>
-        keeper.tell({ type: 'wish', volume, wish: desired, settle }),
-      ),
+      new Promise<Result<void>>((settle) => keeper.tell({ type: 'wish', volume, desired, settle })),
   );
   return {
     bringers: [attacher],

@@ -137,7 +137,7 @@ async function makeBackup(
         name,
         label,
         schedule,
-        place: destination,
+        destination,
         view,
         readClaim,
         write,

@@ -28,7 +28,7 @@ export interface VolumeBackup extends Pick<ClaimReading, 'write' | 'signal'> {
   readonly name: string;
   readonly label: BackupLabel;
   readonly schedule: Pick<BackupSchedule, 'lock' | 'freeze'>;
-  readonly place: BackupDestination;
+  readonly destination: BackupDestination;
   readonly view: Pick<ObjectView, 'list'>;
   readonly readClaim: ReadClaim;
 }
@@ -37,10 +37,10 @@ const NAMED_LIMIT = 3;
 
 /** Skips the claims that an earlier attempt saved. Tries all others, and then throws if any failed. */
 export async function saveVolumes(backup: VolumeBackup): Promise<void> {
-  const { name, label, schedule, place, view, readClaim, write, signal } = backup;
+  const { name, label, schedule, destination, view, readClaim, write, signal } = backup;
   const { lock, freeze = false } = schedule;
   const folder = volumeFolder(name);
-  const saved = new Set((await place.list(folder)).map((file) => `${folder}/${file}`));
+  const saved = new Set((await destination.list(folder)).map((file) => `${folder}/${file}`));
   const failures: string[] = [];
   for (const claim of view.list('PersistentVolumeClaim')) {
     const { namespace = '', name: claimName = '', deletionTimestamp } = claim.metadata ?? {};
@@ -55,7 +55,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
     } else if (hasFiles) {
       signal.throwIfAborted();
       const files = inLargeChunks(readClaim({ claim, freeze, write, signal }));
-      await place
+      await destination
         .write(file, writeBackup(label, lock, { namespace, claim: claimName }, files))
         .catch((error: unknown) => {
           failures.push(`${qualifiedName(claim)}: ${asSkeinError(error).message}`);

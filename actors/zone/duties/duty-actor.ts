@@ -68,7 +68,7 @@ interface Tenure extends Lease {
 }
 
 interface DutyState {
-  readonly seat: DutyArguments;
+  readonly args: DutyArguments;
   readonly unsubscribe: () => void;
   readonly phase: 'idle' | 'acquiring' | 'holding' | 'resigned';
   /** The lease of the lock and, during a change of the term, the lease to which the lock is moving. */
@@ -99,8 +99,8 @@ function candidates(mesh: DutyArguments['mesh']): readonly string[] {
 }
 
 function idle(state: DutyState): DutyState {
-  const { seat, unsubscribe, standingIn, term } = state;
-  return { seat, unsubscribe, standingIn, term, phase: 'idle', leases: [], isGranting: false };
+  const { args, unsubscribe, standingIn, term } = state;
+  return { args, unsubscribe, standingIn, term, phase: 'idle', leases: [], isGranting: false };
 }
 
 const tenureOf = ({ id, ttlMs }: Lease, askedAtMs: number): Tenure => ({
@@ -125,7 +125,7 @@ function holdWith(state: DutyState, leases: readonly Tenure[], ctx: DutyContext)
 function revoke(state: DutyState, leaseId: number, ctx: DutyContext): void {
   ctx.cancel(`renew ${leaseId}`);
   ctx.run(
-    () => state.seat.store.revokeLease(leaseId),
+    () => state.args.store.revokeLease(leaseId),
     ({ ok: isDone }) => ({ type: 'revoked', isDone }),
   );
 }
@@ -135,21 +135,21 @@ function giveUp(state: DutyState, reason: string, ctx: DutyContext): DutyState {
   if (state.work !== undefined) ctx.stop(state.work);
   ctx.cancel('expired');
   if (state.fence !== undefined) {
-    ctx.log.info('duty released', { duty: state.seat.definition.name, why: reason });
+    ctx.log.info('duty released', { duty: state.args.definition.name, why: reason });
   }
   for (const { id } of state.leases) revoke(state, id, ctx);
   return idle(state);
 }
 
 function withCurrentTerm(state: DutyState, ctx: DutyContext): DutyState {
-  const { lagMs = 0 } = state.seat.store.status();
+  const { lagMs = 0 } = state.args.store.status();
   return { ...state, term: nextLeaseTerm(state.term, lagMs, ctx.clock.monotonicMs()) };
 }
 
 function requestLease(state: DutyState, ctx: DutyContext): DutyState {
   const askedAtMs = ctx.clock.monotonicMs();
   ctx.run(
-    () => state.seat.store.grantLease(state.term.ttlMs),
+    () => state.args.store.grantLease(state.term.ttlMs),
     (outcome) => ({ type: 'granted', askedAtMs, outcome }),
   );
   return { ...state, isGranting: true };
@@ -170,11 +170,11 @@ function lockTransaction(
 }
 
 /** Moves the lock from the first lease to the second. Its create revision, and so the fence, stays the same. */
-function moveLock({ seat, fence, leases: [from, to] }: DutyState, ctx: DutyContext): void {
+function moveLock({ args, fence, leases: [from, to] }: DutyState, ctx: DutyContext): void {
   if (fence === undefined || from === undefined || to === undefined) return;
   const isUnmoved: Compare = { target: 'lease', key: fence.key, is: '=', to: from.id };
   ctx.run(
-    () => seat.store.transact(lockTransaction(seat, to.id, [fenceCompare(fence), isUnmoved])),
+    () => args.store.transact(lockTransaction(args, to.id, [fenceCompare(fence), isUnmoved])),
     () => CHECK,
   );
 }
@@ -189,7 +189,7 @@ function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): Duty
 
 /** The lock is free, or may be. Takes it now, or later if peers with a better rank do not. */
 function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
-  const { definition, mesh } = state.seat;
+  const { definition, mesh } = state.args;
   if (definition.need?.exists() === false) return state;
   const rank = rendezvousOrder(definition.name, candidates(mesh)).indexOf(mesh.self);
   if (rank === 0) return acquire(state, ctx);
@@ -199,7 +199,7 @@ function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
 }
 
 function checkLock(state: DutyState, ctx: DutyContext): DutyState {
-  const lock = state.seat.store.view.get(dutyKey(state.seat.definition.name));
+  const lock = state.args.store.view.get(dutyKey(state.args.definition.name));
   if (state.phase === 'holding') {
     const isOurs = lock !== undefined && lock.createRevision === state.fence?.createRevision;
     if (isOurs) return finishMove(state, lock.lease, ctx);
@@ -210,7 +210,7 @@ function checkLock(state: DutyState, ctx: DutyContext): DutyState {
   ctx.cancel('stand-in');
   const holder = parseHolder(lock.value);
   // Left by an earlier run of this peer. Nobody renews it, so it is ended now instead of waiting.
-  if (holder?.peer === state.seat.mesh.self) {
+  if (holder?.peer === state.args.mesh.self) {
     revoke(state, holder.leaseId, ctx);
     ctx.after('look', DUTY_LEASE_MS, CHECK);
   }
@@ -229,7 +229,7 @@ function granted(
   }
   const state = { ...before, isGranting: false };
   if (!outcome.ok) return retry(state, ctx);
-  const { seat } = state;
+  const { args } = state;
   const tenure = tenureOf(outcome.value, askedAtMs);
   if (state.phase === 'holding') {
     renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
@@ -237,44 +237,44 @@ function granted(
     moveLock(moving, ctx);
     return moving;
   }
-  const isFree: Compare = { target: 'create', key: dutyKey(seat.definition.name), is: '=', to: 0 };
+  const isFree: Compare = { target: 'create', key: dutyKey(args.definition.name), is: '=', to: 0 };
   ctx.run(
-    () => seat.store.transact(lockTransaction(seat, tenure.id, [isFree])),
+    () => args.store.transact(lockTransaction(args, tenure.id, [isFree])),
     (written) => ({ type: 'taken', isOurs: written.ok && written.value.succeeded }),
   );
   return { ...state, leases: [tenure] };
 }
 
 function taken(state: DutyState, wasFree: boolean, ctx: DutyContext): DutyState {
-  const { seat } = state;
+  const { args } = state;
   const [tenure] = state.leases;
   if (state.phase !== 'acquiring' || tenure === undefined) return state;
-  const key = dutyKey(seat.definition.name);
-  const lock = seat.store.view.get(key);
+  const key = dutyKey(args.definition.name);
+  const lock = args.store.view.get(key);
   const isOurs = wasFree && lock?.lease === tenure.id;
   const leftMs = tenure.validUntilMs - ctx.clock.monotonicMs();
   if (!isOurs || leftMs <= 0) return retry(giveUp(state, 'the lock was not acquired', ctx), ctx);
   const fence = { key, createRevision: lock.createRevision };
-  const work = seat.definition.spawn(ctx.spawn, fence);
+  const work = args.definition.spawn(ctx.spawn, fence);
   renewAfter(tenure.ttlMs * RENEW_FRACTION, tenure.id, ctx);
   ctx.after('expired', leftMs, { type: 'expired' });
-  ctx.log.info('duty taken', { duty: seat.definition.name, fence: fence.createRevision });
+  ctx.log.info('duty taken', { duty: args.definition.name, fence: fence.createRevision });
   return { ...state, phase: 'holding', fence, work };
 }
 
 function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState {
-  const { seat, leases, isGranting } = before;
+  const { args, leases, isGranting } = before;
   const lease = leases.find(({ id }) => id === leaseId);
   if (lease === undefined) return before;
   const askedAtMs = ctx.clock.monotonicMs();
   ctx.run(
-    () => seat.store.keepLease(leaseId, lease.ttlMs * RENEW_FRACTION),
+    () => args.store.keepLease(leaseId, lease.ttlMs * RENEW_FRACTION),
     (outcome) => ({ type: 'renewed', leaseId, askedAtMs, outcome }),
   );
   const state = withCurrentTerm(before, ctx);
   const isChangeDue = leases.length === 1 && !isGranting && lease.ttlMs !== state.term.ttlMs;
   // A leader of release 0.2.0 refuses the move. There, the term applies from the next acquisition.
-  const mayChange = isChangeDue && speaks(seat.store.view, 'duty-lease-change');
+  const mayChange = isChangeDue && speaks(args.store.view, 'duty-lease-change');
   return mayChange ? requestLease(state, ctx) : state;
 }
 
@@ -321,7 +321,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
     const stopNeed = args.definition.need?.watch(wake);
     wake();
     return {
-      seat: args,
+      args,
       phase: 'idle',
       leases: [],
       isGranting: false,
@@ -340,7 +340,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
       case 'look':
         return checkLock(state, ctx);
       case 'stand-in': {
-        const lock = state.seat.store.view.get(dutyKey(state.seat.definition.name));
+        const lock = state.args.store.view.get(dutyKey(state.args.definition.name));
         const rested = { ...state, standingIn: false };
         return state.phase === 'idle' && lock === undefined ? acquire(rested, ctx) : rested;
       }

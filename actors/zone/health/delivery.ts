@@ -28,8 +28,8 @@ const RECORD_RETRY_MS = 2_000;
 const WRITES_LIMIT = 50;
 
 export interface NotifierWork {
-  readonly tell: NotifyReceiver;
-  readonly place: () => NotificationSource;
+  readonly notify: NotifyReceiver;
+  readonly source: () => NotificationSource;
   readonly readLog: PodStreams['logs'];
 }
 
@@ -68,13 +68,13 @@ export async function deliver(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Result<void>> {
-  const { objects, tell, place, readLog } = notifier;
+  const { objects, notify, source, readLog } = notifier;
   const object = objects.view.get('AlertReceiver', '', name);
   if (object === undefined) return ok(undefined);
   const receiver = receiverOf(object, objects.view);
   const details = pending && (await detailsOf(pending.firing, objects.view, readLog, clock));
-  const notice = pending && details && notificationOf(pending, place(), details, clock.wallMs());
-  const sent = receiver.ok ? await tell(receiver.value, notice, signal) : receiver;
+  const notice = pending && details && notificationOf(pending, source(), details, clock.wallMs());
+  const sent = receiver.ok ? await notify(receiver.value, notice, signal) : receiver;
   await recordReachability(notifier, name, sent, clock);
   if (sent.ok && pending !== undefined) await recordDelivery(notifier, pending, clock, signal);
   return sent;

@@ -60,7 +60,7 @@ export const DOCTOR = 'Doctor';
 
 /** An observed fault. These are tracked by alert id. */
 export interface ObservedFault {
-  readonly trouble: AlertProblem;
+  readonly problem: AlertProblem;
   readonly sinceMs: number;
   readonly afterMs: number;
   /** The number of consecutive examinations that did not find the fault. */
@@ -78,7 +78,7 @@ export const seenBefore = (
       .filter(([, { kind }]) => kind === DOCTOR)
       .map(([id, alert]) => {
         const { sinceMs, firedAtMs: _, ...problem } = alert;
-        return [id, { trouble: problem, sinceMs, afterMs: 0, misses: 0 }];
+        return [id, { problem, sinceMs, afterMs: 0, misses: 0 }];
       }),
   );
 
@@ -122,12 +122,12 @@ export function seenAfter(
   for (const [id, found] of faults) {
     const { sinceMs = nowMs } = before.get(id) ?? {};
     const afterMs = AFTER_MS[found[0]!.check] ?? USUAL_MS;
-    next.set(id, { trouble: troubleOf(found), sinceMs, afterMs, misses: 0 });
+    next.set(id, { problem: troubleOf(found), sinceMs, afterMs, misses: 0 });
   }
   for (const [id, seen] of before) {
     if (next.has(id)) continue;
     // The health of a machine that does not respond is unknown.
-    const isUnknown = (seen.trouble.machines ?? []).some((name) => absent.includes(name));
+    const isUnknown = (seen.problem.machines ?? []).some((name) => absent.includes(name));
     const misses = isUnknown ? seen.misses : seen.misses + 1;
     if (firing.has(id) && misses < MISSES_LIMIT) next.set(id, { ...seen, misses });
   }
@@ -145,7 +145,7 @@ export function findingWrites(
 ): readonly Operation[] {
   const puts = [...seen].flatMap(([id, one]): Operation[] => {
     if (firing.has(id) || !isDue(one, nowMs)) return [];
-    const alert: Alert = { ...one.trouble, sinceMs: one.sinceMs, firedAtMs: nowMs };
+    const alert: Alert = { ...one.problem, sinceMs: one.sinceMs, firedAtMs: nowMs };
     return [{ type: 'put', key: firingKey(id), value: JSON.stringify(alert) }];
   });
   const deletes = [...firing].flatMap(([id, { kind }]): Operation[] =>

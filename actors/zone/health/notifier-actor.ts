@@ -67,7 +67,7 @@ function snapshotOf(state: NotifierState, nowMs: number): AlertSnapshot {
   const withdrawn = withdrawnNodes(objects.view.list('Node'));
   return {
     firing: firingIn(store.view),
-    told: deliveriesIn(store),
+    deliveries: deliveriesIn(store),
     isSilenced: (alert) => silencedBy(alert, silences, withdrawn, nowMs) !== undefined,
     aloneMs,
   };
@@ -78,16 +78,16 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
   const { busy, rests, objects } = state;
   const before = snapshotOf(state, nowMs);
   state.aloneMs = aloneAfter(topicsOf(before), state.aloneMs, nowMs);
-  const { news, nextMs } = pendingNotifications(
+  const { notifications, nextMs } = pendingNotifications(
     { ...before, aloneMs: state.aloneMs },
     listenersOf(objects),
     nowMs,
   );
   const restMs = ({ receiver, group }: PendingNotification): number =>
     (rests.get(backoffKey(receiver, group))?.untilMs ?? monotonicMs) - monotonicMs;
-  const wanted = new Set(news.map(({ receiver, group }) => backoffKey(receiver, group)));
+  const wanted = new Set(notifications.map(({ receiver, group }) => backoffKey(receiver, group)));
   for (const key of rests.keys()) if (!key.endsWith(' ') && !wanted.has(key)) rests.delete(key);
-  for (const one of news) {
+  for (const one of notifications) {
     if (busy.has(one.receiver) || restMs(one) > 0) continue;
     busy.add(one.receiver);
     ctx.run(
@@ -95,7 +95,7 @@ function sendPending(state: NotifierState, ctx: NotifierContext): void {
       (outcome) => ({ type: 'told', receiver: one.receiver, group: one.group, outcome }),
     );
   }
-  const waits = news.map(restMs).filter((ms) => ms > 0);
+  const waits = notifications.map(restMs).filter((ms) => ms > 0);
   const leftMs = Math.min(CHECK_INTERVAL_MS, nextMs - nowMs, ...waits);
   ctx.after('look', Math.max(LEAST_MS, leftMs), { type: 'look' });
   tidy(state, before, nowMs, ctx);

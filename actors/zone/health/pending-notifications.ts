@@ -61,7 +61,7 @@ export interface PendingNotification {
 
 export interface AlertSnapshot {
   readonly firing: ReadonlyMap<string, Alert>;
-  readonly told: ReadonlyMap<string, AlertDelivery>;
+  readonly deliveries: ReadonlyMap<string, AlertDelivery>;
   readonly isSilenced: (alert: Alert) => boolean;
   /** Since when each alert has had no other alert that explains it. */
   readonly aloneMs: ReadonlyMap<string, number>;
@@ -136,7 +136,7 @@ export const aloneAfter = (
 ): ReadonlyMap<string, number> => new Map(topics.map(({ id }) => [id, before.get(id) ?? nowMs]));
 
 interface Due {
-  readonly news: readonly PendingNotification[];
+  readonly notifications: readonly PendingNotification[];
   /** When the next notification may be due, if nothing else happens. */
   readonly nextMs: number;
 }
@@ -147,7 +147,7 @@ export function pendingNotifications(
   nowMs: number,
 ): Due {
   const topics = topicsOf(snapshot);
-  const gone = [...snapshot.told].filter(([id]) => !snapshot.firing.has(id));
+  const gone = [...snapshot.deliveries].filter(([id]) => !snapshot.firing.has(id));
   let nextMs = Infinity;
   const pending = listeners.flatMap(
     ({ name: receiver, severity }): readonly PendingNotification[] => {
@@ -164,7 +164,7 @@ export function pendingNotifications(
       const due = new Set<string>();
       for (const topic of topics) {
         if (isWorse(severity, topic.severity)) continue;
-        const last = snapshot.told.get(topic.id)?.by[receiver];
+        const last = snapshot.deliveries.get(topic.id)?.by[receiver];
         // A machine that was short of memory may have been lost since.
         const isNew =
           last === undefined ||
@@ -190,7 +190,7 @@ export function pendingNotifications(
         .map(([group, its]) => ({ receiver, group, ...its }));
     },
   );
-  return { news: pending, nextMs };
+  return { notifications: pending, nextMs };
 }
 
 /**
@@ -221,9 +221,9 @@ export function deliveriesAfter(
 
 /** The delivery records of resolved alerts that no current receiver was sent. */
 export const staleDeliveries = (
-  { firing, told }: Pick<AlertSnapshot, 'firing' | 'told'>,
+  { firing, deliveries }: Pick<AlertSnapshot, 'firing' | 'deliveries'>,
   receivers: ReadonlySet<string>,
 ): readonly string[] =>
-  [...told]
+  [...deliveries]
     .filter(([id, { by }]) => !firing.has(id) && !Object.keys(by).some((one) => receivers.has(one)))
     .map(([id]) => id);

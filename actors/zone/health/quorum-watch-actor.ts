@@ -27,7 +27,7 @@ const CHECK_INTERVAL_MS = 5_000;
 /** The gossiped fact that shows other peers that the alert has been sent. It disappears with this peer. */
 const NOTIFIED_FACT = 'hasToldNoQuorum';
 
-interface WatchArguments extends Pick<NotifierWork, 'place' | 'tell'> {
+interface WatchArguments extends Pick<NotifierWork, 'source' | 'notify'> {
   readonly store: Pick<Store, 'status'>;
   readonly view: Pick<ObjectView, 'get' | 'list' | 'watch'>;
   readonly mesh: Pick<Mesh, 'member' | 'members' | 'self' | 'setFacts'>;
@@ -120,7 +120,7 @@ function noticeFor(
   const over = isOver ? [{ id, alert }] : [];
   return notificationOf(
     { receiver: '', group, firing, over, known: [] },
-    args.place(),
+    args.source(),
     new Map(),
     nowMs,
   );
@@ -139,7 +139,7 @@ function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {
     ctx.run(
       async (signal) => {
         const receiver = receiverOf(object, args.view);
-        return receiver.ok ? args.tell(receiver.value, notice, signal) : receiver;
+        return receiver.ok ? args.notify(receiver.value, notice, signal) : receiver;
       },
       (outcome) => ({ type: 'told', receiver: name, outcome }),
     );
@@ -158,7 +158,7 @@ function end(state: WatchState, ctx: Context<WatchMessage>): void {
     const receiver = object && receiverOf(object, args.view);
     if (receiver?.ok !== true) continue;
     ctx.run(
-      (signal) => args.tell(receiver.value, notice, signal),
+      (signal) => args.notify(receiver.value, notice, signal),
       (outcome) => ({ type: 'told', receiver: '', outcome }),
     );
   }

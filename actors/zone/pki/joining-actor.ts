@@ -16,7 +16,7 @@ type Answered = {
 /** Signing requests from other peers go to the signer, which knows what each peer may have. */
 export interface JoiningServices {
   readonly admission: Pick<JoiningService, 'redeem' | 'redeemTie' | 'renew'>;
-  readonly desk: Signer;
+  readonly signer: Signer;
 }
 
 export const joiningActor: Actor<JoiningMessage | Answered, JoiningServices, JoiningServices> = {
@@ -38,7 +38,7 @@ export const joiningActor: Actor<JoiningMessage | Answered, JoiningServices, Joi
 };
 
 function answer(
-  { admission, desk }: JoiningServices,
+  { admission, signer }: JoiningServices,
   message: JoiningMessage,
 ): Promise<Result<unknown>> {
   // Rights are checked for the peer that receives the response, whichever peer sent the request.
@@ -51,13 +51,13 @@ function answer(
     case 'renew':
       return admission.renew(message.wish);
     case 'secret-keys':
-      return Promise.resolve(desk.secretKeys(requester));
+      return Promise.resolve(signer.secretKeys(requester));
     case 'sign-bearer':
-      return desk.bearer(requester, message.claims);
+      return signer.bearer(requester, message.claims);
     case 'sign-account':
-      return desk.account(requester, message.claims, message.proof);
+      return signer.account(requester, message.claims, message.proof);
     case 'sign-client':
-      return desk.client(requester, message.request, message.subject, message.lifeMs);
+      return signer.client(requester, message.request, message.subject, message.lifeMs);
   }
 }
 

@@ -55,10 +55,10 @@ export interface JoiningOptions {
   readonly system: ActorSystem;
   readonly clock: Clock;
   readonly checkProof: ProofCheck;
-  readonly checkTieProof: FederationProofCheck;
+  readonly checkFederationProof: FederationProofCheck;
   readonly issuer: Issuer;
   /** Signs certificates and tokens, while this peer holds the authority. */
-  readonly desk: Signer;
+  readonly signer: Signer;
   /** The authority, while this peer holds it. */
   readonly authority: () => Authority | undefined;
   /** The keys that sign API certificates, if they differ from those of the authority. */
@@ -131,7 +131,12 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     if (!current.ok) return current;
     for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
       const token = store.view.get(tokenKey(request.tokenId));
-      const decided = decideFederation(request, token, options.checkTieProof, clock.wallMs());
+      const decided = decideFederation(
+        request,
+        token,
+        options.checkFederationProof,
+        clock.wallMs(),
+      );
       if (!decided.ok) return decided;
       const { zone, transaction } = decided.value;
       if (transaction === undefined) return ok(zone);
@@ -249,18 +254,18 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     signBearer: (claims) =>
       options.authority() === undefined
         ? askHolder((replyTo) => ({ type: 'sign-bearer', claims, replyTo }))
-        : options.desk.bearer(self, claims),
+        : options.signer.bearer(self, claims),
     signAccount: (claims, proof) => {
       const proven = proof === undefined ? {} : { proof };
       return options.authority() === undefined
         ? askHolder((replyTo) => ({ type: 'sign-account', claims, ...proven, replyTo }))
-        : options.desk.account(self, claims, proof);
+        : options.signer.account(self, claims, proof);
     },
     signClient: (request, subject, lifetimeMs) => {
       const lifetime = lifetimeMs === undefined ? {} : { lifeMs: lifetimeMs };
       return options.authority() === undefined
         ? askHolder((replyTo) => ({ type: 'sign-client', request, subject, ...lifetime, replyTo }))
-        : options.desk.client(self, request, subject, lifetimeMs);
+        : options.signer.client(self, request, subject, lifetimeMs);
     },
     standing: (peer, certifiedAtMs) => lookUpMembership(store, peer, certifiedAtMs),
   };

@@ -201,7 +201,7 @@ function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   const { pending, reasons, rescue, isGang } = decision;
   const { pod } = pending;
   const message = `${isGang === true ? GANG_REASON : ''}${explain(reasons)}`;
-  const nominated = rescue?.seat.node.traits.name ?? '';
+  const nominated = rescue?.nodeState.node.traits.name ?? '';
   const known = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const isKnown = known?.status === 'False' && known.message === message;
   const hasChanged = !isKnown || (pod.status?.nominatedNodeName ?? '') !== nominated;
@@ -260,8 +260,8 @@ export function preemptions(
   return decisions.flatMap((decision): readonly Parcel[] => {
     if (decision.type === 'placed' || !hasVictims(decision)) return [];
     const { pending } = decision;
-    const { seat, victims: all } = decision.rescue!;
-    const { traits, use } = seat.node;
+    const { nodeState, victims: all } = decision.rescue!;
+    const { traits, use } = nodeState.node;
     const { uid, namespace, name } = pending.pod.metadata ?? {};
     const text = 'default-scheduler: preempting to accommodate a higher priority pod';
     const compare = [unchangedRecord(traits.name, use.record), ...stillAway];

@@ -21,7 +21,7 @@ export interface ClusterSources {
   /** The store with the allocation records. */
   readonly records: StoreView;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
-  readonly census: PodCounts;
+  readonly podCounts: PodCounts;
   readonly nominated: () => readonly PendingPod[];
 }
 
@@ -40,7 +40,7 @@ interface KnownNode {
 
 /** What it remembers is bounded by the number of nodes. */
 export function createClusterReader(sources: ClusterSources): ClusterReader {
-  const { objects, records, mesh, census } = sources;
+  const { objects, records, mesh, podCounts } = sources;
   const known = new Map<string, KnownNode>();
   let nodes: readonly NodeView[] | undefined;
   let reading = 0;
@@ -85,7 +85,7 @@ export function createClusterReader(sources: ClusterSources): ClusterReader {
       nodes ??= [...known.values()].map(({ view }) => view);
       return {
         nodes,
-        census,
+        podCounts,
         labelsOfNamespace: (name) => objects.get('Namespace', '', name)?.metadata?.labels ?? {},
         storage: storageView(objects, records),
         devices: deviceView(objects),

@@ -67,7 +67,7 @@ export interface NodeView {
 export interface ClusterView extends JobView {
   readonly nodes: readonly NodeView[];
   /** Counts the pods that run already. */
-  readonly census: PodCounts;
+  readonly podCounts: PodCounts;
   readonly labelsOfNamespace: (name: string) => Labels;
   readonly storage: StorageView;
   readonly devices: DeviceView;

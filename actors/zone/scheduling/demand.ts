@@ -38,7 +38,7 @@ export interface PendingPod {
   readonly pod: Stored<'Pod'>;
   readonly demand: Demand;
   /** The pod's affinity and topology spread terms. */
-  readonly company: AffinityTerms;
+  readonly affinityTerms: AffinityTerms;
   /** Pods of the same group are spread out: those of one controller, or with the same labels. */
   readonly group: string;
   /** The names of the claims that it uses. */
@@ -92,7 +92,7 @@ export function pendingPod(pod: Stored<'Pod'>, handler: string | undefined): Pen
   return {
     pod,
     demand,
-    company: affinityTermsOf(pod),
+    affinityTerms: affinityTermsOf(pod),
     group,
     claims,
     likeness: isAlone ? `${likeness} ${pod.metadata?.uid}` : likeness,

@@ -40,7 +40,7 @@ export function explainPod(view: ClusterView, pending: PendingPod): Explanation 
   const verdicts = verdictsOn(view, pending);
   const nodes = verdicts.map((verdict): NodeExplanation => {
     const { reason } = verdict;
-    const node = verdict.seat.node.traits.name;
+    const node = verdict.nodeState.node.traits.name;
     if (reason === undefined) return { node };
     const remedy = verdict.lack ?? remedyFor(pending, verdict, reason);
     return { node, reason, ...(remedy !== undefined && { remedy }) };
@@ -81,7 +81,7 @@ type Remedy = (pending: PendingPod, verdict: FilterVerdict) => string | undefine
 const REMEDIES: readonly (readonly [string, Remedy])[] = [
   [
     'node(s) were unschedulable',
-    (_pending, { seat }) => `allow new pods: skein uncordon ${seat.node.traits.name}`,
+    (_pending, { nodeState }) => `allow new pods: skein uncordon ${nodeState.node.traits.name}`,
   ],
   ['node(s) were not ready', () => 'start its peer, or run `skein doctor`'],
   ['node(s) had untolerated taint', taintRemedy],
@@ -98,13 +98,13 @@ const REMEDIES: readonly (readonly [string, Remedy])[] = [
   ],
   [
     "node(s) didn't match pod affinity rules",
-    ({ company }) =>
-      `its topology domain needs a pod with ${company.near.map(termText).join(' and ')}`,
+    ({ affinityTerms }) =>
+      `its topology domain needs a pod with ${affinityTerms.near.map(termText).join(' and ')}`,
   ],
   [
     "node(s) didn't match pod anti-affinity rules",
-    ({ company }) =>
-      `its topology domain must have no pod with ${company.apart.map(termText).join(' or ')}`,
+    ({ affinityTerms }) =>
+      `its topology domain must have no pod with ${affinityTerms.apart.map(termText).join(' or ')}`,
   ],
   [
     "node(s) didn't satisfy existing pods anti-affinity rules",
@@ -123,8 +123,8 @@ const remedyFor = (
 const termText = ({ pods, topologyKey }: Term): string =>
   `${formatSelector(pods.selector ?? [])} (by ${topologyKey})`;
 
-function taintRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
-  const taints = seat.node.traits.taints.filter(
+function taintRemedy({ demand }: PendingPod, { nodeState }: FilterVerdict): string {
+  const taints = nodeState.node.traits.taints.filter(
     (taint) =>
       taint.effect !== 'PreferNoSchedule' &&
       !demand.tolerations.some((toleration) => tolerates(toleration, taint)),
@@ -135,8 +135,8 @@ function taintRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
   return `let the pod tolerate ${names.join(' and ')}, or remove the taint`;
 }
 
-function selectorRemedy({ demand }: PendingPod, { seat }: FilterVerdict): string {
-  const { name, labels } = seat.node.traits;
+function selectorRemedy({ demand }: PendingPod, { nodeState }: FilterVerdict): string {
+  const { name, labels } = nodeState.node.traits;
   const missing = Object.entries(demand.nodeSelector)
     .filter(([key, value]) => labels[key] !== value)
     .map(([key, value]) => `${key}=${value}`);
@@ -151,21 +151,21 @@ function roundBytes(bytes: number): number {
   return bytes - (bytes % unit);
 }
 
-function capacityRemedy({ demand }: PendingPod, { seat, reason }: FilterVerdict): string {
+function capacityRemedy({ demand }: PendingPod, { nodeState, reason }: FilterVerdict): string {
   const name = (reason ?? '').replace('Insufficient ', '');
   const { cpuMillis, memoryBytes, storageBytes = 0, others = {} } = demand.allocation;
   const amounts: Readonly<Record<string, readonly [number, number, (amount: number) => string]>> = {
-    cpu: [cpuMillis, seat.cpuMillis, millisQuantity],
-    memory: [memoryBytes, roundBytes(seat.memoryBytes), bytesQuantity],
-    'ephemeral-storage': [storageBytes, roundBytes(seat.storageBytes), bytesQuantity],
+    cpu: [cpuMillis, nodeState.cpuMillis, millisQuantity],
+    memory: [memoryBytes, roundBytes(nodeState.memoryBytes), bytesQuantity],
+    'ephemeral-storage': [storageBytes, roundBytes(nodeState.storageBytes), bytesQuantity],
   };
-  const [wanted, left, text] = amounts[name] ?? [others[name] ?? 0, seat.leftOf(name), String];
+  const [wanted, left, text] = amounts[name] ?? [others[name] ?? 0, nodeState.leftOf(name), String];
   return `the pod requests ${text(wanted)}, and ${left > 0 ? text(left) : 'nothing'} is free`;
 }
 
-function spreadRemedy({ company }: PendingPod, { seat }: FilterVerdict): string {
-  const { labels, name } = seat.node.traits;
-  const required = company.spreads.filter(({ isRequired }) => isRequired);
+function spreadRemedy({ affinityTerms }: PendingPod, { nodeState }: FilterVerdict): string {
+  const { labels, name } = nodeState.node.traits;
+  const required = affinityTerms.spreads.filter(({ isRequired }) => isRequired);
   const unlabelled = required.find(({ topologyKey }) => labels[topologyKey] === undefined);
   return unlabelled === undefined
     ? 'other topology domains must get such pods first, or maxSkew must be higher'

@@ -22,7 +22,7 @@ export function nominationOf(
   pending: PendingPod,
   alike: Alike,
 ): Nomination | undefined {
-  const { view, company, taken, victims, keptRoom } = batch;
+  const { view, affinity, taken, victims, reservations } = batch;
   const { pod } = pending;
   if (!view.allowsPreemption) return undefined;
   const capacitySearch: CapacitySearch = {
@@ -31,7 +31,7 @@ export function nominationOf(
     reservedOn: (nodeState) => batch.reserved.get(nodeState) ?? [],
     suits: (nodeState, gone) =>
       alike.rules === undefined ||
-      company.without(gone, nodeState, () => alike.rules!.refuses(nodeState) === undefined),
+      affinity.without(gone, nodeState, () => alike.rules!.refuses(nodeState) === undefined),
   };
   const named = existingNomination(batch, capacitySearch, pending);
   if (named !== undefined) return keep(batch, pending, named);
@@ -39,18 +39,18 @@ export function nominationOf(
   const isRival =
     mayEndOthers(pod) && hasWaitedLong(pod, view.nowMs) ? rivalsOf(view, pod) : undefined;
   const canPreempt = isRival !== undefined || mayPreempt(view, pending);
-  const canKeep = keptRoom.mayKeep(pod);
+  const canKeep = reservations.mayKeep(pod);
   if (!canPreempt && !canKeep) return undefined;
   // With affinity or spread rules, the next search must see the outcome for this pod.
   if (alike.rules !== undefined && victims.size > 0) return undefined;
-  const from = Math.floor(batch.random.float() * batch.seats.length);
-  const nodeStates = [...batch.seats.slice(from), ...batch.seats.slice(0, from)].filter(
+  const from = Math.floor(batch.random.float() * batch.nodeStates.length);
+  const nodeStates = [...batch.nodeStates.slice(from), ...batch.nodeStates.slice(0, from)].filter(
     (nodeState) =>
       !taken.has(nodeState) && refusedPermanently(batch, pending, nodeState) === undefined,
   );
   const search: Search = {
     ...capacitySearch,
-    seats: nodeStates,
+    nodeStates,
     yields: (one) => firmnessOf(one) < rankOf(pod) || isRival?.(one) === true,
     passes: () => false,
   };
@@ -63,8 +63,8 @@ export function nominationOf(
 
 function keep(batch: Batch, pending: PendingPod, rescue: Nomination): Nomination {
   for (const victim of rescue.victims) batch.victims.add(victim);
-  reserve(batch, pending, batch.seats[rescue.seat.at]!);
-  batch.keptRoom.keep(pending.pod);
+  reserve(batch, pending, batch.nodeStates[rescue.nodeState.at]!);
+  batch.reservations.keep(pending.pod);
   return rescue;
 }
 
@@ -74,7 +74,7 @@ function existingNomination(
   search: CapacitySearch,
   pending: PendingPod,
 ): Nomination | undefined {
-  const nodeState = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
+  const nodeState = batch.nodeStateOf(pending.pod.status?.nominatedNodeName ?? '');
   const isLost =
     nodeState === undefined || refusedPermanently(batch, pending, nodeState) !== undefined;
   return isLost ? undefined : keptNomination(search, pending, nodeState);
@@ -86,13 +86,13 @@ function reservationSearch(search: Search, { pod, demand }: PendingPod): Search 
     nodeState.node.traits.name === pod.status?.nominatedNodeName
       ? Infinity
       : resourcePoints(demand, nodeState);
-  const nodeStates = search.seats
-    .map((nodeState) => ({ seat: nodeState, points: pointsOf(nodeState) }))
+  const nodeStates = search.nodeStates
+    .map((nodeState) => ({ nodeState, points: pointsOf(nodeState) }))
     .sort((a, b) => b.points - a.points)
-    .map(({ seat: nodeState }) => nodeState);
+    .map(({ nodeState }) => nodeState);
   return {
     ...search,
-    seats: nodeStates,
+    nodeStates,
     yields: () => false,
     passes: (one) => jobOf(one) !== undefined,
   };

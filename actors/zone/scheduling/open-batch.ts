@@ -55,24 +55,24 @@ export interface Alike {
 export interface Batch {
   readonly view: ClusterView;
   readonly zone: ZoneTraits;
-  readonly seats: readonly OpenNodeState[];
+  readonly nodeStates: readonly OpenNodeState[];
   readonly neighboursOf: (group: string) => Neighbours;
   readonly volumes: VolumeChoices;
   readonly devices: DeviceChoices;
-  readonly company: BatchAffinity;
+  readonly affinity: BatchAffinity;
   readonly random: Random;
   /** By likeness. */
   readonly known: Map<string, Alike>;
   /** By demand, and by the topology keys that divide the nodes into domains. */
   readonly ranked: Map<string, readonly RankedDomain[]>;
-  readonly seatOf: (node: string) => OpenNodeState | undefined;
+  readonly nodeStateOf: (node: string) => OpenNodeState | undefined;
   /** Whether all pods are bound or none. */
   readonly isGang: boolean;
   /** The nodes that got a pod in this batch. */
   readonly taken: Set<NodeState>;
   /** Capacity reserved for nominated pods, which less important pods do not get, and for pods placed in this batch. */
   readonly reserved: Map<NodeState, Reserved>;
-  readonly keptRoom: JobReservations;
+  readonly reservations: JobReservations;
   /** The running pods that were chosen for preemption. */
   readonly victims: Set<Stored<'Pod'>>;
   placed: number;
@@ -114,7 +114,7 @@ export function openBatch(
   const neighboursOf = (group: string): Neighbours => {
     const known = groups.get(group);
     if (known !== undefined) return known;
-    const running = view.census.count(ownedBy(group));
+    const running = view.podCounts.count(ownedBy(group));
     const fresh = neighboursIn(running, (node) => nodeStateOf.get(node)?.node.traits.domain);
     groups.set(group, fresh);
     return fresh;
@@ -122,23 +122,23 @@ export function openBatch(
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
   const isReady = (node: string): boolean => nodeStateOf.get(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);
-  const affinity = batchAffinity(view.census, view.labelsOfNamespace, nodeStates, pods);
+  const affinity = batchAffinity(view.podCounts, view.labelsOfNamespace, nodeStates, pods);
   return {
     view,
     zone: { offersOtherDrivers },
-    seats: nodeStates,
+    nodeStates,
     neighboursOf,
     volumes,
     devices: createDeviceChoices(view.devices),
-    company: affinity,
+    affinity,
     random,
     known: new Map(),
     ranked: new Map(),
-    seatOf: (node) => nodeStateOf.get(node),
+    nodeStateOf: (node) => nodeStateOf.get(node),
     isGang,
     taken: new Set(),
     reserved: new Map(),
-    keptRoom: createJobReservations(
+    reservations: createJobReservations(
       view,
       view.nominated.map(({ pod }) => pod),
     ),

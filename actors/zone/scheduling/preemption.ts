@@ -27,7 +27,7 @@ export const VICTIMS_LIMIT = 40;
 
 /** The node on which a waiting pod will have capacity. */
 export interface Nomination {
-  readonly seat: NodeState;
+  readonly nodeState: NodeState;
   /** The pods to preempt; none if it is enough to wait for pods that are already terminating. */
   readonly victims: readonly Pod[];
 }
@@ -38,7 +38,7 @@ export type Reserved = readonly { readonly uid: string; readonly allocation: Pod
 export interface Search {
   readonly view: ClusterView;
   /** The nodes that only lack capacity, or are refused because of the pods on them. */
-  readonly seats: readonly NodeState[];
+  readonly nodeStates: readonly NodeState[];
   /** Whether a pod is already the victim of another pod, and so is as good as gone. */
   readonly isVictim: (pod: Pod) => boolean;
   readonly reservedOn: (nodeState: NodeState) => Reserved;
@@ -58,8 +58,8 @@ interface Candidate extends Nomination {
 export const mayEndOthers = ({ spec }: Pod): boolean => spec?.preemptionPolicy !== 'Never';
 
 /** Whether the pod may preempt any pod at all. This nearly always compares a single number. */
-export const mayPreempt = ({ census }: ClusterView, { pod }: PendingPod): boolean =>
-  rankOf(pod) > census.lowestFirmness() && mayEndOthers(pod);
+export const mayPreempt = ({ podCounts }: ClusterView, { pod }: PendingPod): boolean =>
+  rankOf(pod) > podCounts.lowestFirmness() && mayEndOthers(pod);
 
 /** What is needed to evaluate a node, regardless of which pods may be preempted. */
 export type CapacitySearch = Pick<Search, 'view' | 'isVictim' | 'reservedOn' | 'suits'>;
@@ -77,7 +77,7 @@ export function keptNomination(
   const staying = tenants.filter(
     (pod) => !search.isVictim(pod) && (!isPodTerminating(pod) || isStuck(pod, search.view.nowMs)),
   );
-  return fitsBeside(staying) ? { seat: nodeState, victims: [] } : undefined;
+  return fitsBeside(staying) ? { nodeState, victims: [] } : undefined;
 }
 
 const endsAtMs = ({ metadata }: Pod): number => parseTimestamp(metadata?.deletionTimestamp) ?? 0;
@@ -118,13 +118,13 @@ export function findNomination(search: Search, pending: PendingPod): Nomination 
   const { view } = search;
   const allowed = allowance(search);
   let best: Candidate | undefined;
-  for (const nodeState of search.seats.slice(0, NODES_LIMIT)) {
+  for (const nodeState of search.nodeStates.slice(0, NODES_LIMIT)) {
     const found = candidateOn(search, pending, nodeState, allowed);
     if (found === undefined || (best !== undefined && !isCheaper(found, best))) continue;
     best = found;
     if (best.victims.length === 0) break;
   }
-  return best && { seat: best.seat, victims: firstOf(view, best.victims) };
+  return best && { nodeState: best.nodeState, victims: firstOf(view, best.victims) };
 }
 
 /** At most as many victims as may be preempted at once, but always whole gangs. */
@@ -146,7 +146,7 @@ function candidateOn(
       endsAtMs(pod) <= view.nowMs + TERMINATION_WAIT_MS &&
       !isStuck(pod, view.nowMs));
   const others = tenants.filter((pod) => !isLeaving(pod));
-  if (fitsBeside(others)) return { seat: nodeState, victims: [], cost: [] };
+  if (fitsBeside(others)) return { nodeState, victims: [], cost: [] };
   const isLesser = (pod: Pod): boolean =>
     !isPodTerminating(pod) && !isMirror(pod) && search.yields(pod);
   const lesser = others.filter(isLesser).sort(byImportance);
@@ -167,7 +167,7 @@ function candidateOn(
     all.filter((pod) => !tenants.includes(pod)),
   );
   const cost = costOf(all, (pod) => isProtected(pod) || isProtectedElsewhere(pod));
-  return { seat: nodeState, victims: all, cost };
+  return { nodeState, victims: all, cost };
 }
 
 /** The most important first: by priority, then yielding Jobs after other pods, then the longest running. */

@@ -4,7 +4,7 @@
 import type { OpenNodeState } from './node-state.ts';
 
 export interface Ranked {
-  readonly seat: OpenNodeState;
+  readonly nodeState: OpenNodeState;
   /** The score, computed when the node state had this `version`. */
   points: number;
   version: number;
@@ -14,7 +14,7 @@ export interface Ranked {
 export type ScoreNode = (nodeState: OpenNodeState) => number | undefined;
 
 export interface Best {
-  readonly seat: OpenNodeState;
+  readonly nodeState: OpenNodeState;
   readonly points: number;
 }
 
@@ -66,12 +66,12 @@ export function createRanking(entries: readonly Ranked[], scoreNode: ScoreNode):
   const current = (): Ranked | undefined => {
     for (;;) {
       const top = heap[0];
-      if (top === undefined || top.version === top.seat.version) return top;
-      const points = scoreNode(top.seat);
+      if (top === undefined || top.version === top.nodeState.version) return top;
+      const points = scoreNode(top.nodeState);
       if (points === undefined) dropTop();
       else {
         top.points = points;
-        top.version = top.seat.version;
+        top.version = top.nodeState.version;
         siftDown(heap, 0);
       }
     }
@@ -82,9 +82,9 @@ export function createRanking(entries: readonly Ranked[], scoreNode: ScoreNode):
       const aside: Ranked[] = [];
       for (let top = current(); top !== undefined; top = current()) {
         if (best !== undefined && top.points <= best.points) break;
-        const cost = costOf(top.seat);
+        const cost = costOf(top.nodeState);
         const points = top.points - cost;
-        if (points > (best?.points ?? -Infinity)) best = { seat: top.seat, points };
+        if (points > (best?.points ?? -Infinity)) best = { nodeState: top.nodeState, points };
         if (cost <= 0) break;
         aside.push(top);
         dropTop();

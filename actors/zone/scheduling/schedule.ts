@@ -52,9 +52,10 @@ function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
   const choice = choiceFor(batch, pending, rules);
   const domains =
     rules === undefined
-      ? choice.places
-      : choice.places.filter(({ sample }) => !rules.refusesPlace(sample));
-  const likings = rules?.hasWishes === true ? rules.likings(domains.map((one) => one.sample)) : [];
+      ? choice.domains
+      : choice.domains.filter(({ sample }) => !rules.refusesDomain(sample));
+  const likings =
+    rules?.hasPreferences === true ? rules.likings(domains.map((one) => one.sample)) : [];
   const costOf = domainCost(pending, alike, inDomain);
   let best: OpenNodeState | undefined;
   let bestPoints = -Infinity;
@@ -64,7 +65,7 @@ function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
     const preference = PREFERENCE_POINTS * (likings[at] ?? 0);
     const points = top.points + preference - costOf(inDomain.get(domain) ?? 0);
     if (points <= bestPoints) continue;
-    best = top.seat;
+    best = top.nodeState;
     bestPoints = points;
   }
   return best;
@@ -72,12 +73,12 @@ function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
 
 /** The cost of this many neighbours in a domain. A pod's own terms take precedence over the default spreading. */
 export function domainCost(
-  { company, demand }: PendingPod,
+  { affinityTerms, demand }: PendingPod,
   { rules }: Pick<Alike, 'rules'>,
   inDomain: ReadonlyMap<string, number>,
 ): (neighbours: number) => number {
-  if (company.spreads.length > 0) return () => 0;
-  const hasPreferences = rules?.hasWishes === true || demand.preferred.length > 0;
+  if (affinityTerms.spreads.length > 0) return () => 0;
+  const hasPreferences = rules?.hasPreferences === true || demand.preferred.length > 0;
   const most = hasPreferences ? Math.max(1, ...inDomain.values()) : 1;
   return (neighbours) => (DOMAIN_POINTS * neighbours) / most;
 }
@@ -95,7 +96,7 @@ export const refusedBy = (
 
 function reasonsFor(batch: Batch, pending: PendingPod, { rules }: Alike): Tally {
   return tally(
-    batch.seats.map((nodeState) => {
+    batch.nodeStates.map((nodeState) => {
       const reason = refusedBy(batch, pending, rules, nodeState);
       assert(
         reason !== undefined,
@@ -106,15 +107,15 @@ function reasonsFor(batch: Batch, pending: PendingPod, { rules }: Alike): Tally 
   );
 }
 
-const newAlike = ({ company }: Batch, pending: PendingPod): Alike => ({
-  rules: company.rulesFor(pending),
+const newAlike = ({ affinity }: Batch, pending: PendingPod): Alike => ({
+  rules: affinity.rulesFor(pending),
   reasons: undefined,
   refusedAt: 0,
   isHopeless: false,
 });
 
 function alikeOf(batch: Batch, pending: PendingPod): Alike {
-  const likeness = `${pending.group} ${pending.likeness} ${batch.company.likenessOf(pending)}`;
+  const likeness = `${pending.group} ${pending.likeness} ${batch.affinity.likenessOf(pending)}`;
   const alike = batch.known.get(likeness) ?? newAlike(batch, pending);
   batch.known.set(likeness, alike);
   if (alike.rules !== undefined && alike.refusedAt < batch.placed) alike.reasons = undefined;
@@ -125,7 +126,7 @@ function place(batch: Batch, pending: PendingPod, nodeState: OpenNodeState): Dec
   const { name, domain } = nodeState.node.traits;
   batch.neighboursOf(pending.group).add(name, domain, 1);
   nodeState.take(pending.demand.allocation);
-  batch.company.settle(pending, nodeState);
+  batch.affinity.settle(pending, nodeState);
   note(batch, pending, nodeState);
   if (!batch.isGang) batch.taken.add(nodeState);
   batch.placed += 1;
@@ -150,7 +151,7 @@ function decide(batch: Batch, pending: PendingPod): Decision {
 
 /** Places a pod on its nominated node. If the victims there have not ended yet, the capacity stays reserved for it. */
 function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision | undefined {
-  const nodeState = batch.seatOf(pending.pod.status?.nominatedNodeName ?? '');
+  const nodeState = batch.nodeStateOf(pending.pod.status?.nominatedNodeName ?? '');
   if (nodeState === undefined) return undefined;
   const reason = refusedBy(batch, pending, alikeOf(batch, pending).rules, nodeState);
   if (isAsked && reason === undefined) return place(batch, pending, nodeState);
@@ -160,7 +161,7 @@ function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision |
 
 /** One node's verdict on one pod. */
 export interface FilterVerdict {
-  readonly seat: NodeState;
+  readonly nodeState: NodeState;
   /** Undefined when the pod could be there. */
   readonly reason: string | undefined;
   /** Which claim on devices cannot be fulfilled there, and why. */
@@ -170,12 +171,12 @@ export interface FilterVerdict {
 export function verdictsOn(view: ClusterView, pending: PendingPod): readonly FilterVerdict[] {
   // No node is chosen, so the random seed is irrelevant.
   const batch = openBatch(view, [pending], createSeededRandom(0));
-  const rules = batch.company.rulesFor(pending);
-  return batch.seats.map((nodeState) => {
+  const rules = batch.affinity.rulesFor(pending);
+  return batch.nodeStates.map((nodeState) => {
     const reason = refusedBy(batch, pending, rules, nodeState);
     const lack =
       reason === CANNOT_ALLOCATE ? batch.devices.lackOf(pending, nodeState.node) : undefined;
-    return { seat: nodeState, reason, ...(lack !== undefined && { lack }) };
+    return { nodeState, reason, ...(lack !== undefined && { lack }) };
   });
 }
 
@@ -201,7 +202,7 @@ export function scheduleTogether(
   if (refused === undefined) return decisions;
   const rescues = decisions.map((decision): Nomination | undefined =>
     decision.type === 'placed'
-      ? { seat: batch.seatOf(decision.node)!, victims: [] }
+      ? { nodeState: batch.nodeStateOf(decision.node)!, victims: [] }
       : decision.rescue,
   );
   const haveCapacity = rescues.every((rescue) => rescue !== undefined);

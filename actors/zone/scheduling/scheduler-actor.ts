@@ -150,7 +150,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
     objects: view,
     records: args.store.view,
     mesh: args.mesh,
-    census: podCounts,
+    podCounts,
     nominated: () => [...nominated].flatMap((key) => pendingPodAt(view, key)),
   });
   let isAwake = false;
@@ -302,9 +302,10 @@ const isProgress = (decision: Decision): boolean =>
 
 /** The batch queue backs off as a whole. */
 function rest({ lines }: SchedulerState, pending: PendingPod, nowMs: number): void {
-  const { pod, company } = pending;
+  const { pod, affinityTerms } = pending;
   if (jobOf(pod) !== undefined) return;
-  const awaitsOtherPods = company.near.length > 0 || company.spreads.some((one) => one.isRequired);
+  const awaitsOtherPods =
+    affinityTerms.near.length > 0 || affinityTerms.spreads.some((one) => one.isRequired);
   lines.others.rest(keyOf(pending), pod, nowMs, awaitsOtherPods);
 }
 

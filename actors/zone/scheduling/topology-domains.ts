@@ -43,7 +43,7 @@ function rankDomains(
     return fixed[nodeState.at]! + resourcePoints(demand, nodeState) - costOf(nodeState);
   };
   const byDomain = new Map<string, Ranked[]>();
-  for (const nodeState of batch.seats) {
+  for (const nodeState of batch.nodeStates) {
     const { traits } = nodeState.node;
     if (refusedPermanently(batch, pending, nodeState) !== undefined) continue;
     // Adds less than a point at random, so that equal nodes are not always used in the same order.
@@ -51,20 +51,20 @@ function rankDomains(
     const points = scoreNode(nodeState);
     if (points === undefined) continue;
     const name =
-      rules === undefined ? traits.domain : `${rules.placeOf(nodeState)} ${traits.domain}`;
+      rules === undefined ? traits.domain : `${rules.domainOf(nodeState)} ${traits.domain}`;
     const entries = byDomain.get(name) ?? [];
-    entries.push({ seat: nodeState, points, version: nodeState.version });
+    entries.push({ nodeState, points, version: nodeState.version });
     byDomain.set(name, entries);
   }
   return [...byDomain.values()].map((entries) => ({
-    domain: entries[0]!.seat.node.traits.domain,
-    sample: entries[0]!.seat,
+    domain: entries[0]!.nodeState.node.traits.domain,
+    sample: entries[0]!.nodeState,
     ranking: createRanking(entries, scoreNode),
   }));
 }
 
 export interface Choice {
-  readonly places: readonly RankedDomain[];
+  readonly domains: readonly RankedDomain[];
   /** What a node costs this pod in particular, which the rankings do not hold. */
   readonly costOf: Cost;
 }
@@ -75,7 +75,7 @@ export function choiceFor(
   rules: AffinityRules | undefined,
 ): Choice {
   const { likeness, group } = pending;
-  const isWidespread = batch.neighboursOf(group).nodes() > batch.seats.length * WIDESPREAD;
+  const isWidespread = batch.neighboursOf(group).nodes() > batch.nodeStates.length * WIDESPREAD;
   const key = `${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
   const neighbours = crowding(batch, group);
   const domains =
@@ -87,5 +87,5 @@ export function choiceFor(
     rules?.dependsOnNode === true
       ? (nodeState) => (rules.refuses(nodeState) === undefined ? own(nodeState) : Infinity)
       : own;
-  return { places: domains, costOf };
+  return { domains, costOf };
 }

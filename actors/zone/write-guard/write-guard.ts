@@ -29,7 +29,7 @@ import { readProposal } from './proposal-reading.ts';
 /** What users may write, by the same rules that every peer's API applies. */
 export interface UserWriteGuard {
   /** Returns why the user may not make this request at all. */
-  readonly refuseDeed: (user: Requester, action: UserAction) => string | undefined;
+  readonly refuseAction: (user: Requester, action: UserAction) => string | undefined;
   /** Returns why the write does not match the request. */
   readonly refuseWrite: (
     user: Requester,
@@ -124,7 +124,7 @@ function refuseBehalf(
 ): string | undefined {
   switch (behalf?.type) {
     case 'user':
-      return users.refuseDeed(behalf.user, behalf.deed);
+      return users.refuseAction(behalf.user, behalf.deed);
     case 'duty':
       return refuseDuty(duties, store, peer, behalf.duty, transaction);
     case 'authority':

@@ -191,7 +191,7 @@ describe('a controller whose plan is refused', () => {
     const random = createSeededRandom(1);
     const admission = createAdmissionChain({
       view: plain.view,
-      answerAccess: () => ({ allowed: false }),
+      checkAccess: () => ({ allowed: false }),
       convert: (_, given) => Promise.resolve(ok(given)),
       changes: changeRules,
       askWebhook: ({ body }) => {

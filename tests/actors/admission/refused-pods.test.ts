@@ -70,7 +70,7 @@ async function run(
   const { view } = plain;
   const admission = createAdmissionChain({
     view,
-    answerAccess: () => ({ allowed: false }),
+    checkAccess: () => ({ allowed: false }),
     convert: (_, given) => Promise.resolve(ok(given)),
     changes: changeRules,
     askWebhook: ({ body }) => {

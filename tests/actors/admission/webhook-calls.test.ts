@@ -115,7 +115,7 @@ describe('webhook calls', () => {
     await ask('DELETE', `/apis/admissionregistration.k8s.io/v1/${VALIDATING}/lost`);
     assert.deepEqual(tell(), [], 'nobody is asked any more');
     await clock.advance(11 * 60_000);
-    assert.equal(here.tell(), undefined);
+    assert.equal(here.report(), undefined);
   });
 
   it('for conversion are reported as well', async () => {

@@ -27,7 +27,7 @@ function said(response: ApiResponse): unknown {
     case 'pieces': {
       assert.equal(type, PROTOBUF.accept);
       const bytes =
-        response.type === 'bytes' ? response.bytes : Buffer.concat([...response.pieces]);
+        response.type === 'bytes' ? response.bytes : Buffer.concat([...response.chunks]);
       return decodeProtobuf(bytes);
     }
     case 'text':

@@ -253,7 +253,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
     admission: createAdmissionChain({
       convert,
       view: objects.view,
-      answerAccess: answerAccess(authorization.authorize),
+      checkAccess: answerAccess(authorization.authorize),
       changes: changeRules,
       askWebhook:
         given.askWebhook ??

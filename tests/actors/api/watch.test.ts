@@ -117,7 +117,7 @@ describe('a watch', () => {
     for (const name of ['x', 'y']) {
       await fixture.json('POST', '/api/v1/namespaces', { metadata: { name } });
     }
-    fixture.store.tellProgress();
+    fixture.store.notifyProgress();
     await fixture.clock.advance(60_000);
     const last = events.at(-1)!;
     assert.equal(last.type, 'BOOKMARK');

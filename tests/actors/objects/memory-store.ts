@@ -25,7 +25,7 @@ export interface MemoryStore extends Store {
   /** Forgets revisions below `revision`: older reads and watches are `compacted`. */
   readonly compact: (revision: number) => void;
   /** Sends a progress notification to every watch, as a replica does once a second to idle watches. */
-  readonly tellProgress: () => void;
+  readonly notifyProgress: () => void;
   /** Like a replica that got a snapshot: applies these unseen by watchers, then ends them as compacted. */
   readonly jump: (transactions: readonly Transaction[]) => void;
   /** Ends all watchers as `stopped`; later writes are `unavailable`. */
@@ -315,7 +315,7 @@ export function createMemoryStore(): MemoryStore {
       compacted = Math.min(below, revision);
       while (history.length > 0 && history[0]!.revision <= compacted) history.shift();
     },
-    tellProgress: () => {
+    notifyProgress: () => {
       for (const { seen, watcher } of watches) if (seen === revision) watcher.progress?.(revision);
     },
     jump: (transactions) => {

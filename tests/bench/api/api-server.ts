@@ -81,7 +81,7 @@ export async function startSkein(directory: string): Promise<ApiServer> {
   const peer = startChild({
     name: 'peer-1',
     program: PROGRAM,
-    words: [
+    args: [
       'up',
       '--name=peer-1',
       `--data=${join(own, 'data')}`,

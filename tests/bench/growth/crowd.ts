@@ -105,12 +105,12 @@ export async function createCrowd(size: number): Promise<Crowd> {
       counters: { connections: 0, refused: 0, failedAttempts: 0 },
     },
     balancer: createBalancer(),
-    elsewhere: nowhereElse,
+    remoteZones: nowhereElse,
     nodeName: 'one',
     hasClusterAddresses: true,
     nodeAddress: '192.0.2.1',
     frontAddress: '127.70.0.1',
-    fronts: board,
+    listeners: board,
   });
   zone.peers[0]!.sit([
     ...replicationDuties(store, objects, NO_USAGE, () => 'authority'),
@@ -132,7 +132,7 @@ export async function createCrowd(size: number): Promise<Crowd> {
     setReady: (at, isReady) =>
       put('Pod', { ...podOf(at), status: { ...podOf(at).status, ...ready(isReady) } }),
     endpointsOf: (at) =>
-      board.fronts.find(({ service }) => service === `service-${at >> 1}`)!.endpoints,
+      board.listeners.find(({ service }) => service === `service-${at >> 1}`)!.endpoints,
     movePort: (at) => put('Service', serviceOf(at, size, 81)),
     deleteWaiting: (at) => {
       const key = storeKey({ kind: 'Pod', namespace, name: `waiting-${at}` });

@@ -14,7 +14,11 @@ const [host = '', port, backend = '', backendPort] = process.argv.slice(2);
 const clock = createSystemClock();
 const elsewhere = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
 const streams = { connect: () => dial(backend, Number(backendPort)) };
-const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
+const forwarder = createForwarder(
+  { streams, dial, remoteZones: elsewhere },
+  createBalancer(),
+  clock,
+);
 const route = someRoute({ endpoints: [{ node: 'n', podUid: 'p', port: Number(backendPort) }] });
 const opened = await createTcpProxyListener().listen(host, Number(port), (connection, client) => {
   void forwarder.accept(route, connection, client);

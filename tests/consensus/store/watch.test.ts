@@ -124,7 +124,7 @@ describe('a watch', () => {
     listen('busy', 'b', 1);
     listen('future', 'q', 9);
     const turn = (): readonly string[] => {
-      machine.tellProgress();
+      machine.notifyProgress();
       return told.splice(0);
     };
     assert.deepEqual(turn(), [], 'nothing has happened');
@@ -150,7 +150,7 @@ describe('a watch', () => {
       stops.push(machine.watch('a', 'b', 1, { events: ended, progress, ended }));
     }
     transact(put('x'));
-    machine.tellProgress();
+    machine.notifyProgress();
     assert.deepEqual(heard, [0]);
   });
 

@@ -43,7 +43,7 @@ export interface CriDriverOptions {
   /** The address of pods that share the machine's network. Default 127.0.0.1. */
   readonly nodeAddress?: string;
   /** The timeout for simple queries to the engine. Default 10 s. */
-  readonly answerLimitMs?: number;
+  readonly responseTimeoutMs?: number;
   /** Default 10 MiB. */
   readonly logFileBytes?: number;
   /** The most files of one log, with the newest. Default 5. */
@@ -61,7 +61,7 @@ const LOG_CHECK_INTERVAL_MS = 10_000;
 
 export function createCriContainerDriver(options: CriDriverOptions): ContainerDriver {
   const { owner, directory, nodeAddress = '127.0.0.1', log } = options;
-  const client = createCriClient(options.socket, options.answerLimitMs);
+  const client = createCriClient(options.socket, options.responseTimeoutMs);
   const containerd = createContainerdClient(options.socket);
   const fences = createPodFences(join(directory, 'deadlines'));
   const groups = createPodCgroups(client);
@@ -171,7 +171,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       if (set.ok || set.error.code !== 'unsupported') return set;
       // If no processes are visible, either they are hidden from this peer or the sandbox has just ended. So that is
       // checked first.
-      const seen = await table.sandboxes.look(held.id);
+      const seen = await table.sandboxes.inspect(held.id);
       if (!seen.ok) return seen;
       return seen.value?.sandbox.state === 'ready' ? set : notHere(`the sandbox of pod ${uid}`);
     },

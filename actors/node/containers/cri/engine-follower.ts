@@ -97,11 +97,11 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
 /** Queries the engine for a container or sandbox. Those of others are not in the table. */
 async function isShownEnded(table: EngineTable, id: string): Promise<boolean> {
   if (table.sandboxes.get(id) !== undefined) {
-    const refreshed = await table.sandboxes.look(id);
+    const refreshed = await table.sandboxes.inspect(id);
     return !refreshed.ok || refreshed.value?.sandbox.state !== 'ready';
   }
   if (table.container(id) === undefined) return true;
-  const refreshed = await table.look(id);
+  const refreshed = await table.inspect(id);
   // A container that ends right after its start may still have the status `created`.
   return (
     !refreshed.ok || refreshed.value === undefined || refreshed.value.status.state === 'exited'

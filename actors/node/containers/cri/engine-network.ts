@@ -98,7 +98,9 @@ export async function missingForNetwork(client: CriClient): Promise<string | und
       .map(([, name]) => name),
   ];
   if (packages.length > 0) return `install ${packages.join(', ')}`;
-  return process.getuid?.() === 0 ? undefined : 'only root can write a CNI configuration: start the peer as root';
+  return process.getuid?.() === 0
+    ? undefined
+    : 'only root can write a CNI configuration: start the peer as root';
 }
 
 const pluginAt = (directories: readonly string[], name: string): string | undefined =>

@@ -31,7 +31,7 @@ export interface EngineTable {
   /** Lists everything of this owner, and queries the details of what changed. */
   readonly refresh: () => Promise<Result<void>>;
   /** The same for one container; undefined when the engine does not have it. */
-  readonly look: (id: string) => Promise<Result<HeldContainer | undefined>>;
+  readonly inspect: (id: string) => Promise<Result<HeldContainer | undefined>>;
   readonly container: (id: string) => HeldContainer | undefined;
   /** Sorted by name, then by attempt. */
   readonly containers: () => readonly HeldContainer[];
@@ -145,7 +145,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
 
   return {
     sandboxes,
-    look: (id) => inspect(id),
+    inspect: (id) => inspect(id),
     refresh: async () => {
       // Containers that are created after the query are not in its answer, but still exist.
       const before = {

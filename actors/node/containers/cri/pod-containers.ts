@@ -51,7 +51,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
     const allowed = fences.starting(podUid, idsOf(part, podUid));
     if (!allowed.ok) return allowed;
     const started = await client.call('StartContainer', { containerId: id }, START_TIMEOUT_MS);
-    const seen = await table.look(id);
+    const seen = await table.inspect(id);
     // Although the engine does not answer, it may still start the container.
     if (!seen.ok) return seen;
     fences.started(podUid);
@@ -116,7 +116,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       if (held.status.state !== 'running') return ok(undefined);
       const stopped = await requestStop(client, id, graceMs);
       if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
-      const seen = await table.look(id);
+      const seen = await table.inspect(id);
       if (!seen.ok || seen.value?.status.state !== 'running') return seen.ok ? ok(undefined) : seen;
       return failed(new SkeinError('unavailable', `container ${id} is still running`));
     },

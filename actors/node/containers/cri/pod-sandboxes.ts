@@ -71,7 +71,7 @@ export function createPodSandboxes(
       await groups.weigh(config.cgroupParent, config.cpuShares);
       // The cached entry may be from before the sandbox was complete.
       table.sandboxes.forget(podSandboxId);
-      const held = await table.sandboxes.look(podSandboxId);
+      const held = await table.sandboxes.inspect(podSandboxId);
       if (!held.ok) return held;
       if (held.value?.sandbox.state === 'ready') return ok(held.value.sandbox);
       return failed(
@@ -90,7 +90,7 @@ export function createPodSandboxes(
     table.sandboxes.end(id, 'lost');
     const stopped = await client.call('StopPodSandbox', { podSandboxId: id }, STOP_TIMEOUT_MS);
     if (!stopped.ok && stopped.error.code !== 'not-found') return stopped;
-    const seen = await table.sandboxes.look(id);
+    const seen = await table.sandboxes.inspect(id);
     if (!seen.ok) return seen;
     // An engine that lost its records does not end the containers, so they are killed here.
     if (seen.value === undefined) killContained(Object.values(idsOf(part, uid)).flat());
@@ -107,7 +107,7 @@ export function createPodSandboxes(
     }
     const left = table.containers().filter(({ status }) => status.podUid === uid);
     for (const { status } of left.filter((held) => held.status.state === 'running')) {
-      const seen = await table.look(status.id);
+      const seen = await table.inspect(status.id);
       if (!seen.ok) return seen;
     }
     return views.close(uid);

@@ -26,7 +26,7 @@ export interface HeldSandbox {
 
 export interface SandboxTable {
   /** Queries the engine for a sandbox; undefined when it has none with this id. */
-  readonly look: (id: string) => Promise<Result<HeldSandbox | undefined>>;
+  readonly inspect: (id: string) => Promise<Result<HeldSandbox | undefined>>;
   /** Updates the table from the engine's list; `before` are the entries from when the query was sent. */
   readonly take: (
     listed: readonly EngineSandbox[],
@@ -72,7 +72,7 @@ export function createSandboxTable(client: CriClient, nodeAddress: string): Sand
   };
 
   return {
-    look: inspect,
+    inspect,
     take: (listed, before) => {
       const ids = new Set(listed.map(({ id }) => id));
       for (const id of before) {

@@ -18,7 +18,7 @@ export interface SnapshotMount {
  * `unsupported`.
  */
 export function mountArguments(mounts: readonly SnapshotMount[]): {
-  readonly words: readonly string[];
+  readonly args: readonly string[];
   readonly cwd: string;
 } {
   const [mount, ...more] = mounts;
@@ -36,7 +36,7 @@ export function mountArguments(mounts: readonly SnapshotMount[]): {
   if (Buffer.byteLength(allOptions) > OPTIONS_BYTES) {
     throw new SkeinError('unsupported', `it has ${layers?.length} layers: build it with fewer`);
   }
-  return { words: ['-t', type === 'bind' ? 'none' : type, '-o', allOptions, '--', source], cwd };
+  return { args: ['-t', type === 'bind' ? 'none' : type, '-o', allOptions, '--', source], cwd };
 }
 
 /** Throws with the message of mount(8). */
@@ -44,8 +44,8 @@ export async function mountSnapshot(
   mounts: readonly SnapshotMount[],
   target: string,
 ): Promise<void> {
-  const { words, cwd } = mountArguments(mounts);
+  const { args, cwd } = mountArguments(mounts);
   // The new mount API allows only 256 bytes per option.
   const env = { LIBMOUNT_FORCE_MOUNT2: 'always' };
-  unwrap(await runProgram('mount', [...words, target], { cwd, env }));
+  unwrap(await runProgram('mount', [...args, target], { cwd, env }));
 }

@@ -104,7 +104,7 @@ export interface NodeReport {
   /** The engine does not answer: running containers continue, but new ones could not start. */
   readonly isEngineAway?: boolean;
   /** Undefined until it is known; `standing` is undefined if this machine has no Ingress to serve. */
-  readonly ingress?: { readonly standing: IngressReadiness | undefined };
+  readonly ingress?: { readonly ingress: IngressReadiness | undefined };
 }
 
 /** The taint that keeps new pods away until the engine is back. */
@@ -139,12 +139,12 @@ function withAdvertised(status: Node['status']): Node['status'] {
 
 function withIngress(
   conditions: readonly NodeCondition[],
-  { standing }: NonNullable<NodeReport['ingress']>,
+  { ingress }: NonNullable<NodeReport['ingress']>,
   nowMs: number,
 ): readonly NodeCondition[] {
-  return standing === undefined
+  return ingress === undefined
     ? withoutCondition(conditions, INGRESS_CONDITION)
-    : withCondition<NodeCondition>(conditions, readinessCondition(standing), timestamp(nowMs));
+    : withCondition<NodeCondition>(conditions, readinessCondition(ingress), timestamp(nowMs));
 }
 
 /** The updated Node; equal to the old one when nothing has changed. */

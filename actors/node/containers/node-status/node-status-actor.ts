@@ -23,7 +23,7 @@ type EngineStatusUpdate = Omit<NodeReport, 'pressures' | 'ingress'>;
 
 export type NodeStatusMessage =
   | { readonly type: 'pressures'; readonly pressures: ReadonlySet<Pressure> }
-  | { readonly type: 'ingress'; readonly standing: IngressReadiness | undefined }
+  | { readonly type: 'ingress'; readonly ingress: IngressReadiness | undefined }
   /** The Node has changed: somebody may have overwritten this peer's values. */
   | { readonly type: 'look' }
   | { readonly type: 'ask-engine' }

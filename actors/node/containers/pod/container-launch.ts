@@ -15,7 +15,7 @@ import { specOf } from './pod-state.ts';
 import type { PodLife } from './pod-state.ts';
 
 type Start = Extract<ContainerAction, { type: 'start' }>;
-type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly life: PodLife };
+type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly lifecycle: PodLife };
 
 export async function launchContainer(state: Launching, action: Start): Promise<PodEvent> {
   const { driver } = state;
@@ -45,8 +45,8 @@ export async function launchContainer(state: Launching, action: Start): Promise<
 
 const SHELL = '/bin/sh';
 
-const isEphemeral = ({ life }: Launching, name: string): boolean =>
-  life.containers.some((one) => one.name === name && one.role === 'ephemeral');
+const isEphemeral = ({ lifecycle }: Launching, name: string): boolean =>
+  lifecycle.containers.some((one) => one.name === name && one.role === 'ephemeral');
 
 async function launch(
   driver: ContainerDriver,
@@ -63,12 +63,12 @@ async function configOf(
   state: Launching,
   { name, attempt, image, volumeImages }: Start,
 ): Promise<Result<ContainerConfig>> {
-  const { pod, life, node, objects, volumes, devices } = state;
+  const { pod, lifecycle, node, objects, volumes, devices } = state;
   const spec = specOf(pod, name);
-  if (spec === undefined || life.sandbox.type !== 'ready') {
+  if (spec === undefined || lifecycle.sandbox.type !== 'ready') {
     return failed(new SkeinError('not-found', `container ${name} has no sandbox`));
   }
-  const { sandbox } = life.sandbox;
+  const { sandbox } = lifecycle.sandbox;
   // Repeated in case this peer took over a pod that an earlier run had prepared.
   const prepared = (await volumes?.prepare(pod)) ?? ok(undefined);
   if (!prepared.ok) return prepared;
@@ -78,7 +78,7 @@ async function configOf(
   if (!mounts.ok) return mounts;
   const managed = await managedMounts(state, spec, attempt, sandbox);
   if (!managed.ok) return managed;
-  const target = life.containers.find((one) => one.name === targetOf(state, name));
+  const target = lifecycle.containers.find((one) => one.name === targetOf(state, name));
   const config = containerConfigOf(pod, spec, attempt, {
     node,
     objects,

@@ -13,7 +13,7 @@ import type { Prober } from './prober.ts';
 
 interface Hooked {
   readonly pod: Stored<'Pod'>;
-  readonly life: PodLife;
+  readonly lifecycle: PodLife;
   readonly prober: Prober;
 }
 
@@ -21,7 +21,7 @@ interface Hooked {
 const ENDLESS_MS = 2 ** 31 - 1;
 
 export async function runHook(
-  { pod, life, prober }: Hooked,
+  { pod, lifecycle, prober }: Hooked,
   { name, id, kind, limitMs = ENDLESS_MS }: Extract<ContainerAction, { type: 'run-hook' }>,
   clock: Clock,
   signal: AbortSignal,
@@ -36,18 +36,18 @@ export async function runHook(
   });
   const spec = specOf(pod, name);
   const handler = spec?.lifecycle?.[kind];
-  if (spec === undefined || handler === undefined || life.sandbox.type !== 'ready') {
+  if (spec === undefined || handler === undefined || lifecycle.sandbox.type !== 'ready') {
     return ended(undefined);
   }
   if (handler.sleep !== undefined) {
     await wait(clock, Math.min(handler.sleep.seconds * 1_000, limitMs));
     return ended(undefined);
   }
-  const target = handlerTarget(handler, limitMs, spec, id, life.sandbox.sandbox);
+  const target = handlerTarget(handler, limitMs, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ended(target.error.message);
   const { value } = target;
   const asked = value.type === 'http' ? { ...value, isHook: true } : value;
-  const outcome = await prober.look(asked, signal);
+  const outcome = await prober.probe(asked, signal);
   const isWarning = typeof outcome === 'object' && 'warning' in outcome;
   return ended(problemOf(outcome), isWarning ? outcome.warning : undefined);
 }

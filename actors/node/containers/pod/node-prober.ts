@@ -19,7 +19,7 @@ const QUOTE_CHARACTERS = 1_024;
 
 export function createNodeProber(driver: Commanding): Prober {
   return {
-    look: async (target, signal) => {
+    probe: async (target, signal) => {
       const deadline = abortWithin(signal, target.timeoutMs);
       try {
         return await runProbe(driver, target, deadline);

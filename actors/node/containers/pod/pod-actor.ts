@@ -39,7 +39,7 @@ export interface PodState extends PodArgs {
   readonly uid: string;
   /** The difference between the wall clock and the monotonic clock at the start of this actor. */
   readonly offsetMs: number;
-  readonly life: PodLife;
+  readonly lifecycle: PodLife;
 }
 
 /** After a failure of the driver, the request is repeated after this time. */
@@ -55,16 +55,16 @@ export const podActor: Actor<PodMessage, PodState, PodArgs> = {
     const begun = beginLife(args.pod, args.found, args.driver.images !== undefined, nowMs);
     const { refusal, isEnding } = args;
     const end: PodEvent = { type: 'end', graceMs: graceMsOf(args.pod), failure: refusal };
-    const life =
+    const lifecycle =
       isEnding || refusal !== undefined ? afterEvent(args.pod, begun, end, nowMs) : begun;
-    const state = { ...args, uid, offsetMs, life };
-    args.parent.tell({ type: 'life-changed', uid, life });
-    return proceed(state, life, ctx);
+    const state = { ...args, uid, offsetMs, lifecycle };
+    args.parent.tell({ type: 'life-changed', uid, lifecycle });
+    return proceed(state, lifecycle, ctx);
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'pod-changed':
-        return proceed({ ...state, pod: message.pod }, state.life, ctx);
+        return proceed({ ...state, pod: message.pod }, state.lifecycle, ctx);
       case 'happened':
         return happen(state, message.event, ctx);
       case 'done':
@@ -76,7 +76,7 @@ export const podActor: Actor<PodMessage, PodState, PodArgs> = {
         }
         return state;
       case 'wake':
-        return proceed(state, state.life, ctx);
+        return proceed(state, state.lifecycle, ctx);
       default:
         return unreachable(message);
     }
@@ -91,7 +91,7 @@ const steadyMs = ({ offsetMs }: PodState, { clock }: Doing): number =>
   offsetMs + clock.monotonicMs();
 
 function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
-  const { pod, life, files } = state;
+  const { pod, lifecycle, files } = state;
   const withMessage = withTerminationMessage(pod, event, files);
   if (withMessage !== undefined) {
     // The termination message is read first, so that the exit is reported only once.
@@ -101,19 +101,21 @@ function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
     );
     return state;
   }
-  for (const eventMessage of messagesOfEvent(pod, life, event)) reportEvents(state, eventMessage);
-  return proceed(state, afterEvent(pod, life, event, steadyMs(state, ctx)), ctx);
+  for (const eventMessage of messagesOfEvent(pod, lifecycle, event))
+    reportEvents(state, eventMessage);
+  return proceed(state, afterEvent(pod, lifecycle, event, steadyMs(state, ctx)), ctx);
 }
 
 /** Carries out decisions until there is nothing more to do for now. */
 function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
   const { pod, parent, uid } = state;
   const decision = decide(pod, life, steadyMs(state, ctx));
-  const next = { ...state, life: decision.life };
+  const next = { ...state, lifecycle: decision.lifecycle };
   for (const action of decision.actions) perform(next, action, ctx);
   ctx.cancel('wake');
   if (decision.wakeInMs !== undefined) ctx.after('wake', decision.wakeInMs, { type: 'wake' });
-  if (next.life !== state.life) parent.tell({ type: 'life-changed', uid, life: next.life });
+  if (next.lifecycle !== state.lifecycle)
+    parent.tell({ type: 'life-changed', uid, lifecycle: next.lifecycle });
   return next;
 }
 
@@ -235,23 +237,23 @@ async function runSandbox({
 }
 
 function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: Doing): void {
-  const { pod, life, prober } = state;
+  const { pod, lifecycle, prober } = state;
   const { name, kind, id } = action;
   const spec = specOf(pod, name);
   const probe = spec?.[`${kind}Probe`];
-  if (spec === undefined || probe === undefined || life.sandbox.type !== 'ready') return;
+  if (spec === undefined || probe === undefined || lifecycle.sandbox.type !== 'ready') return;
   const probed = (outcome: ProbeOutcome): PodMessage =>
     happened({ type: 'looked', name, kind, id, outcome });
-  const target = probeTarget(probe, spec, id, life.sandbox.sandbox);
+  const target = probeTarget(probe, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ctx.self.tell(probed({ unknown: target.error.message }));
   ctx.run(
-    (signal) => prober.look(target.value, signal),
+    (signal) => prober.probe(target.value, signal),
     (outcome) => probed(outcome.ok ? outcome.value : { unknown: outcome.error.message }),
   );
 }
 
 function reportEvents({ parent, uid }: PodState, eventMessage: PodEventMessage): void {
-  parent.tell({ type: 'pod-news', uid, news: eventMessage });
+  parent.tell({ type: 'pod-news', uid, event: eventMessage });
 }
 
 const happened = (event: PodEvent): PodMessage => ({ type: 'happened', event });

@@ -16,8 +16,8 @@ import type { PodNode } from '../manifest/container-plan.ts';
 
 /** The messages from a pod's actor to the containers actor. */
 export type PodReport =
-  | { readonly type: 'life-changed'; readonly uid: string; readonly life: PodLife }
-  | { readonly type: 'pod-news'; readonly uid: string; readonly news: PodEventMessage };
+  | { readonly type: 'life-changed'; readonly uid: string; readonly lifecycle: PodLife }
+  | { readonly type: 'pod-news'; readonly uid: string; readonly event: PodEventMessage };
 
 export interface PodArgs {
   readonly pod: Stored<'Pod'>;

@@ -30,13 +30,13 @@ export type PodAction =
   | { readonly type: 'stop-sandbox' };
 
 export interface Decision {
-  readonly life: PodLife;
+  readonly lifecycle: PodLife;
   readonly actions: readonly PodAction[];
   /** Decide again after this time, even if nothing happens; undefined when that is not needed. */
   readonly wakeInMs: number | undefined;
 }
 
-const rest = (life: PodLife): Decision => ({ life, actions: [], wakeInMs: undefined });
+const rest = (lifecycle: PodLife): Decision => ({ lifecycle, actions: [], wakeInMs: undefined });
 
 /** Records what it requests, so that nothing is requested twice. */
 export function decide(pod: Stored<'Pod'>, before: PodLife, nowMs: number): Decision {
@@ -233,7 +233,7 @@ function isHoldingOthers(pod: Stored<'Pod'>, { role, name, run }: ContainerLife)
 
 function together(life: PodLife, steps: readonly Step[], wakeInMs?: number): Decision {
   return {
-    life: { ...life, containers: steps.map(({ container }) => container) },
+    lifecycle: { ...life, containers: steps.map(({ container }) => container) },
     actions: steps.flatMap(({ actions }) => actions),
     wakeInMs: soonest([wakeInMs, ...steps.map((step) => step.wakeInMs)]),
   };

@@ -46,7 +46,7 @@ export type ProbeTarget =
 
 export interface Prober {
   /** Never rejects. */
-  readonly look: (target: ProbeTarget, signal: AbortSignal) => Promise<ProbeOutcome>;
+  readonly probe: (target: ProbeTarget, signal: AbortSignal) => Promise<ProbeOutcome>;
 }
 
 /** IPv6 addresses need brackets before a port. */

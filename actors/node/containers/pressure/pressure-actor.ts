@@ -54,7 +54,7 @@ type PressureMessage =
 
 interface PressureState extends PressureOptions {
   readonly memory: PressureMemory;
-  readonly told: string | undefined;
+  readonly lastReported: string | undefined;
   readonly images: ImageRecords;
   /** The last evicted pod, and how long to wait for it. */
   readonly leaving: { readonly uid: string; readonly untilMs: number } | undefined;
@@ -69,7 +69,7 @@ export const pressureActor: Actor<PressureMessage, PressureState, PressureOption
     return {
       ...options,
       memory: NO_PRESSURE,
-      told: undefined,
+      lastReported: undefined,
       images: new Map(),
       leaving: undefined,
     };
@@ -117,8 +117,8 @@ function handleMeasured(
   const nowMs = ctx.clock.monotonicMs();
   const { memory, pressures, shortages } = assess(thresholds, state.memory, readings, nowMs);
   const summary = [...pressures].sort().join();
-  if (summary !== state.told) state.report(pressures);
-  const next = { ...state, memory, told: summary };
+  if (summary !== state.lastReported) state.report(pressures);
+  const next = { ...state, memory, lastReported: summary };
   const [shortage] = shortages;
   if (shortage === undefined) {
     const waitMs = isMemoryLow(thresholds, readings) ? URGENT_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS;

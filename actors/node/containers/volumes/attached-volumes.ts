@@ -155,7 +155,7 @@ export function createAttachedVolumes(
     const { perPod } = attacher.value;
     let attachedPath = placed.get(volume.id);
     if (attachedPath === undefined) {
-      const attached = await attacher.value.bring(volume, asked);
+      const attached = await attacher.value.attach(volume, asked);
       if (!attached.ok) return attached;
       attachedPath = attached.value;
       placed.set(volume.id, attachedPath);

@@ -31,7 +31,7 @@ export interface MountSources {
   readonly disk: VolumeDisk;
   readonly volumes: ReadonlyMap<string, ReadyVolume>;
   readonly user: PodUser | undefined;
-  readonly place: PodContext;
+  readonly context: PodContext;
 }
 
 /** Changes no owner. */
@@ -52,7 +52,7 @@ export async function containerMounts(
     mounts.push({ hostPath, containerPath: devicePath, isReadOnly, isDevice: true });
   }
   const images = volumeImagesOf(pod, container);
-  const subPathOf = subPathsOf(pod, container, sources.place);
+  const subPathOf = subPathsOf(pod, container, sources.context);
   for (const [i, wanted] of (container.volumeMounts ?? []).entries()) {
     if (images.some(({ volume }) => volume === wanted.name)) continue;
     const volume = sources.volumes.get(wanted.name);

@@ -35,7 +35,7 @@ export interface NodeVolumesOptions {
   readonly objects: Pick<ObjectView, 'get' | 'getByUid' | 'list' | 'podsOnNode' | 'watch'>;
   readonly disk: VolumeDisk;
   /** Absent where volumes are only directories of this machine. */
-  readonly brought?: AttachedVolumes;
+  readonly attached?: AttachedVolumes;
   readonly signToken: AccountTokens['sign'];
   readonly isAgeing?: AccountTokens['isAgeing'];
   /** Absent where no keys can be made. */
@@ -74,11 +74,11 @@ const SHUTDOWN_TIMEOUT_MS = 2_000;
 const LONGEST_WAIT_MS = 24 * 3_600_000;
 
 export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
-  const { nodeName, hostIP, objects, disk, brought, clock } = options;
+  const { nodeName, hostIP, objects, disk, attached, clock } = options;
   const held = new Map<string, HeldPod>();
   let isClosed = false;
   /** Pods from an earlier run of this peer, until they are found in the store or released. */
-  const left = Promise.all([disk.pods(), brought?.pods()]).then(
+  const left = Promise.all([disk.pods(), attached?.pods()]).then(
     (found) => new Set(found.flatMap((pods) => (pods?.ok === true ? pods.value : []))),
   );
   const usersOf = (namespace: string, claim: string): readonly Stored<'Pod'>[] =>
@@ -120,7 +120,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     if (!removed.ok) return removed;
     // The local directories are free now, even if a server or driver does not release its volumes.
     (await left).delete(podUid);
-    const released = (await brought?.release(podUid)) ?? removed;
+    const released = (await attached?.release(podUid)) ?? removed;
     if (released.ok) held.delete(podUid);
     return released;
   };
@@ -155,7 +155,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const isNear = one.pod.metadata?.namespace === key.namespace;
       const isMeant = isClaim
         ? isNear &&
-          brought !== undefined &&
+          attached !== undefined &&
           one.volumes.size > 0 &&
           claimNamesOf(one.pod).includes(key.name)
         : (isNear && key.name === ROOT_CERTIFICATES) || refersTo(one.pod, key, fileReferences);
@@ -202,7 +202,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
           disk,
           volumes: one.volumes,
           user,
-          place: context,
+          context,
         });
       });
     },
@@ -221,7 +221,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       return ok(used);
     },
     pods: async () => {
-      const [own, others] = [await disk.pods(), await brought?.pods()];
+      const [own, others] = [await disk.pods(), await attached?.pods()];
       return own.ok && others?.ok === true
         ? ok([...new Set([...own.value, ...others.value])])
         : own;
@@ -252,7 +252,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const ended = Promise.all([...held.values()].map(end));
       // A server or driver may not answer for minutes. The next run of the peer goes on with its volumes.
       await Promise.race([ended, wait(clock, SHUTDOWN_TIMEOUT_MS)]);
-      brought?.close();
+      attached?.close();
       await disk.close();
     },
   };

@@ -34,7 +34,7 @@ export interface HeldPod {
 }
 
 export interface VolumeWork extends VolumeSources {
-  readonly brought?: AttachedVolumes;
+  readonly attached?: AttachedVolumes;
   readonly disk: VolumeDisk;
   readonly log: Logger;
   /** The pods on this node that may have files of the claim open. */
@@ -97,7 +97,7 @@ export async function findMounted(
   const plan = planVolume(pod, volume, work);
   if (!plan.ok) return undefined;
   if (plan.value.type !== 'brought') return plan.value.type === 'claim' ? plan.value : undefined;
-  const opened = await work.brought!.open(plan.value);
+  const opened = await work.attached!.open(plan.value);
   return opened.ok ? opened.value : undefined;
 }
 
@@ -146,7 +146,7 @@ async function openAttached(
   plan: AttachmentPlan,
 ): Promise<Result<ReadyVolume>> {
   const isKnown = volumes.has(volume.name);
-  const location = await work.brought!.open(plan);
+  const location = await work.attached!.open(plan);
   if (!location.ok) return location;
   const { path, isOwned, isDevice = false, takesGroup = false, isRenewed = false } = location.value;
   const { isReadOnly } = plan.asked;
@@ -222,7 +222,7 @@ async function refresh(
   plan: VolumePlan,
 ): Promise<Result<unknown> | false> {
   if (plan.type === 'files') return writeFiles(work, one, volume, plan);
-  return plan.type === 'brought' ? work.brought!.refresh(plan) : false;
+  return plan.type === 'brought' ? work.attached!.refresh(plan) : false;
 }
 
 /**

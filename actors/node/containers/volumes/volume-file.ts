@@ -35,7 +35,7 @@ export interface VolumeSources {
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly nodeName: string;
   /** Absent where volumes are only directories of this machine. */
-  readonly brought?: Pick<AttachedVolumes, 'planFor'>;
+  readonly attached?: Pick<AttachedVolumes, 'planFor'>;
 }
 
 /** The limit on the total size of ConfigMaps, Secrets and downward API files in the volumes of one pod. */

@@ -73,9 +73,9 @@ function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeSources): Resul
     const source = bound.value.volume.spec ?? {};
     const isReadOnly = persistentVolumeClaim?.readOnly === true;
     const asked = { pod, name, source, ...bound.value, isReadOnly };
-    return sources.brought?.planFor(asked) ?? claimPlan(volume, bound.value);
+    return sources.attached?.planFor(asked) ?? claimPlan(volume, bound.value);
   }
-  const attachedPlan = sources.brought?.planFor({ pod, name, source: volume, isReadOnly: false });
+  const attachedPlan = sources.attached?.planFor({ pod, name, source: volume, isReadOnly: false });
   if (attachedPlan !== undefined) return attachedPlan;
   const [kind = 'nothing'] = Object.keys(volume).filter((key) => key !== 'name');
   const message = `volumes of type ${kind} are not supported on this peer; use a persistentVolumeClaim or hostPath`;

@@ -170,7 +170,12 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const serve = async (site: ProxySite): Promise<Result<void>> => {
     const program = findProgram();
     if (program === undefined) {
-      return failed(new SkeinError('not-found', 'haproxy is not installed on this machine: install that package'));
+      return failed(
+        new SkeinError(
+          'not-found',
+          'haproxy is not installed on this machine: install that package',
+        ),
+      );
     }
     await prepare();
     const addresses = options.addresses();

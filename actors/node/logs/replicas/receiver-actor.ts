@@ -18,12 +18,12 @@ type LogReceiverMessage =
 
 interface LogReceiverState extends LogReceiverOptions {
   /** What was last advertised, as text. */
-  readonly told: string;
+  readonly lastReported: string;
 }
 
 export const logReceiverActor: Actor<LogReceiverMessage, LogReceiverState, LogReceiverOptions> = {
   ...receiverChecksOf(logReplicationProtocol),
-  start: (options) => advertiseReplicas({ ...options, told: '' }),
+  start: (options) => advertiseReplicas({ ...options, lastReported: '' }),
   receive: (state, message, ctx) => {
     const { held } = state;
     switch (message.type) {
@@ -57,6 +57,6 @@ function answer<T>(
 function advertiseReplicas(state: LogReceiverState): LogReceiverState {
   const logCopies = state.held.nodes();
   const serialized = JSON.stringify(logCopies);
-  if (serialized !== state.told) state.mesh.setFacts({ logCopies });
-  return { ...state, told: serialized };
+  if (serialized !== state.lastReported) state.mesh.setFacts({ logCopies });
+  return { ...state, lastReported: serialized };
 }

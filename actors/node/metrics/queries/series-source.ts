@@ -33,7 +33,7 @@ export interface SeriesSourceDependencies {
   readonly mesh: Pick<Mesh, 'memberNamed' | 'openStream' | 'handleStream' | 'setFacts'>;
   readonly clock: Clock;
   /** Undefined if this peer stores no series. */
-  readonly answers: LocalQueryEngine | undefined;
+  readonly engine: LocalQueryEngine | undefined;
 }
 
 export interface SeriesSource extends LeafSource {
@@ -93,18 +93,18 @@ function troubleWith(member: Member | undefined): string | undefined {
 }
 
 export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource {
-  const { node, view, mesh, clock, answers } = deps;
+  const { node, view, mesh, clock, engine } = deps;
   const openBudget = createQueryPool(clock);
   const stop =
-    answers === undefined
+    engine === undefined
       ? () => undefined
       : mesh.handleStream(PROTOCOL, (_from, header, stream) => {
           const budget = openBudget(READ_WORK_LIMIT, seriesHeader.safeParse(header).data?.user);
-          serve(answers, stream, budget)
+          serve(engine, stream, budget)
             .catch(() => stream.destroy())
             .finally(() => budget.close());
         });
-  if (answers !== undefined) mesh.setFacts({ keepsSeries: true });
+  if (engine !== undefined) mesh.setFacts({ keepsSeries: true });
 
   const askOther = async (
     asked: string,
@@ -171,7 +171,7 @@ export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource
 
   const allNodes = (): readonly string[] => {
     const nodes = view.list('Node').map(({ metadata }) => metadata?.name ?? '');
-    return answers === undefined || nodes.includes(node) ? nodes : [...nodes, node];
+    return engine === undefined || nodes.includes(node) ? nodes : [...nodes, node];
   };
 
   /** The results of the peers that answer. Stops at the first `QueryError`. */
@@ -191,8 +191,8 @@ export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource
         // After a refusal, no further peer is asked.
         budget.charge(0);
         try {
-          const received = await (one === node && answers !== undefined
-            ? askHere(answers, query, user, receive)
+          const received = await (one === node && engine !== undefined
+            ? askHere(engine, query, user, receive)
             : askOther(one, query, user, receive));
           responses.push(...received);
         } catch (error) {

@@ -42,7 +42,7 @@ interface SeriesChunk {
 
 export interface FoundSeries {
   readonly labels: Labels;
-  readonly pieces: readonly SeriesChunk[];
+  readonly chunks: readonly SeriesChunk[];
 }
 
 export interface Wanted {
@@ -65,7 +65,9 @@ function downsampledColumnFor(name: string, apply: LeafFunction): ColumnKind {
 
 /** Downsampled files are used only for the time before the first raw part. */
 function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number) {
-  const full = parts.filter(({ isOutline, fromMs: from }) => !isOutline && from !== Infinity);
+  const full = parts.filter(
+    ({ isDownsampled, fromMs: from }) => !isDownsampled && from !== Infinity,
+  );
   const fullFromMs = Math.min(Infinity, ...full.map((part) => part.fromMs));
   return {
     fullFromMs,
@@ -73,7 +75,7 @@ function partsFor(parts: readonly SeriesPart[], fromMs: number, untilMs: number)
       (part) =>
         part.fromMs <= untilMs &&
         part.untilMs >= fromMs &&
-        (!part.isOutline || (part.fromMs < fullFromMs && fromMs < fullFromMs)),
+        (!part.isDownsampled || (part.fromMs < fullFromMs && fromMs < fullFromMs)),
     ),
   };
 }
@@ -138,7 +140,7 @@ export async function visitSeries(
       const labels = labelsOf(one);
       if (labels === undefined) continue;
       if (
-        part.isOutline &&
+        part.isDownsampled &&
         one.kind !== downsampledColumnFor(labelValue(labels, METRIC_NAME), apply)
       ) {
         continue;
@@ -162,7 +164,7 @@ export async function visitSeries(
       return fitsName(name);
     };
     for await (const { times, series } of part.find(isAsked)) {
-      rows ??= part.isOutline ? times.filter((atMs) => atMs < fullFromMs) : times;
+      rows ??= part.isDownsampled ? times.filter((atMs) => atMs < fullFromMs) : times;
       await visitList(part, rows, series);
     }
     budget.charge(5 * names);
@@ -177,25 +179,25 @@ export async function findSeries(
   budget: QueryBudget,
   check: (count: number) => void,
 ): Promise<readonly FoundSeries[]> {
-  const found = new Map<string, { readonly labels: Labels; readonly pieces: SeriesChunk[] }>();
+  const found = new Map<string, { readonly labels: Labels; readonly chunks: SeriesChunk[] }>();
   await visitSeries(parts, wanted, budget, (labels, chunk) => {
     // A digest, because the key itself would be a second copy of all labels.
     const key = createHash('sha256').update(labelsKey(labels)).digest('base64');
     const known = found.get(key);
     if (known !== undefined) {
-      known.pieces.push(chunk);
+      known.chunks.push(chunk);
       return CHUNK_BYTES;
     }
     check(found.size + 1);
-    found.set(key, { labels, pieces: [chunk] });
+    found.set(key, { labels, chunks: [chunk] });
     // The labels are slices of the text.
     return CHUNK_BYTES + 100 + 24 * labels.length;
   });
   return [...found.values()];
 }
 
-const samplesIn = ({ pieces }: FoundSeries): number =>
-  pieces.reduce((sum, { times, series }) => sum + Math.max(0, times.length - series.firstRow), 0);
+const samplesIn = ({ chunks }: FoundSeries): number =>
+  chunks.reduce((sum, { times, series }) => sum + Math.max(0, times.length - series.firstRow), 0);
 
 /** Yields batches that are each short work. The caller processes one before the next is read. */
 export async function* storedSeries(
@@ -224,7 +226,7 @@ export async function* storedSeries(
 
 async function readBatch(found: readonly FoundSeries[]): Promise<readonly StoredSeries[]> {
   const byPart = new Map<SeriesPart, PartSeries[]>();
-  for (const { part, series } of found.flatMap(({ pieces }) => pieces)) {
+  for (const { part, series } of found.flatMap(({ chunks }) => chunks)) {
     const its = byPart.get(part);
     if (its === undefined) byPart.set(part, [series]);
     else its.push(series);
@@ -234,11 +236,11 @@ async function readBatch(found: readonly FoundSeries[]): Promise<readonly Stored
     const columns = await part.load(series);
     series.forEach((one, at) => packed.set(one, columns[at]!));
   }
-  return found.map(({ labels, pieces }) => ({
+  return found.map(({ labels, chunks }) => ({
     labels,
     samples: (afterMs, untilMs) =>
       joinSamples(
-        pieces.map(({ times, series }): Samples => {
+        chunks.map(({ times, series }): Samples => {
           const { firstRow } = series;
           const [from, until] = rowsBetween(times, afterMs, untilMs);
           if (until <= firstRow || until <= from) return NO_SAMPLES;
@@ -247,7 +249,7 @@ async function readBatch(found: readonly FoundSeries[]): Promise<readonly Stored
           return { times: times.subarray(begin, until), values: values.subarray(begin - firstRow) };
         }),
       ),
-    ...(pieces.some(({ part }) => part.isOutline) && { lookbackMs: DOWNSAMPLED_LOOKBACK_MS }),
+    ...(chunks.some(({ part }) => part.isDownsampled) && { lookbackMs: DOWNSAMPLED_LOOKBACK_MS }),
   }));
 }
 

@@ -58,7 +58,10 @@ async function bodyOf(response: IncomingMessage): Promise<Buffer> {
   }
   if (headers['content-encoding'] === 'gzip') {
     response.destroy();
-    throw new SkeinError('unavailable', 'the response is compressed, although the request did not accept compression');
+    throw new SkeinError(
+      'unavailable',
+      'the response is compressed, although the request did not accept compression',
+    );
   }
   const { body } = await readHttpResponse(response, RESPONSE_LIMIT_BYTES);
   const isOpenMetrics = headers['content-type']?.includes('openmetrics') === true;

@@ -32,7 +32,7 @@ export interface SeriesFiles {
   readonly readJournal: (number: number) => Promise<Uint8Array>;
   readonly removeJournal: (number: number) => Promise<void>;
   /** Frees about this much of a disk that is full. Resolves with how much it was. */
-  readonly makeRoom: (bytes: number) => Promise<number>;
+  readonly freeSpace: (bytes: number) => Promise<number>;
 }
 
 const journalName = (number: number): string => `journal-${String(number).padStart(8, '0')}`;
@@ -99,7 +99,7 @@ export async function openSeriesFiles(
       }
     },
     removeJournal: (number) => disk.remove(pathOf(journalName(number))),
-    makeRoom: async (bytes) => {
+    freeSpace: async (bytes) => {
       const gone = oldestFiles(stored, bytes);
       await remove(gone);
       const freed = gone.reduce((sum, file) => sum + file.bytes, 0);

@@ -20,7 +20,7 @@ export interface SeriesList {
 export interface SeriesPart {
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly isOutline: boolean;
+  readonly isDownsampled: boolean;
   /** The series of these metrics, list by list: all of a file at once could take tens of megabytes. */
   readonly find: (isAsked: (name: string) => boolean) => AsyncGenerator<SeriesList>;
   /** The compressed values of these series, in their order. */
@@ -35,7 +35,7 @@ export function headPart(head: SeriesHead): SeriesPart {
   return {
     fromMs: head.times[0] ?? Infinity,
     untilMs: head.times.at(-1) ?? -Infinity,
-    isOutline: false,
+    isDownsampled: false,
     find: async function* (isAsked) {
       const series: PartSeries[] = [];
       head.texts.forEach((text, at) => {
@@ -67,7 +67,7 @@ export function filePart(
   return {
     fromMs: file.fromMs,
     untilMs: file.untilMs,
-    isOutline: file.kind === 'outline',
+    isDownsampled: file.kind === 'outline',
     find: async function* (isAsked) {
       let handle: DiskFile | undefined;
       try {

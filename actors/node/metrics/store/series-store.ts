@@ -59,7 +59,7 @@ export interface SeriesStore {
   /** All parts that can be queried now, oldest first, with downsampled parts before all others. */
   readonly parts: () => readonly SeriesPart[];
   /** Why samples cannot be written to the disk; undefined while they can. */
-  readonly trouble: () => string | undefined;
+  readonly problem: () => string | undefined;
   readonly close: () => Promise<void>;
 }
 
@@ -125,7 +125,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       await files.removeJournal(number).catch(() => undefined);
     } catch (error) {
       troubled(error);
-      if (isDiskFull(error)) await files.makeRoom(2 * full.columns.usedBytes()).catch(troubled);
+      if (isDiskFull(error)) await files.freeSpace(2 * full.columns.usedBytes()).catch(troubled);
       return false;
     }
     waiting = undefined;
@@ -243,7 +243,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
       ...(waiting === undefined ? [] : [headPart(waiting.head)]),
       headPart(head),
     ],
-    trouble: () => diskError,
+    problem: () => diskError,
     close: async () => {
       await journal.file?.close();
     },

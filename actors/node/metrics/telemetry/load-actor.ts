@@ -36,7 +36,7 @@ interface PublishedLoad {
 
 type LoadMessage = { readonly type: 'measure' };
 interface LoadState extends LoadOptions {
-  readonly told: PublishedLoad | undefined;
+  readonly lastReported: PublishedLoad | undefined;
 }
 
 const rounded = (fraction: number): number =>
@@ -53,22 +53,27 @@ const isSameHeld = (one: Held | undefined, other: Held | undefined): boolean =>
 export const loadActor: Actor<LoadMessage, LoadState, LoadOptions> = {
   start: (options, ctx) => {
     ctx.after('measure', 0, { type: 'measure' });
-    return { ...options, told: undefined };
+    return { ...options, lastReported: undefined };
   },
   receive: (state, _message, ctx) => {
     ctx.after('measure', MEASURE_INTERVAL_MS, { type: 'measure' });
-    const { told, mesh } = state;
+    const { lastReported, mesh } = state;
     const atMs = ctx.clock.monotonicMs();
     const load = state.measure();
     const held = state.allocated();
-    const isNew = told === undefined || hasMoved(told.load, load) || !isSameHeld(told.held, held);
+    const isNew =
+      lastReported === undefined ||
+      hasMoved(lastReported.load, load) ||
+      !isSameHeld(lastReported.held, held);
     const restMs =
-      told === undefined ? 0 : told.atMs + publishIntervalMs(mesh.members().length) - atMs;
+      lastReported === undefined
+        ? 0
+        : lastReported.atMs + publishIntervalMs(mesh.members().length) - atMs;
     if (!isNew || restMs > 0) return state;
     mesh.setFacts({
       load: { cpu: rounded(load.cpu), memory: rounded(load.memory) },
       ...(held !== undefined && { allocated: held }),
     });
-    return { ...state, told: { load, held, atMs } };
+    return { ...state, lastReported: { load, held, atMs } };
   },
 };

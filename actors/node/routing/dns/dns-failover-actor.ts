@@ -11,7 +11,7 @@ export interface DnsFailoverOptions {
   readonly node: string;
   /** The address of the cluster's DNS server. */
   readonly address: string;
-  readonly ways: PodPaths;
+  readonly podPaths: PodPaths;
   readonly rules: Ruleset;
 }
 
@@ -27,12 +27,12 @@ export const dnsFailoverActor: Actor<DnsFailoverMessage, DnsFailoverState, DnsFa
   start: (options, ctx) => {
     const changed = (): void => ctx.self.tell({ type: 'changed' });
     changed();
-    return { ...options, stop: options.ways.onChange(changed) };
+    return { ...options, stop: options.podPaths.onChange(changed) };
   },
   receive: (state) => {
-    const { node, address, ways, rules } = state;
+    const { node, address, podPaths, rules } = state;
     // Each machine starts with its successor by name, so that the load is spread.
-    const sorted = [...ways.lasting()].sort(([a], [b]) => (a < b ? -1 : 1));
+    const sorted = [...podPaths.lasting()].sort(([a], [b]) => (a < b ? -1 : 1));
     const after = sorted.filter(([name]) => name > node);
     const others = [...after, ...sorted.filter(([name]) => name < node)].flatMap(([, ranges]) =>
       ranges.map(tunnelAddress),

@@ -24,7 +24,7 @@ export interface RemoteConnectionOptions {
   readonly view: ObjectView;
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed'>;
   readonly streams: Pick<PodStreams, 'connect'>;
-  readonly judge?: PolicyEvaluator;
+  readonly policyEvaluator?: PolicyEvaluator;
   readonly clock: Clock;
   readonly random: Random;
 }
@@ -36,14 +36,14 @@ const NO_NODE = '';
 export function routeRemoteConnections(
   options: RemoteConnectionOptions,
 ): CrossZoneHandlers['service'] {
-  const { records, view, streams, judge, clock, random } = options;
+  const { records, view, streams, policyEvaluator, clock, random } = options;
   const health: EndpointHealth = {
     node: options.node,
     isReachable: (node) => nodeHealthOf(options, node).isReachable,
     isDoubted: (node, pod) => nodeHealthOf(options, node).unready.includes(pod),
   };
   const connectTo = async (pod: PodEndpoint, client: string): ReturnType<PodStreams['connect']> => {
-    const isLet = judge?.mayReach(client, { ...pod, protocol: 'TCP' }, NO_NODE) ?? true;
+    const isLet = policyEvaluator?.mayReach(client, { ...pod, protocol: 'TCP' }, NO_NODE) ?? true;
     return isLet
       ? streams.connect({ node: pod.node, uid: pod.podUid }, pod.port)
       : failed(new SkeinError('forbidden', 'a network policy refuses the connection'));

@@ -76,13 +76,13 @@ export async function openNftables(
   const onCheck = (): void => void once('firewall', keepOpen);
   const rules = createRulesetWriter({
     program,
-    parts: ruleSections,
+    sections: ruleSections,
     families,
     clock,
     log,
     choosing,
     ask: shell.ask,
-    onLook: onCheck,
+    onCheck,
   });
   await keepOpen();
   const close = (): void => {

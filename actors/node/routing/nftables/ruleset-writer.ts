@@ -25,7 +25,7 @@ export interface RulesetWriter extends Ruleset {
 
 export interface RulesetWriterOptions {
   readonly program: NftProgram;
-  readonly parts: readonly RuleSection[];
+  readonly sections: readonly RuleSection[];
   readonly families: readonly Family[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -33,13 +33,13 @@ export interface RulesetWriterOptions {
   /** Returns the output of a shell command. Without it, session affinity is lost when a table is rewritten. */
   readonly ask?: (command: string) => Promise<string>;
   /** Called at each check of the table, for callers that must check other rules too. */
-  readonly onLook?: () => void;
+  readonly onCheck?: () => void;
 }
 
 export function createRulesetWriter(options: RulesetWriterOptions): RulesetWriter {
-  const { program, parts, families, clock, log, choosing, ask, onLook } = options;
+  const { program, sections, families, clock, log, choosing, ask, onCheck } = options;
   const tables = new Map(
-    families.map((family) => [family, createTableState(family, parts, choosing)]),
+    families.map((family) => [family, createTableState(family, sections, choosing)]),
   );
   const all = [...tables.values()];
   const firstWrite = createFirstWrite(clock, log);
@@ -162,7 +162,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
   /** Checks that the table still exists, removes unreferenced chains and sets, and retries what failed. */
   const poll = async (): Promise<void> => {
     if (isClosed || isWriting) return;
-    onLook?.();
+    onCheck?.();
     if (isLoaded) {
       isWriting = true;
       for (const table of all) {

@@ -17,7 +17,7 @@ import { wireGuardPeers } from './wireguard-peers.ts';
 export interface NetworkPlanInputs {
   readonly machine: MachineLinks;
   readonly network: ZoneNetwork;
-  readonly known: Pick<KnownPaths, 'to' | 'wireHost'>;
+  readonly known: Pick<KnownPaths, 'to' | 'wireGuardHost'>;
   readonly losses: Pick<LostMachines, 'gone'>;
 }
 
@@ -33,11 +33,13 @@ export function desiredStateOf(
   const others = machines.map(({ node, peer, ranges, address = '' }) => ({
     node,
     ranges,
-    way: known.to(peer),
+    path: known.to(peer),
     ...(lanAddress !== undefined && areOnLan(lanAddress, address) && { lanAddress: address }),
   }));
   const wired = machines.flatMap(({ peer, key, ranges }) =>
-    wireKey === undefined || key === undefined ? [] : [{ key, ranges, host: known.wireHost(peer) }],
+    wireKey === undefined || key === undefined
+      ? []
+      : [{ key, ranges, host: known.wireGuardHost(peer) }],
   );
   const entries = new Map([
     ...left,

@@ -36,7 +36,7 @@ export interface KnownPaths {
   readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
   readonly to: (peer: PeerId) => PodPath;
   /** The initial WireGuard endpoint of a machine. */
-  readonly wireHost: (peer: PeerId) => string | undefined;
+  readonly wireGuardHost: (peer: PeerId) => string | undefined;
   /** The searches that are due. Each counts as running until `found` is called. */
   readonly searches: (
     nowMs: number,
@@ -51,8 +51,8 @@ interface Known {
   readonly machine: KnownMachine;
   readonly said: string;
   readonly candidates: readonly Candidate[];
-  way: PodPath;
-  wireHost: string | undefined;
+  path: PodPath;
+  wireGuardHost: string | undefined;
   isBusy: boolean;
   searches: number;
   atMs: number;
@@ -68,7 +68,7 @@ export function createKnownPaths(
 ): KnownPaths {
   const known = new Map<PeerId, Known>();
 
-  const isDue = ({ machine, candidates, way: path, isBusy }: Known): boolean =>
+  const isDue = ({ machine, candidates, path, isBusy }: Known): boolean =>
     machine.isAlive && !isBusy && candidates.length > 0 && path.link === 'skein-mesh';
 
   const busy = (): number => [...known.values()].filter(({ isBusy }) => isBusy).length;
@@ -95,24 +95,24 @@ export function createKnownPaths(
           previous === undefined
             ? candidates.find(({ link }) => link === 'skein-wire')?.host
             : undefined;
-        const fresh = { way: previous ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
+        const fresh = { path: previous ?? MESH_PATH, isBusy: false, searches: 0, atMs: nowMs };
         known.set(peer, {
           machine,
           said: fingerprint,
           candidates,
-          wireHost: wireGuardHost,
+          wireGuardHost,
           ...fresh,
         });
       }
     },
-    to: (peer) => known.get(peer)?.way ?? MESH_PATH,
-    wireHost: (peer) => known.get(peer)?.wireHost,
+    to: (peer) => known.get(peer)?.path ?? MESH_PATH,
+    wireGuardHost: (peer) => known.get(peer)?.wireGuardHost,
     searches: (nowMs) => {
       const due = [...known.values()].filter((one) => isDue(one) && one.atMs <= nowMs);
       return due.slice(0, Math.max(0, SEARCHES_LIMIT - busy())).map((one) => {
         const candidate = one.candidates[one.searches % one.candidates.length]!;
         one.isBusy = true;
-        if (candidate.link === 'skein-wire') one.wireHost = candidate.host;
+        if (candidate.link === 'skein-wire') one.wireGuardHost = candidate.host;
         return { machine: one.machine, candidate };
       });
     },
@@ -120,7 +120,7 @@ export function createKnownPaths(
       const one = known.get(peer);
       if (one === undefined) return;
       one.isBusy = false;
-      one.way = path ?? MESH_PATH;
+      one.path = path ?? MESH_PATH;
       if (path !== undefined) {
         one.searches = 0;
         return;

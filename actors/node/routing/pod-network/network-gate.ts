@@ -13,7 +13,7 @@ export interface NetworkGate {
   /** Resolves when it is open, or fails after a while with the reason. */
   readonly pass: () => Promise<Result<void>>;
   /** Why the gate is closed; undefined when it is open. */
-  readonly trouble: () => string | undefined;
+  readonly problem: () => string | undefined;
 }
 
 export function createNetworkGate(clock: Clock): NetworkGate {
@@ -25,7 +25,7 @@ export function createNetworkGate(clock: Clock): NetworkGate {
       for (const pass of waiting) pass();
     },
     explain: (reason) => (why = reason),
-    trouble: () => why,
+    problem: () => why,
     pass: () =>
       new Promise((resolve) => {
         if (why === undefined) return resolve(ok(undefined));

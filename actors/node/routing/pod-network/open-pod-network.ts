@@ -34,7 +34,7 @@ export interface PodNetworkPorts {
   /** Gives the container engine these ranges for its pods, and resolves when it uses them. */
   readonly configureEngine: (ranges: readonly string[]) => Promise<Result<void>>;
   /** For WireGuard, in base64. */
-  readonly wireKeys: { readonly secret: string; readonly public: string };
+  readonly wireGuardKeys: { readonly secret: string; readonly public: string };
 }
 
 export interface MachinePodNetwork extends PodNetworkPorts {
@@ -43,9 +43,9 @@ export interface MachinePodNetwork extends PodNetworkPorts {
 }
 
 export interface WorkingPodNetwork extends MachinePodNetwork {
-  readonly door: NetworkGate;
+  readonly gate: NetworkGate;
   /** Which pods of other machines the kernel reaches. */
-  readonly ways: PodPathTable;
+  readonly podPaths: PodPathTable;
 }
 
 export interface OpenPodNetwork {
@@ -92,10 +92,10 @@ export async function openPodNetwork(
   network: ZoneNetwork,
   clock: Clock,
 ): Promise<Result<OpenPodNetwork>> {
-  const { links, mesh, openFrames, wireKeys, address } = options;
+  const { links, mesh, openFrames, wireGuardKeys, address } = options;
   const wireGuardCheck = await links.ask(CHECK_WIREGUARD);
   if (!wireGuardCheck.ok) return wireGuardCheck;
-  const wireKey = wireGuardCheck.value.includes('yes') ? wireKeys.secret : undefined;
+  const wireKey = wireGuardCheck.value.includes('yes') ? wireGuardKeys.secret : undefined;
   const machine: MachineLinks = { own, wireKey, ...linksFor(network, address) };
   const left = await links.ask(LIST_ENTRIES);
   if (!left.ok) return left;

@@ -54,13 +54,13 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
     ctx.after('reconcile', RECONCILE_INTERVAL_MS, { type: 'reconcile' });
     return {
       ...options,
-      tellKnown: options.rules?.expect('the pod network') ?? (() => undefined),
+      notifyKnown: options.rules?.expect('the pod network') ?? (() => undefined),
       stops: follow(options, () => ctx.self.tell({ type: 'changed' })),
       isOurs: undefined,
       working: undefined,
       isOpening: false,
       machines: [],
-      trouble: undefined,
+      problem: undefined,
       awaited: undefined,
     };
   },
@@ -109,7 +109,7 @@ export const podNetworkActor: Actor<PodNetworkMessage, PodNetworkState, PodNetwo
         refresh(state, ctx);
         break;
       case 'found':
-        message.known.found(message.peer, message.way, ctx.clock.monotonicMs());
+        message.known.found(message.peer, message.path, ctx.clock.monotonicMs());
         refresh(state, ctx);
         break;
     }
@@ -143,7 +143,7 @@ function follow(
 
 function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
   if (!outcome.ok) {
-    state.door.explain(outcome.error.message);
+    state.gate.explain(outcome.error.message);
     reportTrouble(state, outcome.error.message, ctx);
     ctx.after('ask', RETRY_MS, { type: 'ask' });
     return;
@@ -151,8 +151,8 @@ function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: 
   state.isOurs = outcome.value;
   if (state.isOurs) refresh(state, ctx);
   else {
-    state.door.open();
-    state.tellKnown();
+    state.gate.open();
+    state.notifyKnown();
   }
 }
 
@@ -186,7 +186,7 @@ function refresh(state: PodNetworkState, ctx: Ctx): void {
       (outcome) => {
         const mtu = outcome.ok ? outcome.value : undefined;
         const path = mtu === undefined ? undefined : { link: candidate.link, mtu };
-        return { type: 'found', known, peer, way: path };
+        return { type: 'found', known, peer, path };
       },
     );
   }
@@ -286,10 +286,10 @@ function open(
 }
 
 function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, ctx: Ctx): void {
-  const { door, mesh, wireKeys, memory, working: old } = state;
+  const { gate, mesh, wireGuardKeys, memory, working: old } = state;
   state.isOpening = false;
   if (!outcome.ok) {
-    if (old === undefined) door.explain(outcome.error.message);
+    if (old === undefined) gate.explain(outcome.error.message);
     reportTrouble(state, outcome.error.message, ctx);
     ctx.after('retry', RETRY_MS, { type: 'changed' });
     return;
@@ -304,10 +304,10 @@ function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, c
   const losses = old?.losses ?? createLostMachines();
   state.working = { ...outcome.value, known, losses, partsAtMs: undefined };
   memory.entries = new Map([...markUnapplied(memory.entries), ...entries]);
-  state.trouble = undefined;
-  mesh.setFacts({ podNetwork: wireKey === undefined ? {} : { key: wireKeys.public } });
-  state.ways.examineBy(() => diagnosePaths(state.working, state.machines));
-  door.open();
+  state.problem = undefined;
+  mesh.setFacts({ podNetwork: wireKey === undefined ? {} : { key: wireGuardKeys.public } });
+  state.podPaths.examineBy(() => diagnosePaths(state.working, state.machines));
+  gate.open();
   refresh(state, ctx);
 }
 
@@ -321,7 +321,7 @@ function test(state: PodNetworkState, working: Working, ctx: Ctx): void {
       () => isPathOpen(probes, endsOf(machine, ranges).to, path.mtu),
       (outcome) => {
         const isOpen = outcome.ok && outcome.value;
-        return { type: 'found', known, peer, way: isOpen ? path : undefined };
+        return { type: 'found', known, peer, path: isOpen ? path : undefined };
       },
     );
   }

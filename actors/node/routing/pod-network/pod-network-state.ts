@@ -27,8 +27,8 @@ export interface PodNetworkOptions extends OpeningOptions {
   >;
   /** Undefined if nftables is unusable, or another peer on this machine owns the rules. */
   readonly rules: Ruleset | undefined;
-  readonly ways: PodPathTable;
-  readonly door: NetworkGate;
+  readonly podPaths: PodPathTable;
+  readonly gate: NetworkGate;
   readonly memory: PodNetworkMemory;
 }
 
@@ -61,7 +61,7 @@ export type PodNetworkMessage =
       readonly type: 'found';
       readonly known: KnownPaths;
       readonly peer: string;
-      readonly way: PodPath | undefined;
+      readonly path: PodPath | undefined;
     };
 
 export interface Working extends OpenPodNetwork {
@@ -73,7 +73,7 @@ export interface Working extends OpenPodNetwork {
 
 export interface PodNetworkState extends PodNetworkOptions {
   /** Tells the nftables writer that all machines are known. */
-  readonly tellKnown: () => void;
+  readonly notifyKnown: () => void;
   readonly stops: readonly (() => void)[];
   /** Undefined until the engine has answered. */
   isOurs: boolean | undefined;
@@ -81,7 +81,7 @@ export interface PodNetworkState extends PodNetworkOptions {
   isOpening: boolean;
   machines: readonly KnownMachine[];
   /** The last failure, which is logged once. */
-  trouble: string | undefined;
+  problem: string | undefined;
   /** The node for which new settings wait, which is logged once. */
   awaited: string | undefined;
 }
@@ -90,7 +90,7 @@ export type Ctx = Context<PodNetworkMessage>;
 
 /** Reports why pods cannot reach all other pods yet. */
 export function reportTrouble(state: PodNetworkState, why: string, ctx: Ctx): void {
-  if (state.trouble !== why)
+  if (state.problem !== why)
     ctx.log.warn('the pod network is not fully set up on this machine yet', { why });
-  state.trouble = why;
+  state.problem = why;
 }

@@ -64,20 +64,27 @@ export function markDrift(
   return true;
 }
 
-function publishPaths({ machines, ways, working, view, mesh, tellKnown }: PodNetworkState): void {
+function publishPaths({
+  machines,
+  podPaths,
+  working,
+  view,
+  mesh,
+  notifyKnown,
+}: PodNetworkState): void {
   // Frames over the mesh are carried by this peer.
   const isLasting = ({ peer, isAlive }: KnownMachine): boolean =>
     isAlive && working !== undefined && working.known.to(peer).link !== 'skein-mesh';
-  ways.show(
+  podPaths.show(
     new Map(machines.map(({ node, ranges }) => [node, ranges])),
     new Set(machines.filter(isLasting).map(({ node }) => node)),
   );
-  if (!expectsMoreMachines(view, mesh, working?.machine.zone ?? [])) tellKnown();
+  if (!expectsMoreMachines(view, mesh, working?.machine.zone ?? [])) notifyKnown();
 }
 
 export function handleWritten(state: PodNetworkState, outcome: Result<void>, ctx: Ctx): void {
   if (outcome.ok) {
-    state.trouble = undefined;
+    state.problem = undefined;
     publishPaths(state);
     return;
   }

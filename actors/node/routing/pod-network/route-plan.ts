@@ -28,7 +28,7 @@ export interface OtherMachine {
   readonly ranges: readonly string[];
   /** Its LAN address; absent if frames to it must be encrypted. */
   readonly lanAddress?: string;
-  readonly way: PodPath;
+  readonly path: PodPath;
 }
 
 /** A dummy address that no host has. Packets to it are redirected to this peer's socket. */
@@ -82,7 +82,7 @@ export function podRoutes(
 
 function entriesOf(
   own: readonly string[],
-  { ranges, lanAddress, way }: OtherMachine,
+  { ranges, lanAddress, path }: OtherMachine,
   links: readonly PodLink[],
 ): (readonly [string, LinkEntry])[] {
   const [main] = ranges;
@@ -105,7 +105,7 @@ function entriesOf(
     const source = own.find((each) => each.includes(':') === range.includes(':'));
     if (source === undefined) return [];
     return [
-      routeTo(range, routeArguments(range, mac, way.link, lanAddress ?? ''), source, way.mtu),
+      routeTo(range, routeArguments(range, mac, path.link, lanAddress ?? ''), source, path.mtu),
     ];
   });
   return [...frames, ...routes];

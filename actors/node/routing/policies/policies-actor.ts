@@ -28,7 +28,7 @@ interface PolicyOptions {
   readonly view: ObjectView;
   readonly rules: Ruleset;
   readonly memory: PolicyMemory;
-  readonly ways: Pick<PodPaths, 'onChange'>;
+  readonly podPaths: Pick<PodPaths, 'onChange'>;
   /** Notifies the owners of policies that do not fit this node's budget. */
   readonly report: (overBudget: readonly TrafficPolicy[]) => void;
 }
@@ -75,11 +75,11 @@ interface PendingChanges {
   areNodesNew: boolean;
   pods: Set<string>;
   /** Whether the actor already has a message about them. */
-  isTold: boolean;
+  isNotified: boolean;
 }
 
 interface PolicyState extends PolicyOptions {
-  readonly news: PendingChanges;
+  readonly changes: PendingChanges;
   readonly stops: readonly (() => void)[];
   isSettling: boolean;
   reported: ReadonlySet<TrafficPolicy>;
@@ -91,19 +91,19 @@ export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
       areRulesNew: false,
       areNodesNew: false,
       pods: new Set(),
-      isTold: false,
+      isNotified: false,
     };
     renew(options);
     const stops = watchChanges(options, pending, () => ctx.self.tell({ type: 'changed' }));
     return reportNew(
-      { ...options, news: pending, stops, isSettling: false, reported: new Set() },
+      { ...options, changes: pending, stops, isSettling: false, reported: new Set() },
       ctx,
     );
   },
   receive: (state, message, ctx) => {
     switch (message.type) {
       case 'changed':
-        state.news.isTold = false;
+        state.changes.isNotified = false;
         // The first change is handled at once, and those that follow closely are handled together.
         if (!state.isSettling) {
           state.isSettling = true;
@@ -160,9 +160,9 @@ function handlePodStart(
   { uid, addresses, replyTo }: Extract<PolicyMessage, { type: 'starts' }>,
   ctx: Context<PolicyMessage>,
 ): void {
-  const { memory, news, rules } = state;
-  for (const other of [uid, ...memory.pods.started(uid, addresses)]) news.pods.add(other);
-  news.areRulesNew = true;
+  const { memory, changes, rules } = state;
+  for (const other of [uid, ...memory.pods.started(uid, addresses)]) changes.pods.add(other);
+  changes.areRulesNew = true;
   refresh(state);
   const isCovered = [...memory.families.values()].some((policies) => policies.isCovered(uid));
   if (!isCovered) return replyTo.tell(ok(undefined));
@@ -173,13 +173,13 @@ function handlePodStart(
   );
 }
 
-function handlePodEnd({ memory, news }: PolicyState, uid: string): void {
+function handlePodEnd({ memory, changes }: PolicyState, uid: string): void {
   if (!memory.pods.ended(uid)) return;
-  news.areRulesNew = true;
-  news.pods.add(uid);
+  changes.areRulesNew = true;
+  changes.pods.add(uid);
 }
 
-function refresh({ news, memory, rules }: PolicyState): void {
+function refresh({ changes: news, memory, rules }: PolicyState): void {
   const { areRulesNew, areNodesNew, pods } = news;
   if (!areRulesNew && !areNodesNew && pods.size === 0) return;
   Object.assign(news, { areRulesNew: false, areNodesNew: false, pods: new Set() });
@@ -191,13 +191,13 @@ function refresh({ news, memory, rules }: PolicyState): void {
 
 /** Watches the store, collects changes, and sends the actor one message for them. */
 function watchChanges(
-  { view, memory, ways }: PolicyOptions,
+  { view, memory, podPaths }: PolicyOptions,
   pending: PendingChanges,
   notify: () => void,
 ): readonly (() => void)[] {
   const noted = (): void => {
-    if (!pending.isTold) notify();
-    pending.isTold = true;
+    if (!pending.isNotified) notify();
+    pending.isNotified = true;
   };
   const addPods = (pods: readonly Stored<'Pod'>[]): void => {
     for (const { metadata } of pods) pending.pods.add(metadata?.uid ?? '');
@@ -223,7 +223,7 @@ function watchChanges(
   };
   return [
     view.watch(['NetworkPolicy', CLUSTER_POLICY, 'Namespace', 'Pod', 'Node'], changed),
-    ways.onChange((nodes) => {
+    podPaths.onChange((nodes) => {
       if (!hasSets(memory)) return;
       for (const node of nodes) addPods(view.podsOnNode(node));
       noted();

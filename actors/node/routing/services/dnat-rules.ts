@@ -15,7 +15,7 @@ export type RuleObject = Extract<RulesetChange, { type: 'element' | 'chain' | 's
 
 export interface FrontendRules {
   readonly kept: readonly RuleObject[];
-  readonly place: Pick<Frontend, 'address' | 'port' | 'protocol'>;
+  readonly frontend: Pick<Frontend, 'address' | 'port' | 'protocol'>;
   /** Its endpoints as `ADDRESS PORT`, to find conntrack entries that point elsewhere. */
   readonly targets: ReadonlySet<string>;
 }
@@ -52,7 +52,7 @@ export function frontendRules(
   const key = `${address} . ${protocol} . ${port}`;
   const unique = [...new Map(targets.map((target) => [target.address, target])).values()];
   return {
-    place: frontend,
+    frontend,
     targets: new Set(targets.map(textOf)),
     kept: [
       ...kept,

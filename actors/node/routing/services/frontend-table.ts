@@ -91,5 +91,5 @@ const mayHaveStaleFlows = (
   next: FrontendRules | undefined,
 ): boolean =>
   old === undefined
-    ? next?.place.protocol !== 'TCP'
+    ? next?.frontend.protocol !== 'TCP'
     : [...old.targets].some((target) => next?.targets.has(target) !== true);

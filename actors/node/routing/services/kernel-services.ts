@@ -46,13 +46,13 @@ export interface KernelServicesOptions {
   readonly hasShortWays: boolean;
   readonly choosing?: EndpointSelectionMode;
   /** Whether another proxy handles the Service with this address. Default: never. */
-  readonly isLedByOthers?: (address: string) => boolean;
+  readonly isProxiedByOthers?: (address: string) => boolean;
 }
 
 const NOWHERE: ReadonlySet<string> = new Set();
 
 export function createKernelServices(options: KernelServicesOptions): KernelServices {
-  const { rules, shell, network, isService, hasShortWays, choosing, isLedByOthers } = options;
+  const { rules, shell, network, isService, hasShortWays, choosing, isProxiedByOthers } = options;
   const families = [...new Set(network.services.map(familyOf))];
   const books = new Map<Family, FrontendTable>(
     families.map((family) => [family, createFrontendTable()]),
@@ -79,7 +79,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
         const frontend = `${address} . ${protocol} . ${port}`;
         // Services may also have been deleted unnoticed.
         const isOurs =
-          frontends.has(frontend) || (isService(address) && isLedByOthers?.(address) !== true);
+          frontends.has(frontend) || (isService(address) && isProxiedByOthers?.(address) !== true);
         return table.targetsOf(frontend) ?? (isOurs ? NOWHERE : undefined);
       });
       if (stale.length > 0) shell.run(stale.map(deleteFlow));

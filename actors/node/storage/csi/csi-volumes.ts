@@ -181,7 +181,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
         },
       });
     },
-    bring: async (volume, asked) => {
+    attach: async (volume, asked) => {
       const location = { path: '', isOwned: false };
       if (volume.details['mode'] === 'inline') return ok(location);
       const driver = driverOf(volume);

@@ -16,7 +16,7 @@ export const createDrbdAttacher = (
     volume !== undefined && isReplicated(volume)
       ? ok({ id: volume.metadata?.name ?? '', details: {} })
       : undefined,
-  bring: async ({ id }) => {
+  attach: async ({ id }) => {
     const done = await ask(id, 'here');
     return done.ok ? ok({ path: replicatedPath(id), isOwned: true }) : done;
   },

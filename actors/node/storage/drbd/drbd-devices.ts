@@ -358,7 +358,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
         for (const path of [from!, to!]) await rm(path, { force: true });
       }
     },
-    look: async () => {
+    inspect: async () => {
       try {
         const devices = new Map(
           [...parseDevices(await readFile(STATE, 'latin1'))].flatMap(([minor, device]) => {

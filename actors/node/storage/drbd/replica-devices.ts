@@ -39,7 +39,7 @@ export interface ReplicaDevices {
   /** Whether it can make a point-in-time clone of a volume. Called only if nothing is missing. */
   readonly canClone: () => Promise<boolean>;
   /** Never waits for a device. */
-  readonly look: () => Promise<Result<MachineReplicas>>;
+  readonly inspect: () => Promise<Result<MachineReplicas>>;
   /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
   readonly act: (replica: LocalReplica, step: DeviceStep) => Promise<Result<void>>;
 }

@@ -31,7 +31,7 @@ export type Settle = (done: Result<void>) => void;
 export type DesiredAttachment = 'here' | 'away';
 
 export interface ReplicaWork {
-  wish: DesiredAttachment | undefined;
+  desired: DesiredAttachment | undefined;
   isBusy: boolean;
   waiting: readonly { readonly settle: Settle; readonly untilMs: number }[];
   /** What the volume waits for. */
@@ -47,7 +47,7 @@ export interface ReplicaWork {
 }
 
 export const freshWork = (): ReplicaWork => ({
-  wish: undefined,
+  desired: undefined,
   isBusy: false,
   waiting: [],
   why: undefined,
@@ -75,10 +75,10 @@ export function noteOutcome(
 }
 
 export interface FoundReplica {
-  readonly place: LocalReplica;
+  readonly replica: LocalReplica;
   /** Undefined when the volume is gone. */
   readonly read: ReadVolumeReplicas | undefined;
-  readonly copy: ObservedReplica;
+  readonly observed: ObservedReplica;
 }
 
 export function findReplica(
@@ -88,14 +88,14 @@ export function findReplica(
 ): FoundReplica {
   const read = records.get(volume);
   const own = files.filter((file) => file.volume === volume);
-  const { number = own[0]?.number ?? -1, sizeBytes = 0, secret = '' } = read?.copies ?? {};
+  const { number = own[0]?.number ?? -1, sizeBytes = 0, secret = '' } = read?.replicas ?? {};
   // While this machine was down, a deleted volume's number may have been reused for another volume.
   const isOthers =
-    read === undefined && [...records.values()].some(({ copies }) => copies.number === number);
+    read === undefined && [...records.values()].some(({ replicas }) => replicas.number === number);
   return {
-    place: { volume, number, sizeBytes, secret },
+    replica: { volume, number, sizeBytes, secret },
     read,
-    copy: {
+    observed: {
       made: own.map(({ id }) => id),
       device: isOthers ? undefined : devices.get(number),
       connectsTo: isOthers ? undefined : connections.get(number),
@@ -109,19 +109,19 @@ export function needsOf(
   node: string,
   view: Pick<ObjectView, 'get'>,
   isLost: IsLost,
-  { read, copy: { device } }: FoundReplica,
+  { read, observed: { device } }: FoundReplica,
   nowMs: number,
 ): Omit<ReplicaNeeds, 'isLeaving'> {
   const isTogether = device !== undefined && device.otherRole !== 'Unknown';
   work.lonelySinceMs = isTogether ? undefined : (work.lonelySinceMs ?? nowMs);
   if (isTogether) [work.refusals, work.aloneAt] = [0, undefined];
-  const other = read?.copies.copies.find((replica) => replica.node !== node)?.node ?? '';
+  const other = read?.replicas.copies.find((replica) => replica.node !== node)?.node ?? '';
   const machine = view.get('Node', '', other);
   const isNew = nowMs - (work.lonelySinceMs ?? nowMs) < CONNECT_TIMEOUT_MS;
   return {
-    wish: work.wish,
+    desired: work.desired,
     otherAddress: machine && replicationAddress(machine),
-    isWriterLost: read?.copies.writer !== undefined && isLost(read.copies.writer),
+    isWriterLost: read?.replicas.writer !== undefined && isLost(read.replicas.writer),
     isOtherExpected: machine !== undefined && isNodeReady(machine) && isNew,
     isTaken: read !== undefined && work.takenAt === read.revision,
     isAloneSure: read !== undefined && work.aloneAt === read.revision,

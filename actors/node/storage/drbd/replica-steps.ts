@@ -24,7 +24,7 @@ export interface ObservedReplica {
 /** What the replica is needed for, and what is known of the other replica. */
 export interface ReplicaNeeds {
   /** Whether a pod here wants it. Undefined after a start of the peer, when pods may still have it. */
-  readonly wish: 'here' | 'away' | undefined;
+  readonly desired: 'here' | 'away' | undefined;
   /** The address of the other machine; undefined while it is not known. */
   readonly otherAddress: string | undefined;
   /** Whether the machine that writes is lost, so that another may take over. */
@@ -93,23 +93,23 @@ const MIXED = new Set(['Inconsistent', 'Outdated']);
 
 /** `copies` is undefined when the volume is gone. */
 export function nextStep(
-  copies: VolumeReplicas | undefined,
+  replicas: VolumeReplicas | undefined,
   node: string,
   seen: ObservedReplica,
   needs: ReplicaNeeds,
 ): ReplicaStep {
   const { device, isMounted } = seen;
-  if (device?.role === 'Primary' && copies?.writer !== node) return { type: 'cut-off' };
-  const own = copies?.copies.find((replica) => replica.node === node);
-  if (copies === undefined || own === undefined) {
+  if (device?.role === 'Primary' && replicas?.writer !== node) return { type: 'cut-off' };
+  const own = replicas?.copies.find((replica) => replica.node === node);
+  if (replicas === undefined || own === undefined) {
     if (seen.made.length > 0 || device !== undefined) return { type: 'remove' };
-    return needs.wish === 'here' ? wait('this machine has no replica of the volume') : REST;
+    return needs.desired === 'here' ? wait('this machine has no replica of the volume') : REST;
   }
-  const context = { copies, node, id: own.id, isOwnCurrent: copies.current.includes(node) };
-  if (needs.isLeaving && needs.wish !== 'here') return leaveZoneStep(context, seen);
-  if (copies.source !== undefined && context.isOwnCurrent) {
+  const context = { replicas, node, id: own.id, isOwnCurrent: replicas.current.includes(node) };
+  if (needs.isLeaving && needs.desired !== 'here') return leaveZoneStep(context, seen);
+  if (replicas.source !== undefined && context.isOwnCurrent) {
     const isFilled = seen.made.includes(own.id);
-    return isFilled ? decide('filled') : { type: 'clone', id: own.id, from: copies.source };
+    return isFilled ? decide('filled') : { type: 'clone', id: own.id, from: replicas.source };
   }
   const repair = repairStep(context, seen, needs);
   if (repair !== undefined) return repair;
@@ -117,7 +117,8 @@ export function nextStep(
     return { type: 'attach', id: own.id };
   }
   const isWanted =
-    needs.wish === 'here' || (needs.wish === undefined && (isMounted || device.role === 'Primary'));
+    needs.desired === 'here' ||
+    (needs.desired === undefined && (isMounted || device.role === 'Primary'));
   const isTakingOver =
     isWanted && device.role === 'Secondary' && continuesAlone(context, device, needs);
   const upkeep = isTakingOver
@@ -134,7 +135,7 @@ export function nextStep(
 }
 
 interface ReplicaContext {
-  readonly copies: VolumeReplicas;
+  readonly replicas: VolumeReplicas;
   readonly node: string;
   /** The id of its replica. */
   readonly id: string;
@@ -143,26 +144,26 @@ interface ReplicaContext {
 
 /** Whether the Raft log allows this replica to continue without the other one, or is about to. */
 function continuesAlone(
-  { copies, node, isOwnCurrent }: ReplicaContext,
+  { replicas, node, isOwnCurrent }: ReplicaContext,
   { otherRole }: Device,
   { isWriterLost, isOtherExpected }: ReplicaNeeds,
 ): boolean {
-  if (!copies.isFormatted || !isOwnCurrent) return false;
-  const { writer = node, current } = copies;
+  if (!replicas.isFormatted || !isOwnCurrent) return false;
+  const { writer = node, current } = replicas;
   if (writer !== node) return isWriterLost;
   return current.length === 1 || (otherRole === 'Unknown' && !isOtherExpected);
 }
 
-const otherOf = ({ copies, node }: ReplicaContext): string =>
-  copies.copies.find((replica) => replica.node !== node)!.node;
+const otherOf = ({ replicas, node }: ReplicaContext): string =>
+  replicas.copies.find((replica) => replica.node !== node)!.node;
 
 const isOtherCurrent = (context: ReplicaContext): boolean =>
-  context.copies.current.includes(otherOf(context));
+  context.replicas.current.includes(otherOf(context));
 
 /** Cleans up when this machine leaves the zone, since nothing would manage its replicas afterwards. */
 function leaveZoneStep(context: ReplicaContext, { made, device }: ObservedReplica): ReplicaStep {
   if (device?.role === 'Primary') return wait('a pod is still using the volume');
-  if (context.isOwnCurrent && context.copies.isFormatted) {
+  if (context.isOwnCurrent && context.replicas.isFormatted) {
     return isOtherCurrent(context)
       ? decide('behind')
       : wait('this machine has the only current replica');
@@ -172,7 +173,7 @@ function leaveZoneStep(context: ReplicaContext, { made, device }: ObservedReplic
 
 /** Devices grow only while both replicas are in sync and one of them is in use. */
 function growthStep(
-  { copies: { growsTo, grown = [] }, node, id }: ReplicaContext,
+  { replicas: { growsTo, grown = [] }, node, id }: ReplicaContext,
   { isMounted }: ObservedReplica,
   { connection, role, otherRole, disk, otherDisk }: Device,
 ): ReplicaStep | undefined {
@@ -190,8 +191,8 @@ function repairStep(
   { made, device }: ObservedReplica,
   { isUnreadable }: ReplicaNeeds,
 ): ReplicaStep | undefined {
-  const { copies, id, isOwnCurrent } = context;
-  const hasData = isOwnCurrent && copies.isFormatted;
+  const { replicas, id, isOwnCurrent } = context;
+  const hasData = isOwnCurrent && replicas.isFormatted;
   const isPrimary = device?.role === 'Primary';
   const isWhole = made.length === 1 && made[0] === id && !isUnreadable;
   const isGone = isPrimary && GONE.has(device.disk);
@@ -215,12 +216,12 @@ function linkStep(
   if (to === undefined || (device.connection !== 'StandAlone' && connectsTo === to)) {
     return undefined;
   }
-  const { copies, id, isOwnCurrent } = context;
+  const { replicas, id, isOwnCurrent } = context;
   if (isRefused && !isOwnCurrent && device.role === 'Secondary') return { type: 'make', id };
   // The next connection may be a long time away. If the volume has no data yet, this replica could be the current one
   // by then.
-  const isBehind = !isOwnCurrent && copies.isFormatted;
-  const isOnly = isOwnCurrent && !isOtherCurrent(context) && copies.isFormatted;
+  const isBehind = !isOwnCurrent && replicas.isFormatted;
+  const isOnly = isOwnCurrent && !isOtherCurrent(context) && replicas.isFormatted;
   return { type: 'connect', to, isBehind, isOnly };
 }
 
@@ -230,7 +231,7 @@ function recordStep(
   device: Device,
   needs: ReplicaNeeds,
 ): ReplicaStep | undefined {
-  const { copies, node, isOwnCurrent } = context;
+  const { replicas, node, isOwnCurrent } = context;
   if (!isOwnCurrent || device.disk !== 'UpToDate') return undefined;
   if (device.role === 'Primary' && device.isFrozen && device.otherRole === 'Unknown') {
     // An earlier proposal may still be in flight, and would count the other replica as current.
@@ -238,9 +239,9 @@ function recordStep(
   }
   const isSame = device.connection === 'Connected' && device.otherDisk === 'UpToDate';
   if (!isOtherCurrent(context)) return isSame ? decide('complete') : undefined;
-  const isOurs = copies.writer === undefined || copies.writer === node;
+  const isOurs = replicas.writer === undefined || replicas.writer === node;
   const isLeftBehind = MIXED.has(device.otherDisk) || GONE.has(device.otherDisk);
-  return isOurs && copies.isFormatted && isLeftBehind ? decide('alone') : undefined;
+  return isOurs && replicas.isFormatted && isLeftBehind ? decide('alone') : undefined;
 }
 
 function useStep(
@@ -249,8 +250,8 @@ function useStep(
   device: Device,
   needs: ReplicaNeeds,
 ): ReplicaStep {
-  const { copies, node } = context;
-  if (copies.writer !== node || (device.role === 'Secondary' && !needs.isTaken)) {
+  const { replicas, node } = context;
+  if (replicas.writer !== node || (device.role === 'Secondary' && !needs.isTaken)) {
     return decide('take');
   }
   const isTogether = device.otherRole !== 'Unknown';
@@ -263,7 +264,7 @@ function useStep(
     if (isTogether) return { type: 'promote', isAlone: false };
     return goAlone(context, needs) ?? { type: 'promote', isAlone: true };
   }
-  if (!copies.isFormatted) return { type: 'format' };
+  if (!replicas.isFormatted) return { type: 'format' };
   return seen.isMounted ? REST : { type: 'mount' };
 }
 
@@ -275,11 +276,11 @@ function goAlone(context: ReplicaContext, needs: ReplicaNeeds): ReplicaStep | un
 }
 
 function leaveStep(
-  { copies, node }: ReplicaContext,
+  { replicas, node }: ReplicaContext,
   { isMounted }: ObservedReplica,
   { role }: Device,
 ): ReplicaStep {
   if (isMounted) return { type: 'unmount' };
   if (role === 'Primary') return { type: 'demote' };
-  return copies.writer === node ? decide('release') : REST;
+  return replicas.writer === node ? decide('release') : REST;
 }

@@ -51,7 +51,7 @@ export type ReplicasMessage =
   | {
       readonly type: 'wish';
       readonly volume: string;
-      readonly wish: DesiredAttachment;
+      readonly desired: DesiredAttachment;
       readonly settle: Settle;
     }
   | {
@@ -132,12 +132,12 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
         return state;
       case 'wish': {
         const work = workOn(state, message.volume);
-        if (message.wish !== work.wish) {
+        if (message.desired !== work.desired) {
           const why = 'superseded by a conflicting attach or detach for another pod';
           for (const { settle } of work.waiting) settle(failed(new SkeinError('conflict', why)));
           work.waiting = [];
         }
-        work.wish = message.wish;
+        work.desired = message.desired;
         const untilMs = ctx.clock.monotonicMs() + REQUEST_TIMEOUT_MS;
         work.waiting = [...work.waiting, { settle: message.settle, untilMs }];
         if (state.missing !== undefined) refuseAll(state);
@@ -217,7 +217,7 @@ function observe(state: State, ctx: Doing): void {
     async (): Promise<Seen> => {
       // Read before the devices, so that a decision based on both fails if the record has changed since.
       const records = allVolumeReplicas(store.view);
-      const machine = await devices.look();
+      const machine = await devices.inspect();
       if (!machine.ok) throw machine.error;
       return { records, machine: machine.value };
     },
@@ -235,8 +235,8 @@ function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
   }
   const { records, machine } = seen.value;
   const { node } = state.args;
-  const own = [...records].flatMap(([volume, { copies }]) =>
-    copies.copies.some((replica) => replica.node === node) ? [volume] : [],
+  const own = [...records].flatMap(([volume, { replicas }]) =>
+    replicas.copies.some((replica) => replica.node === node) ? [volume] : [],
   );
   const volumes = new Set([
     ...own,
@@ -247,9 +247,9 @@ function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
   for (const volume of volumes) {
     const work = workOn(state, volume);
     const found = findReplica(volume, records, machine);
-    isInUse ||= found.copy.device?.role === 'Primary' || work.waiting.length > 0;
+    isInUse ||= found.observed.device?.role === 'Primary' || work.waiting.length > 0;
     if (!work.isBusy) advance(state, found, work, ctx);
-    const isOver = found.read === undefined && found.copy.made.length === 0;
+    const isOver = found.read === undefined && found.observed.made.length === 0;
     if (isOver && !work.isBusy && work.waiting.length === 0) state.works.delete(volume);
   }
   if (volumes.size > 0)
@@ -263,15 +263,15 @@ function advance(
   work: ReplicaWork,
   ctx: Doing,
 ): void {
-  const { place, read, copy } = found;
-  const { volume } = place;
+  const { replica, read, observed } = found;
+  const { volume } = replica;
   const nowMs = ctx.clock.monotonicMs();
   const { view } = args.objects;
   const needs = {
     ...needsOf(work, args.node, view, lostIn(view, args.store.view), found, nowMs),
     isLeaving: leaving !== undefined,
   };
-  const step = nextStep(read?.copies, args.node, copy, needs);
+  const step = nextStep(read?.replicas, args.node, observed, needs);
   if (step.type === 'rest') work.why = step.why;
   if (step.type === 'rest' && step.why === undefined) settleAll(work, ok(undefined));
   const late = work.waiting.filter(({ untilMs }) => untilMs <= nowMs);
@@ -318,10 +318,10 @@ function settleAll(work: ReplicaWork, outcome: Result<void>): void {
 
 async function propose(
   { store, objects, node }: ReplicasArgs,
-  { place: { volume }, read }: FoundReplica,
+  { replica: { volume }, read }: FoundReplica,
   decision: ReplicaDecision,
 ): Promise<Result<number>> {
-  const next = decide(decision, read!.copies, node, lostIn(objects.view, store.view));
+  const next = decide(decision, read!.replicas, node, lostIn(objects.view, store.view));
   if (!next.ok) return next;
   const written = await store.transact({
     compare: [unchangedVolumeReplicas(volume, read!)],
@@ -340,20 +340,20 @@ async function act(
   step: DeviceStep,
 ): Promise<Result<number | undefined>> {
   const { store, devices } = args;
-  const { place, read } = found;
+  const { replica, read } = found;
   if (NEEDS_FRESH_READ.has(step.type)) {
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) return current;
     // The data also stays if the record can be read only by a later release.
-    if (store.view.get(volumeReplicasKey(place.volume))?.modRevision !== read?.revision) {
+    if (store.view.get(volumeReplicasKey(replica.volume))?.modRevision !== read?.revision) {
       return failed(new SkeinError('conflict', 'the replica record has changed since it was read'));
     }
   }
-  const done = await devices.act(place, step);
+  const done = await devices.act(replica, step);
   if (!done.ok) {
     // Recorded once, so that the claim can show why it does not grow.
     const isFull = step.type === 'enlarge' && done.error.code === 'too-large';
-    if (isFull && read?.copies.full?.includes(args.node) !== true)
+    if (isFull && read?.replicas.full?.includes(args.node) !== true)
       await propose(args, found, 'full');
     return done;
   }

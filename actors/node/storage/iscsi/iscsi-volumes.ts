@@ -65,7 +65,7 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
         },
       });
     },
-    bring: async ({ details: { held = '' } }, asked) => {
+    attach: async ({ details: { held = '' } }, asked) => {
       const source = asked.source.iscsi!;
       const disk = diskOf(asked, source);
       if (!disk.ok) return disk;

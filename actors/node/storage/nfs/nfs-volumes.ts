@@ -29,7 +29,7 @@ export const createNfsVolumes = (mounts: VolumeMounts): VolumeAttacher => ({
     // Two claims for the same directory with different options get separate mounts.
     return ok({ id: `${TYPE}-${hash64(JSON.stringify(details))}`, details });
   },
-  bring: async ({ id, details: { source = '', options = '' } }) => {
+  attach: async ({ id, details: { source = '', options = '' } }) => {
     const mounted = await mounts.mount({ id, type: TYPE, source, options: options.split(',') });
     return mounted.ok ? ok({ path: mounted.value, isOwned: false }) : mounted;
   },

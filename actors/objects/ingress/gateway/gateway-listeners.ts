@@ -29,7 +29,7 @@ export interface ConditionReason {
 export interface EvaluatedListener {
   readonly listener: Listener;
   /** The port on which machines listen for this listener. */
-  readonly door: ListenPort;
+  readonly listenPort: ListenPort;
   /** The route kinds that the listener accepts. */
   readonly kinds: readonly RouteKind[];
   /** Why the listener is not accepted, is conflicted, or has unresolved references; each is absent if all is well. */
@@ -133,7 +133,7 @@ function evaluateListener(
   const refused = (reason: string, message: string): EvaluatedListener => {
     return {
       listener,
-      door: listenPort,
+      listenPort,
       kinds: [],
       refusal: { reason, message },
       certificates: [],
@@ -167,7 +167,7 @@ function evaluateListener(
   const conflict = conflictOf(gateway, listener, listenPort, taken);
   return {
     listener,
-    door: listenPort,
+    listenPort,
     kinds,
     certificates: certificates.filter((one): one is Certificate => 'pem' in one),
     ...(conflict !== undefined && { conflict }),

@@ -110,14 +110,14 @@ export function hostPortsOf({ gateway, listener, hosts }: RouteAttachment): read
   const narrower = gateway.listeners.filter((other) => isNarrower(other, listener));
   return hosts
     .filter((host) => !narrower.some((other) => covers(other.listener.hostname!, host)))
-    .map((host) => ({ port: listener.door.port, host: deepWildcard(host) }));
+    .map((host) => ({ port: listener.listenPort.port, host: deepWildcard(host) }));
 }
 
 const covers = (wide: string, host: string): boolean => wide === host || isBelow(host, wide);
 
 /** Whether a listener takes some of the hosts of another listener on the same port. */
 export const isNarrower = (one: EvaluatedListener, other: EvaluatedListener): boolean => {
-  if (one.door.port !== other.door.port) return false;
+  if (one.listenPort.port !== other.listenPort.port) return false;
   const [own = '', wide = ''] = [one.listener.hostname, other.listener.hostname];
   return own !== '' && own !== wide && (wide === '' || isBelow(own, wide));
 };

@@ -31,20 +31,20 @@ interface RouteHostPort extends HostPort {
 
 export interface ClaimedGateways {
   readonly gateways: readonly ReadGateway[];
-  readonly routes: readonly (ReadRoute & { readonly places: readonly RouteHostPort[] })[];
+  readonly routes: readonly (ReadRoute & { readonly ports: readonly RouteHostPort[] })[];
 }
 
 export interface GatewayTable {
   readonly routes: readonly HttpRoute[];
   readonly streams: readonly StreamRoute[];
   /** Hosts that have listeners of their own, with routes or without. */
-  readonly places: readonly HostPort[];
+  readonly ports: readonly HostPort[];
   readonly certificates: readonly Certificate[];
   readonly doors: readonly ListenPort[];
 }
 
-const listenerHostPort = ({ door, listener }: EvaluatedListener): HostPort => ({
-  port: door.port,
+const listenerHostPort = ({ listenPort, listener }: EvaluatedListener): HostPort => ({
+  port: listenPort.port,
   host: listener.hostname ?? '',
 });
 
@@ -77,7 +77,7 @@ export function claimGatewayHosts(
         })),
       );
     for (const hostPort of hostPorts) owners.claim(hostPort.gateway.owner.namespace, hostPort);
-    return { ...route, places: hostPorts };
+    return { ...route, ports: hostPorts };
   });
   return { gateways, routes: placed };
 }
@@ -94,12 +94,12 @@ export function gatewayTable(
 ): GatewayTable {
   const placed = claimed.routes.map((route) => ({
     ...route,
-    places: allowedHostPorts(route, owners, problems),
+    ports: allowedHostPorts(route, owners, problems),
   }));
   // The owner of a host lends it to a listener by attaching a route for it.
   const routed = new Set(
-    placed.flatMap(({ places }) =>
-      places.map(
+    placed.flatMap(({ ports }) =>
+      ports.map(
         ({ gateway, ...hostPort }) => `${ownerKey(gateway.owner)} ${hostPortKey(hostPort)}`,
       ),
     ),
@@ -119,10 +119,10 @@ export function gatewayTable(
   );
   const hosted = live.filter(({ hasHost }) => hasHost);
   const routes: HttpRoute[] = [];
-  for (const { kind, route, places } of placed) {
-    if (isStream(kind) || places.length === 0) continue;
+  for (const { kind, route, ports } of placed) {
+    if (isStream(kind) || ports.length === 0) continue;
     const rules = readRules(route, kind, view);
-    for (const hostPort of places) {
+    for (const hostPort of ports) {
       const { port, host, gateway } = hostPort;
       for (const rule of rules) {
         const one = { ...rule, port, host, gatewayNamespace: gateway.owner.namespace };
@@ -134,21 +134,21 @@ export function gatewayTable(
   return {
     routes,
     streams: streamsOf(placed, view, claims),
-    doors: live.map(({ listener }) => listener.door),
+    doors: live.map(({ listener }) => listener.listenPort),
     certificates: hosted.flatMap(({ listener }) => listener.certificates.slice(0, 1)),
-    places: hosted
+    ports: hosted
       .filter(({ gateway, listener }) => gateway.listeners.some((one) => isNarrower(listener, one)))
       .map(({ own }) => own),
   };
 }
 
 function allowedHostPorts(
-  { owner, places }: ClaimedGateways['routes'][number],
+  { owner, ports }: ClaimedGateways['routes'][number],
   owners: HostOwners,
   problems: RouteProblem[],
 ): readonly RouteHostPort[] {
   const refusals = new Map<ReadGateway, HostRefusal>();
-  const allowed = places.filter((hostPort) => {
+  const allowed = ports.filter((hostPort) => {
     const refusal = owners.refuseGateway(
       hostPort.gateway.owner.namespace,
       owner.namespace,
@@ -175,7 +175,7 @@ function streamsOf(
 ): readonly StreamRoute[] {
   const firsts = new Map<string, { route: ReadRoute; place: RouteHostPort; ticket: number }>();
   for (const route of routes) {
-    for (const hostPort of route.places) {
+    for (const hostPort of route.ports) {
       const key = hostPortKey(hostPort);
       const ticket = claims
         .declare(route.owner.namespace, `${ownerKey(route.owner)} ${key}`)

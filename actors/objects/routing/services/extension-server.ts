@@ -88,6 +88,6 @@ export function requestToServer(
     path,
     headers: { accept: 'application/json', ...identityHeaders(AGGREGATOR) },
     timeoutMs,
-    answerLimitBytes: RESPONSE_LIMIT_BYTES,
+    responseLimitBytes: RESPONSE_LIMIT_BYTES,
   };
 }

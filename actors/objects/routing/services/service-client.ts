@@ -58,7 +58,7 @@ export interface ServiceRequest {
   readonly body?: string;
   /** The timeout for the whole response. */
   readonly timeoutMs: number;
-  readonly answerLimitBytes: number;
+  readonly responseLimitBytes: number;
 }
 
 export type ServiceResponse = HttpResponse;
@@ -97,7 +97,7 @@ export const createServiceClient =
 
 async function exchange(
   plain: Duplex,
-  { service, tls, method = 'GET', path, headers, body, answerLimitBytes }: ServiceRequest,
+  { service, tls, method = 'GET', path, headers, body, responseLimitBytes }: ServiceRequest,
   signal: AbortSignal,
   sawCertificate: CertificateObserver | undefined,
 ): Promise<ServiceResponse> {
@@ -113,5 +113,5 @@ async function exchange(
     body,
     signal,
   });
-  return readHttpResponse(response, answerLimitBytes);
+  return readHttpResponse(response, responseLimitBytes);
 }

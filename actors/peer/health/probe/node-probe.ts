@@ -14,7 +14,7 @@ import { INGRESS_PORTS, startFailure } from './probe-steps.ts';
 
 /** Undefined where no machine is real. */
 export function openProbe(
-  own: Pick<ProbeContext, 'node' | 'nodeAddress' | 'driver' | 'judge'>,
+  own: Pick<ProbeContext, 'node' | 'nodeAddress' | 'driver' | 'policyEvaluator'>,
   { pods: { probe: machine, staticPods }, clock, random }: PeerPorts,
   { mesh, store, objects: { view } }: OpenedParts,
 ): NodeProbe | undefined {

@@ -32,7 +32,7 @@ export interface ProbeContext {
   readonly machine: ProbeMachine;
   readonly pods: ProbePods;
   readonly driver: ContainerDriver;
-  readonly judge: PolicyEvaluator;
+  readonly policyEvaluator: PolicyEvaluator;
   readonly mesh: Pick<Mesh, 'members' | 'openStream'>;
   readonly view: Pick<ObjectView, 'get'>;
   readonly network: () => ZoneNetwork;
@@ -125,7 +125,7 @@ async function checkPods(context: ProbeContext, partner: Result<Member>): Promis
 const urlHost = (address: string): string => (address.includes(':') ? `[${address}]` : address);
 
 async function checkNetwork(
-  { machine, driver, judge, network }: ProbeContext,
+  { machine, driver, policyEvaluator, network }: ProbeContext,
   own: RunningProbePod,
   { uid: podUid, address, description }: TargetPod,
 ): Promise<readonly ProbeStep[]> {
@@ -145,7 +145,7 @@ async function checkNetwork(
     ['pod-to-pod', description, { podUid, port: PROBE_PORT, protocol: 'TCP' }],
   ] as const;
   return checks.map(([name, target, destination], index) => {
-    const isDeniedByPolicy = !judge.mayReach(own.address, destination);
+    const isDeniedByPolicy = !policyEvaluator.mayReach(own.address, destination);
     return networkStep({ name, target, why: reasons[index]!, isDeniedByPolicy });
   });
 }

@@ -13,7 +13,9 @@ export function directoryDestination(directory: string, signal: AbortSignal): Ba
   const assertThere = async (): Promise<void> => {
     const found = await stat(directory).catch(() => undefined);
     if (found?.isDirectory() === true) return;
-    throw new Error(`the directory ${directory} does not exist on this machine: create or mount it`);
+    throw new Error(
+      `the directory ${directory} does not exist on this machine: create or mount it`,
+    );
   };
   const draftOf = (name: string): string => join(directory, `${name}.part`);
   return {

@@ -40,7 +40,7 @@ const WAITING_LIMIT = 1_000;
 
 export interface CharterClientDependencies {
   readonly store: Store;
-  readonly ties: Pick<FederationLinks, 'open' | 'handle'>;
+  readonly federation: Pick<FederationLinks, 'open' | 'handle'>;
   readonly clock: Clock;
   readonly random: Random;
   /** This zone's name in a charter that it creates. */
@@ -50,11 +50,11 @@ export interface CharterClientDependencies {
 
 /** Every peer has a charter client, which also answers the requests of other zones. */
 export function createCharterClient(deps: CharterClientDependencies): CharterClient {
-  const { store, ties, clock, random } = deps;
+  const { store, federation, clock, random } = deps;
   const { view } = store;
   const server = createCharterServer(store, clock);
-  const talk = createCharterRpc(ties, clock);
-  serveCharterRequests(ties, server);
+  const talk = createCharterRpc(federation, clock);
+  serveCharterRequests(federation, server);
 
   const ask = (zone: string, request: VoteRequest): Promise<VoteAnswer> =>
     zone === ownZone(view) ? server.vote(request) : talk.vote(zone, request);

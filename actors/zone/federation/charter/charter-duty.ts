@@ -47,7 +47,7 @@ const REPAIR_RETRY_LIMIT_MS = 60_000;
 
 export interface CharterDutyDependencies {
   readonly store: Store;
-  readonly ties: FederationLinks;
+  readonly federation: FederationLinks;
   readonly charter: CharterClient;
 }
 
@@ -68,7 +68,7 @@ type CharterMessage =
   | { readonly type: 'bettered'; readonly outcome: Result<Charter> };
 
 interface CharterState extends CharterDutyArguments {
-  readonly answers: CharterServer;
+  readonly server: CharterServer;
   readonly talk: CharterRpc;
   /** The time until which this zone's lease is guaranteed, by granting zone. */
   readonly held: ReadonlyMap<string, number>;
@@ -127,14 +127,14 @@ function renewed(
   ctx: CharterContext,
 ): CharterState {
   const { zone, askedAtMs, outcome } = message;
-  const { store, talk, answers } = state;
+  const { store, talk, server } = state;
   const charter = charterOf(store.view);
   if (!outcome.ok || charter === undefined) return runCheck(state, ctx);
   const { known, newest } = outcome.value;
   if (known !== undefined) {
     // The lease counts only once this zone has learned the other zone's charter.
     ctx.run(
-      () => answers.vote({ type: 'learn', charter: known }),
+      () => server.vote({ type: 'learn', charter: known }),
       () => ({ ...message, outcome: ok({ newest }) }),
     );
     return state;
@@ -170,7 +170,7 @@ function dueTransaction(state: CharterState, watch: LeaseWatch, { clock }: Chart
 }
 
 function runCheck(before: CharterState, ctx: CharterContext): CharterState {
-  const { store, fence, ties } = before;
+  const { store, fence, federation } = before;
   const at = federationCharter(store);
   if (at === undefined) {
     // No peer takes the duty until there are other zones again.
@@ -181,7 +181,7 @@ function runCheck(before: CharterState, ctx: CharterContext): CharterState {
   const { charter } = at;
   const watch = watchOn(before.watch, charter, ctx.clock.monotonicMs());
   const state = { ...before, watch };
-  const ahead = ties.zones().filter(({ news }) => (news?.charter ?? 0) > charter.version);
+  const ahead = federation.zones().filter(({ news }) => (news?.charter ?? 0) > charter.version);
   if (!state.isWriting) {
     const note = dueTransaction(state, watch, ctx);
     if (note !== undefined) {
@@ -220,25 +220,25 @@ function repairIfDue(
   const nowMs = ctx.clock.monotonicMs();
   const flawedSinceMs = state.flawedSinceMs ?? nowMs;
   const rank = Object.keys(charter.zones)
-    .filter((zone) => zone === self || observations.heard.has(zone))
+    .filter((zone) => zone === self || observations.reachable.has(zone))
     .indexOf(self);
   const dueMs = Math.max(flawedSinceMs + REPAIR_DELAY_MS + rank * RANK_MS, state.restsUntilMs);
   if (state.isChanging || nowMs < dueMs) return { ...state, flawedSinceMs };
   ctx.run(
-    () => repairCharter(state, [...observations.heard], ctx),
+    () => repairCharter(state, [...observations.reachable], ctx),
     (outcome) => ({ type: 'bettered', outcome }),
   );
   return { ...state, flawedSinceMs, isChanging: true };
 }
 
 async function repairCharter(
-  { store, talk, answers, charter: client }: CharterState,
+  { store, talk, server, charter: client }: CharterState,
   reachable: readonly string[],
   { clock }: CharterContext,
 ): Promise<Result<Charter>> {
   const { view } = store;
   const followed = new Map<string, MirrorProgressByHome>([
-    [ownZone(view) ?? '', answers.followed()],
+    [ownZone(view) ?? '', server.followed()],
   ]);
   await Promise.all(
     reachable.map(async (zone) => {
@@ -250,7 +250,7 @@ async function repairCharter(
     // Only a zone that has just responded is given a vote.
     const observations = {
       ...observationsIn(view, clock.wallMs()),
-      heard: new Set(followed.keys()),
+      reachable: new Set(followed.keys()),
     };
     const next = nextRepair(charter, observations, { followed });
     if (next !== undefined) return ok(next);
@@ -285,12 +285,12 @@ const watchCharter = ({ watch, view }: Store, changed: () => void): (() => void)
 const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = {
   start: (args, ctx) => {
     const wake = (): void => ctx.self.tell(CHECK);
-    const stops = [watchCharter(args.store, wake), args.ties.onZones(wake)];
+    const stops = [watchCharter(args.store, wake), args.federation.onZones(wake)];
     ctx.self.tell({ type: 'renew' });
     return {
       ...args,
-      answers: createCharterServer(args.store, ctx.clock),
-      talk: createCharterRpc(args.ties, ctx.clock),
+      server: createCharterServer(args.store, ctx.clock),
+      talk: createCharterRpc(args.federation, ctx.clock),
       held: new Map(),
       watch: undefined,
       isWriting: false,

@@ -20,7 +20,7 @@ const CHECK_INTERVAL_MS = 15_000;
 export interface EntryDependencies {
   readonly store: Pick<Store, 'view' | 'watch'>;
   readonly charter: Pick<CharterClient, 'change'>;
-  readonly ties: Pick<FederationLinks, 'zones'>;
+  readonly federation: Pick<FederationLinks, 'zones'>;
   readonly mesh: Pick<Mesh, 'onMember'>;
   /** This zone's current entry. */
   readonly entry: () => Result<ZoneEntry>;
@@ -40,7 +40,7 @@ interface EntryState extends EntryDependencies {
 const CHECK: EntryMessage = { type: 'look' };
 
 function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
-  const { store, charter, entry, isChanging, ties } = state;
+  const { store, charter, entry, isChanging, federation } = state;
   ctx.after('look', CHECK_INTERVAL_MS, CHECK);
   const self = ownZone(store.view);
   const present = entry();
@@ -48,7 +48,7 @@ function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   if (isChanging || self === undefined || written === undefined || !present.ok) return state;
   if (correctedEntry(written, present.value) === undefined) return state;
   // An attempt writes to the Raft log, and cannot succeed without the voting zones.
-  const reachable = ties.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
+  const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
   const electorate = electorateAfter(charterOf(store.view)!);
   if (!isQuorum(electorate, new Set([self, ...reachable]))) return state;
   ctx.run(

@@ -76,9 +76,6 @@ export function withoutZone(charter: Charter, zone: string, followers: Mirroring
       },
     ]);
   const reachable = new Set(followers.followed.keys());
-  const voters = votingZones(
-    { voters: charter.voters, zones },
-    { heard: reachable, lost: new Set() },
-  );
+  const voters = votingZones({ voters: charter.voters, zones }, { reachable, lost: new Set() });
   return { ...charter, voters, zones, namespaces: Object.fromEntries(namespaces) };
 }

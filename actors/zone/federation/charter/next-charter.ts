@@ -49,9 +49,7 @@ function successorOf(base: Charter, wanted: Charter): Charter {
   // A zone that has left the federation has no vote.
   const isGone = wanted.voters.some((zone) => !Object.hasOwn(zones, zone));
   const reachable = new Set(Object.keys(zones));
-  const voters = isGone
-    ? votingZones(wanted, { heard: reachable, lost: new Set() })
-    : wanted.voters;
+  const voters = isGone ? votingZones(wanted, { reachable, lost: new Set() }) : wanted.voters;
   return {
     ...wanted,
     voters,

@@ -25,9 +25,9 @@ import { votingZones } from './voting-zones.ts';
 const LOST_MS = 3_600_000;
 
 export interface ZoneObservations {
-  readonly heard: ReadonlySet<string>;
+  readonly reachable: ReadonlySet<string>;
   /** The zones whose lease has expired here. */
-  readonly silent: ReadonlySet<string>;
+  readonly unreachable: ReadonlySet<string>;
   /** The zones whose lease expired at least an hour ago. */
   readonly lost: ReadonlySet<string>;
   readonly given: Handover | undefined;
@@ -48,8 +48,8 @@ export function observationsIn(view: Records, nowMs: number): ZoneObservations {
   const unreachable = under(unreachablePrefix);
   const names = (all: readonly { readonly zone: string }[]) => new Set(all.map(({ zone }) => zone));
   return {
-    heard: names(under(reachablePrefix)),
-    silent: names(unreachable),
+    reachable: names(under(reachablePrefix)),
+    unreachable: names(unreachable),
     lost: names(unreachable.filter(({ sinceMs }) => nowMs - sinceMs > LOST_MS)),
     given: handoverOf(view),
     self: ownZone(view) ?? '',
@@ -64,10 +64,10 @@ export function nextRepair(
   followers: MirroringZones,
 ): Charter | undefined {
   const isAble = (zone: string): boolean => !observations.isForgetful || zone !== observations.self;
-  const reachable = new Set([...observations.heard].filter(isAble));
+  const reachable = new Set([...observations.reachable].filter(isAble));
   const voters = votingZones(
     { ...charter, voters: charter.voters.filter(isAble) },
-    { ...observations, heard: reachable },
+    { ...observations, reachable },
   );
   const namespaces = moveHomesFrom(leavingHomes(charter, observations), charter, followers);
   const isRevoted = String(voters) !== String(charter.voters);
@@ -88,8 +88,9 @@ export function isUnfinished(view: Records): boolean {
 /** The zones that must give up their homes: unreachable zones, and this zone while it is being drained. */
 const leavingHomes = (
   { zones }: Charter,
-  { silent, self }: ZoneObservations,
-): ReadonlySet<string> => (zones[self]?.isDrained === true ? new Set([...silent, self]) : silent);
+  { unreachable, self }: ZoneObservations,
+): ReadonlySet<string> =>
+  zones[self]?.isDrained === true ? new Set([...unreachable, self]) : unreachable;
 
 /** Whether any namespace needs a new home zone, provided that some zone has mirrored it. */
 export function hasLeavingHome(charter: Charter, observations: ZoneObservations): boolean {

@@ -4,7 +4,7 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 
 export interface VoterFacts {
   /** Zones that hold a lease here. This zone always counts as reachable. */
-  readonly heard: ReadonlySet<string>;
+  readonly reachable: ReadonlySet<string>;
   /** Zones that have been unreachable for so long that another zone takes over their vote. */
   readonly lost: ReadonlySet<string>;
 }
@@ -15,12 +15,12 @@ export interface VoterFacts {
  */
 export function votingZones(
   { voters, zones }: Pick<Charter, 'voters' | 'zones'>,
-  { heard, lost }: VoterFacts,
+  { reachable, lost }: VoterFacts,
 ): readonly string[] {
   const names = Object.keys(zones);
   const count = names.length >= 5 ? 5 : names.length >= 3 ? 3 : 1;
   const present = voters.filter((zone) => Object.hasOwn(zones, zone));
-  const others = names.filter((zone) => !voters.includes(zone) && heard.has(zone));
+  const others = names.filter((zone) => !voters.includes(zone) && reachable.has(zone));
   const isWitness = (zone: string): boolean => zones[zone]?.isWitness === true;
   const ranked = [
     ...present.filter((zone) => !lost.has(zone)),

@@ -221,7 +221,7 @@ export const distributionController = (
       },
       skipped: all,
     });
-    const stopOffers = offerCache.onAnswers(({ namespace, name }) =>
+    const stopOffers = offerCache.onOffers(({ namespace, name }) =>
       concerned([workKey(namespace, name)]),
     );
     const stopClaims = watchClaimRecords(store, (namespace) => {

@@ -20,7 +20,7 @@ function greatest(low: number, high: number, holds: (value: number) => boolean):
 /** What counts towards a zone's total besides its replicas, and how many more replicas a zone can take. */
 export interface DistributionConstraints {
   readonly beside?: ReplicaCounts;
-  readonly roomIn?: (zone: string) => number;
+  readonly capacityIn?: (zone: string) => number;
 }
 
 /**
@@ -31,14 +31,14 @@ export function growEvenly(
   replicas: ReplicaCounts,
   zones: readonly string[],
   added: number,
-  { beside = NONE, roomIn = () => Infinity }: DistributionConstraints = {},
+  { beside = NONE, capacityIn = () => Infinity }: DistributionConstraints = {},
 ): ReplicaCounts {
   if (zones.length === 0 || added <= 0) return replicas;
   const heightOf = (zone: string): number => (replicas[zone] ?? 0) + (beside[zone] ?? 0);
   const heights = zones.map(heightOf);
   const [lowest, highest] = [Math.min(...heights), Math.max(...heights)];
   const addedTo = (zone: string, level: number): number =>
-    Math.min(roomIn(zone), Math.max(0, level - heightOf(zone)));
+    Math.min(capacityIn(zone), Math.max(0, level - heightOf(zone)));
   const filled = (level: number): number =>
     zones.reduce((sum, zone) => sum + addedTo(zone, level), 0);
   const level = greatest(lowest, highest + added + 1, (height) => filled(height) <= added);

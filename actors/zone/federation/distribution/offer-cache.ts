@@ -15,7 +15,7 @@ const OFFER_TTL_MS = 30_000;
 
 export interface OfferDependencies {
   readonly records: Pick<StoreView, 'get'>;
-  readonly ties: Pick<FederationLinks, 'open' | 'handle'>;
+  readonly federation: Pick<FederationLinks, 'open' | 'handle'>;
   readonly clock: Clock;
   /** This zone's offer. Throws for an invalid pod template. */
   readonly offerHere: (request: OfferRequest) => Offer;
@@ -30,7 +30,7 @@ export interface OfferCache {
    * Calls the listener with the request once all zones have responded or timed out. Returns a function that
    * unsubscribes.
    */
-  readonly onAnswers: (listener: (request: OfferRequest) => void) => () => void;
+  readonly onOffers: (listener: (request: OfferRequest) => void) => () => void;
 }
 
 export function createOfferCache(deps: OfferDependencies): OfferCache {
@@ -41,7 +41,7 @@ export function createOfferCache(deps: OfferDependencies): OfferCache {
   const ask = async (request: OfferRequest, zone: string): Promise<Offer | undefined> => {
     if (zone === ownZone(records)) return answerHere(deps, request);
     const asked = { zone, service: 'offer', ask: request, answer: offer } as const;
-    const answered = await requestFromZone(deps.ties, clock, {
+    const answered = await requestFromZone(deps.federation, clock, {
       ...asked,
       withinMs: OFFER_TIMEOUT_MS,
     });
@@ -68,7 +68,7 @@ export function createOfferCache(deps: OfferDependencies): OfferCache {
       });
       return undefined;
     },
-    onAnswers: (listener) => {
+    onOffers: (listener) => {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
@@ -90,8 +90,10 @@ function answerHere(
  * Answers offer requests from any federated zone, because a home zone may ask before this zone has learned that it is
  * one. Returns a function that stops answering.
  */
-export const answerOffers = (deps: Pick<OfferDependencies, 'ties' | 'offerHere'>): (() => void) =>
-  deps.ties.handle('offer', (_from, header, stream) => {
+export const answerOffers = (
+  deps: Pick<OfferDependencies, 'federation' | 'offerHere'>,
+): (() => void) =>
+  deps.federation.handle('offer', (_from, header, stream) => {
     const request = offerRequest.safeParse(header);
     const offer = request.success ? answerHere(deps, request.data) : undefined;
     if (offer === undefined) stream.destroy();

@@ -75,7 +75,7 @@ export function addReplicas(
     const capacity = (zone: string): number => capacityIn(market, zone, reserved) - takenBy(zone);
     if (isEven(market)) {
       const level = growEvenly(next, zones, left, {
-        roomIn: (zone) => Math.max(0, capacity(zone)),
+        capacityIn: (zone) => Math.max(0, capacity(zone)),
       });
       for (const zone of zones) {
         left -= (level[zone] ?? 0) - (next[zone] ?? 0);

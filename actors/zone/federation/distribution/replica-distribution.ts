@@ -137,7 +137,7 @@ function failoverTargetsFor(
   const beside = { beside: replicas };
   const capacityOf = (other: string): number => capacityIn(market, other);
   const housed = isEven(market)
-    ? growEvenly(known, market.zones, change, { ...beside, roomIn: capacityOf })
+    ? growEvenly(known, market.zones, change, { ...beside, capacityIn: capacityOf })
     : addReplicas(known, change, market);
   const next =
     change < 0

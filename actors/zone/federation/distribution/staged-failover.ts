@@ -22,7 +22,7 @@ export interface FailedOverWorkload {
 export interface NextStage {
   /** Undefined when all workloads may run. */
   readonly wave: FailoverStage | undefined;
-  readonly lookInMs: number | undefined;
+  readonly recheckInMs: number | undefined;
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
@@ -39,17 +39,17 @@ export function nextStage(
   const replicas = sum(begun.map((one) => one.copies));
   const isReady = sum(begun.map(({ ready }) => ready)) >= replicas * READY_FRACTION;
   if (stage !== undefined && !isReady && nowMs - stage.sinceMs < STAGE_TIMEOUT_MS) {
-    return { wave: stage, lookInMs: CHECK_INTERVAL_MS };
+    return { wave: stage, recheckInMs: CHECK_INTERVAL_MS };
   }
   const size = Math.max(STAGE_PODS, tenth);
   let started = 0;
   let upTo: string | undefined;
   for (const { order, copies: more } of ordered.slice(begun.length)) {
     if (upTo !== undefined && started + more > size) {
-      return { wave: { upTo, sinceMs: nowMs }, lookInMs: CHECK_INTERVAL_MS };
+      return { wave: { upTo, sinceMs: nowMs }, recheckInMs: CHECK_INTERVAL_MS };
     }
     started += more;
     upTo = order;
   }
-  return { wave: undefined, lookInMs: undefined };
+  return { wave: undefined, recheckInMs: undefined };
 }

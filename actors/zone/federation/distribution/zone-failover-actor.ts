@@ -22,7 +22,7 @@ const RETRY_MS = 1_000;
 export interface ZoneFailoverDependencies {
   readonly store: Store;
   readonly objects: Objects;
-  readonly ties: Pick<FederationLinks, 'zones' | 'onZones'>;
+  readonly federation: Pick<FederationLinks, 'zones' | 'onZones'>;
 }
 
 interface ZoneFailoverArguments extends ZoneFailoverDependencies {
@@ -50,28 +50,28 @@ function applyStages(
   next: NextFailoverState,
   nowMs: number,
 ): NextFailoverState {
-  const { standing } = next;
-  if (standing?.state !== 'silent') return next;
-  const { wave: before, ...rest } = standing;
+  const { state } = next;
+  if (state?.state !== 'silent') return next;
+  const { wave: before, ...rest } = state;
   // Replicas that have already failed over keep running.
   const isNew = known?.state !== 'silent' && (known?.covered ?? 0) < 1;
   if (!isNew && before === undefined) return next;
   const { workloads, tenth } = failedOverFrom(objects.view, store.view, zone);
-  const { wave, lookInMs } = nextStage(workloads, before, tenth, nowMs);
-  if (wave === before && !isNew) return { standing, lookInMs };
-  return { standing: { ...rest, ...(wave && { wave }) }, lookInMs };
+  const { wave, recheckInMs } = nextStage(workloads, before, tenth, nowMs);
+  if (wave === before && !isNew) return { state, recheckInMs };
+  return { state: { ...rest, ...(wave && { wave }) }, recheckInMs };
 }
 
 function checkZones(
   state: ZoneFailoverActorState,
   ctx: Context<ZoneFailoverMessage>,
 ): ZoneFailoverActorState {
-  const { store, objects, ties, fence } = state;
+  const { store, objects, federation, fence } = state;
   if (state.isWriting) return state;
   const [monotonicMs, nowMs] = [ctx.clock.monotonicMs(), ctx.clock.wallMs()];
   const changes: Operation[] = [];
   let checkInMs = Infinity;
-  for (const { name, isHeard, sinceMs } of ties.zones()) {
+  for (const { name, isHeard, sinceMs } of federation.zones()) {
     const known = failoverStateOf(store.view, name);
     if (!isHeard) state.broken.set(name, nowMs);
     const reachability = {
@@ -86,14 +86,12 @@ function checkZones(
       nextFailoverState(known, reachability, nowMs),
       nowMs,
     );
-    checkInMs = Math.min(checkInMs, next.lookInMs ?? Infinity);
-    if (next.standing === known) continue;
+    checkInMs = Math.min(checkInMs, next.recheckInMs ?? Infinity);
+    if (next.state === known) continue;
     const key = failoverStateKey(name);
-    const value = JSON.stringify(next.standing);
-    changes.push(
-      next.standing === undefined ? { type: 'delete', key } : { type: 'put', key, value },
-    );
-    const { state: failoverState = 'whole', covered = 0 } = next.standing ?? {};
+    const value = JSON.stringify(next.state);
+    changes.push(next.state === undefined ? { type: 'delete', key } : { type: 'put', key, value });
+    const { state: failoverState = 'whole', covered = 0 } = next.state ?? {};
     ctx.log.info('the failover state of a zone changed', {
       zone: name,
       standing: failoverState,
@@ -114,7 +112,7 @@ function checkZones(
 const zoneFailoverActor: Actor<ZoneFailoverMessage, ZoneFailoverActorState, ZoneFailoverArguments> =
   {
     start: (args, ctx) => {
-      const stop = args.ties.onZones(() => ctx.self.tell(CHECK));
+      const stop = args.federation.onZones(() => ctx.self.tell(CHECK));
       ctx.self.tell(CHECK);
       return { ...args, broken: new Map(), isWriting: false, stop };
     },

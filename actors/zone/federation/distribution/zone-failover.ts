@@ -28,14 +28,14 @@ export interface ZoneReachability {
 }
 
 export interface NextFailoverState {
-  readonly standing: FailoverState | undefined;
+  readonly state: FailoverState | undefined;
   /** The time until the state changes if reachability stays the same; undefined for never. */
-  readonly lookInMs: number | undefined;
+  readonly recheckInMs: number | undefined;
 }
 
 const stay = (failoverState: FailoverState | undefined, checkInMs?: number): NextFailoverState => ({
-  standing: failoverState,
-  lookInMs: checkInMs,
+  state: failoverState,
+  recheckInMs: checkInMs,
 });
 
 export function nextFailoverState(

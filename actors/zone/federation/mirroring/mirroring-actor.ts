@@ -29,7 +29,7 @@ const RETRY_LIMIT_MS = 30_000;
 export interface MirroringDependencies {
   readonly store: Store;
   readonly objects: Objects;
-  readonly ties: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
+  readonly federation: Pick<FederationLinks, 'zones' | 'onZones' | 'open'>;
   readonly writeLate: ReplayWrite;
 }
 
@@ -66,7 +66,7 @@ type MirroringContext = Context<MirroringMessage>;
 const CHECK: MirroringMessage = { type: 'look' };
 
 function open(state: MirroringState, zone: string, ctx: MirroringContext): void {
-  const { store, ties } = state;
+  const { store, federation } = state;
   const header: ChangeStreamHeader = {
     type: 'follow',
     place: cursorOf(store.view, zone),
@@ -82,7 +82,7 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
   });
   ctx.run(
     async () => {
-      const opened = await ties.open(zone, 'follow', header);
+      const opened = await federation.open(zone, 'follow', header);
       if (!opened.ok) throw opened.error;
       const stream = opened.value;
       end = () => stream.destroy();
@@ -98,7 +98,7 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
 }
 
 function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
-  const { store, ties, followed } = state;
+  const { store, federation, followed } = state;
   const charter = store.view.get(charterKey)?.modRevision ?? 0;
   if (charter !== state.charter) {
     // The charter determines what is published and accepted, so the streams are reopened.
@@ -106,7 +106,7 @@ function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
     state.charter = charter;
     leave(state, ctx);
   }
-  for (const { name, isHeard } of ties.zones()) {
+  for (const { name, isHeard } of federation.zones()) {
     const isShared = sharedWith(store.view, name).size > 0;
     if (!isHeard || !isShared) followed.get(name)?.stop();
     else if (!followed.has(name)) open(state, name, ctx);
@@ -148,12 +148,12 @@ function again(
 
 const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments> = {
   start: (args, ctx) => {
-    const { store, ties } = args;
+    const { store, federation } = args;
     const notify = (): void => ctx.self.tell(CHECK);
     const stopDeletions = args.objects.view.watch(['Namespace', ...RUNS_ONCE], (change) => {
       if (leavesRecords(args, change)) ctx.self.tell({ type: 'deleted' });
     });
-    const stops = [whileFederated(store).watch(notify), ties.onZones(notify), stopDeletions];
+    const stops = [whileFederated(store).watch(notify), federation.onZones(notify), stopDeletions];
     notify();
     return {
       ...args,

@@ -19,7 +19,7 @@ const HAVE_TIMEOUT_MS = 1_000;
 export interface PublisherServiceDependencies {
   readonly store: Store;
   readonly view: ObjectView;
-  readonly ties: Pick<FederationLinks, 'handle'>;
+  readonly federation: Pick<FederationLinks, 'handle'>;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -49,7 +49,7 @@ function hasMirrored(
 
 /** Returns a function that stops it. */
 export function serveSubscribers(deps: PublisherServiceDependencies): () => void {
-  const { ties, log } = deps;
+  const { federation, log } = deps;
   const publish = async (zone: string, header: unknown, stream: Duplex): Promise<void> => {
     const read = followHeader.safeParse(header);
     if (!read.success) {
@@ -77,5 +77,5 @@ export function serveSubscribers(deps: PublisherServiceDependencies): () => void
       stream.destroy();
     }
   };
-  return ties.handle('follow', (zone, header, stream) => void publish(zone, header, stream));
+  return federation.handle('follow', (zone, header, stream) => void publish(zone, header, stream));
 }

@@ -32,7 +32,7 @@ export interface SpreadingDependencies {
   readonly store: Store;
   readonly objects: Objects;
   readonly charter: CharterClient;
-  readonly ties: Pick<FederationLinks, 'open'>;
+  readonly federation: Pick<FederationLinks, 'open'>;
 }
 
 interface SpreadingArguments extends SpreadingDependencies {
@@ -69,7 +69,7 @@ async function askMirror(
 ) {
   const ask: ChangeStreamHeader = { type: 'lacks', namespace };
   const responseSchema = z.object({ has: z.boolean(), epoch: z.number().optional() });
-  const response = await requestFromZone(deps.ties, ctx.clock, {
+  const response = await requestFromZone(deps.federation, ctx.clock, {
     zone,
     service: 'follow',
     ask,

@@ -49,7 +49,7 @@ async function post(
 ): Promise<Result<void>> {
   const { ca } = receiver;
   const method = notice === undefined ? 'GET' : 'POST';
-  const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, answerLimitBytes: RESPONSE_LIMIT_BYTES };
+  const limits = { timeoutMs: RESPONSE_TIMEOUT_MS, responseLimitBytes: RESPONSE_LIMIT_BYTES };
   const ask = createUrlClient(clock);
   const response = await ask({ ...requestFor(receiver, notice), ca, method, ...limits });
   if (!response.ok) return response;

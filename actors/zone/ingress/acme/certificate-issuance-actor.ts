@@ -40,7 +40,7 @@ interface AcmeArguments {
 type AcmeMessage =
   | { readonly type: 'changed' }
   | { readonly type: 'look' }
-  | { readonly type: 'done'; readonly wish: AcmeRequest; readonly outcome: Result<void> };
+  | { readonly type: 'done'; readonly request: AcmeRequest; readonly outcome: Result<void> };
 
 interface Backoff {
   readonly failures: number;
@@ -102,22 +102,22 @@ function checkCertificates(state: AcmeState, ctx: Ctx): void {
   const { clock, random } = ctx;
   ctx.run(
     (signal) => obtain(state, next, { clock, random, signal }),
-    (outcome) => ({ type: 'done', wish: next, outcome }),
+    (outcome) => ({ type: 'done', request: next, outcome }),
   );
 }
 
 function done(
   state: AcmeState,
-  { wish, outcome }: Extract<AcmeMessage, { type: 'done' }>,
+  { request, outcome }: Extract<AcmeMessage, { type: 'done' }>,
   ctx: Ctx,
 ): void {
   state.isBusy = false;
-  const [key, hosts] = [keyOf(wish), wish.hosts.join(', ')];
+  const [key, hosts] = [keyOf(request), request.hosts.join(', ')];
   if (outcome.ok) {
     state.rests.delete(key);
     ctx.log.info('a certificate has come from the ACME server', {
       hosts,
-      secret: `${wish.namespace}/${wish.secret}`,
+      secret: `${request.namespace}/${request.secret}`,
     });
   } else {
     const failures = (state.rests.get(key)?.failures ?? 0) + 1;

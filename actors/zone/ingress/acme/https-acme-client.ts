@@ -99,7 +99,8 @@ async function readDirectory(url: string, clock: Clock, signal: AbortSignal): Pr
   const response = await fetch(url, {
     signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
   });
-  if (!response.ok) throw new SkeinError('unavailable', `${url} responded with status ${response.status}`);
+  if (!response.ok)
+    throw new SkeinError('unavailable', `${url} responded with status ${response.status}`);
   const offMs = clock.wallMs() - Date.parse(response.headers.get('date') ?? '');
   if (Math.abs(offMs) > CLOCK_LIMIT_MS) {
     const days = Math.round(Math.abs(offMs) / 86_400_000);

@@ -112,13 +112,13 @@ export function gatewayStatus(
     own === undefined || machines.length === 0
       ? addressesFor(
           serving,
-          listeners.map(({ door }) => door.port),
+          listeners.map(({ listenPort }) => listenPort.port),
           closed,
         )
       : (own.status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
   const addresses = values.map((value) => ({ type: 'IPAddress', value }));
   const isWanted = ({ port }: ClosedNode): boolean =>
-    listeners.some(({ door }) => door.port === port);
+    listeners.some(({ listenPort }) => listenPort.port === port);
   const conflicts = describeNodes(closed.filter(isWanted));
   const conditions = conditionsOf(old?.conditions, generation, now, {
     Accepted: overBudget ?? acceptance(read, problems),
@@ -193,8 +193,12 @@ const unanswered = (closed: readonly ClosedNode[]): string =>
     : `no machine serves it: ${describeNodes(closed)}`;
 
 /** Whether something else holds a listener's port, on some or all of the serving machines. */
-function portVerdict({ door }: EvaluatedListener, all: readonly ClosedNode[], view: View): Verdict {
-  const closed = all.filter(({ port }) => port === door.port);
+function portVerdict(
+  { listenPort }: EvaluatedListener,
+  all: readonly ClosedNode[],
+  view: View,
+): Verdict {
+  const closed = all.filter(({ port }) => port === listenPort.port);
   if (closed.length === 0) return undefined;
   const answering = view.list('Node').filter((node) => servingAddressesOf(node).length > 0);
   const message = describeNodes(closed);

@@ -61,10 +61,10 @@ export function leadRotation(options: RotationLeaderOptions): () => void {
     if (isStopped || isMoving || store.status().role !== 'leader') return;
     const at = rotationStateOf(store);
     if (at === undefined) return;
-    const { cluster, wish } = at;
+    const { cluster, request } = at;
     const isOld = isAgeing(cluster.apiAuthority, clock.wallMs());
-    const move = nextMove(cluster, wish?.wish, isTaken(options, cluster), isOld);
-    const isQuiet = wish === undefined && cluster.next === undefined && !isOld;
+    const move = nextMove(cluster, request?.wish, isTaken(options, cluster), isOld);
+    const isQuiet = request === undefined && cluster.next === undefined && !isOld;
     again = clock.setTimer(isQuiet ? IDLE_INTERVAL_MS : RETRY_MS, check);
     if (move === undefined) return;
     isMoving = true;
@@ -99,8 +99,8 @@ export function leadRotation(options: RotationLeaderOptions): () => void {
 interface RotationState {
   readonly kv: KeyValue;
   readonly cluster: ClusterRecord;
-  readonly wishKv: KeyValue | undefined;
-  readonly wish: RotationRequest | undefined;
+  readonly requestKv: KeyValue | undefined;
+  readonly request: RotationRequest | undefined;
 }
 
 function rotationStateOf({ view }: Pick<Store, 'view'>): RotationState | undefined {
@@ -108,7 +108,7 @@ function rotationStateOf({ view }: Pick<Store, 'view'>): RotationState | undefin
   if (kv === undefined) return undefined;
   const requestKv = view.get(rotationKey);
   const request = requestKv && (JSON.parse(requestKv.value) as RotationRequest);
-  return { kv, cluster: parseCluster(kv.value), wishKv: requestKv, wish: request };
+  return { kv, cluster: parseCluster(kv.value), requestKv, request };
 }
 
 /** A peer that is dead now applies all steps at once when it returns. */
@@ -129,12 +129,12 @@ async function applyMove(
   move: RotationMove,
 ): Promise<boolean> {
   const { objects } = options;
-  const { kv, wishKv } = at;
+  const { kv, requestKv } = at;
   const changed = await changeBy(options, at, move);
   if (changed === undefined) return false;
-  const pinned = [kv, ...(wishKv === undefined ? [] : [wishKv]), ...changed.boxes];
+  const pinned = [kv, ...(requestKv === undefined ? [] : [requestKv]), ...changed.boxes];
   const isConsumed =
-    wishKv !== undefined &&
+    requestKv !== undefined &&
     move.type !== 'end' &&
     !(move.type === 'step' && move.step === 'signing');
   const written = await objects.write(

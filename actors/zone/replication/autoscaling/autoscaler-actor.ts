@@ -180,7 +180,7 @@ function decide(
   const facts = {
     view: objects.view,
     ...measured,
-    elsewhere: kind === 'Deployment' ? availableElsewhere(records, target) : 0,
+    remoteReplicas: kind === 'Deployment' ? availableElsewhere(records, target) : 0,
     history: histories.get(key),
     nowMs,
   };

@@ -30,7 +30,7 @@ export interface ScalingFacts {
   readonly usages: ReadonlyMap<string, NodeUsage>;
   readonly exported: CurrentMetrics;
   /** How many pods of the target run in other zones. */
-  readonly elsewhere?: number;
+  readonly remoteReplicas?: number;
   /** Undefined at the first decision. */
   readonly history: ScalingHistory | undefined;
   readonly nowMs: number;
@@ -114,13 +114,13 @@ function byMetrics(
   target: ScaleTarget,
   history: ScalingHistory,
 ): Outcome {
-  const { usages, exported, elsewhere, nowMs } = facts;
+  const { usages, exported, remoteReplicas, nowMs } = facts;
   const { minReplicas: min = 1, maxReplicas: max, metrics = [], behavior } = autoscaler.spec!;
   const { replicas } = target;
   const problem = selectorProblem(facts.view, autoscaler, target);
   if (problem !== undefined) return problem;
   const read = metrics.map((metric) =>
-    readMetric({ autoscaler, target, usages, exported, elsewhere, nowMs }, metric),
+    readMetric({ autoscaler, target, usages, exported, remoteReplicas, nowMs }, metric),
   );
   const readings = read.filter((one): one is Reading => 'status' in one);
   const unread = read.filter((one): one is NoReading => !('status' in one));

@@ -48,7 +48,7 @@ export interface Readable {
   readonly target: ScaleTarget;
   readonly usages: ReadonlyMap<string, NodeUsage>;
   /** How many pods of the target run in other zones. */
-  readonly elsewhere?: number | undefined;
+  readonly remoteReplicas?: number | undefined;
   readonly exported: CurrentMetrics;
   readonly nowMs: number;
 }
@@ -72,7 +72,7 @@ function targetOf({ averageValue, averageUtilization }: MetricTarget, resource: 
 
 /** CPU and memory, of pods or of one of their containers. */
 function readResource(
-  { autoscaler, target, usages, elsewhere, nowMs }: Readable,
+  { autoscaler, target, usages, remoteReplicas, nowMs }: Readable,
   measure: Measure,
   wanted: MetricTarget,
 ): (Omit<Reading, 'status'> & { readonly current: object }) | string {
@@ -87,7 +87,7 @@ function readResource(
     tolerance,
     replicas,
     pods,
-    elsewhere,
+    remoteReplicas,
     metrics,
     nowMs,
   });
@@ -116,7 +116,7 @@ function readPods(
   { metric, target }: PodsMetricSource,
   now: MetricResult,
 ): Reading | NoReading {
-  const { autoscaler, elsewhere, nowMs } = readable;
+  const { autoscaler, remoteReplicas, nowMs } = readable;
   const { pods, replicas } = readable.target;
   const values = typeof now === 'object' ? now.pods : undefined;
   const metrics = new Map<string, PodMetric>();
@@ -140,7 +140,7 @@ function readPods(
     tolerance: toleranceOf(autoscaler),
     replicas,
     pods,
-    elsewhere,
+    remoteReplicas,
     metrics,
     nowMs,
   });
@@ -155,7 +155,7 @@ function readPods(
 
 /** The number of pods that brings a total value to its target, or to the target per pod. */
 function byTotal(readable: Readable, total: number, { type, value, averageValue }: MetricTarget) {
-  const { autoscaler, elsewhere = 0 } = readable;
+  const { autoscaler, remoteReplicas = 0 } = readable;
   const { replicas, pods } = readable.target;
   const { up, down } = toleranceOf(autoscaler);
   const isWithin = (ratio: number): boolean => 1 - down <= ratio && ratio <= 1 + up;
@@ -172,7 +172,7 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
   if (replicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithin(ratio)) return { replicas, current };
   // Pods that are still starting have not lowered the value yet: counting them would scale up without end.
-  const ready = pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length + elsewhere;
+  const ready = pods.filter((pod) => isPodActive(pod) && isPodReady(pod)).length + remoteReplicas;
   const proposed = Math.ceil(ratio * ready);
   return { replicas: ratio > 1 ? Math.max(replicas, proposed) : proposed, current };
 }

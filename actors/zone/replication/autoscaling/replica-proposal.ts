@@ -31,7 +31,7 @@ export interface ProposalInput {
   readonly replicas: number;
   readonly pods: readonly Pod[];
   /** The number of pods in other zones. They are assumed to be as busy as the measured pods. */
-  readonly elsewhere?: number | undefined;
+  readonly remoteReplicas?: number | undefined;
   readonly metrics: PodMetrics;
   readonly nowMs: number;
 }
@@ -115,7 +115,7 @@ function requestsOf({ pods, measure, target }: ProposalInput): Values | string {
 
 /** The proposal, or why there is none. */
 export function proposeReplicas(input: ProposalInput): ReplicaProposal | string {
-  const { target, tolerance, replicas, pods, metrics, measure, elsewhere = 0 } = input;
+  const { target, tolerance, replicas, pods, metrics, measure, remoteReplicas = 0 } = input;
   if (metrics.size === 0) {
     return `unable to get metrics for resource ${measure.resource}: no metrics returned from resource metrics API`;
   }
@@ -134,7 +134,7 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
   if (idle.length === 0 && missing.length === 0) {
     return isWithin(ratio)
       ? stay
-      : { replicas: Math.ceil(ratio * (counted.size + elsewhere)), ...seen };
+      : { replicas: Math.ceil(ratio * (counted.size + remoteReplicas)), ...seen };
   }
   const busy = (uid: string): number =>
     target.type === 'average'
@@ -146,7 +146,7 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
     ...(ratio < 1 ? missing.map((uid) => [uid, busy(uid)] as const) : []),
   ]);
   const softened = loadOf(all, requests, target).ratio;
-  const proposed = Math.ceil(softened * (all.size + elsewhere));
+  const proposed = Math.ceil(softened * (all.size + remoteReplicas));
   // Assumed values must not reverse the direction of scaling.
   const isTurned =
     ratio > 1 ? softened < 1 || proposed < replicas : softened > 1 || proposed > replicas;

@@ -19,7 +19,7 @@ export interface UpdateStep {
 
 /** At most one pod of each template, since others are removed first. */
 interface Pair {
-  readonly place: DaemonNode;
+  readonly daemonNode: DaemonNode;
   readonly old: DaemonState | undefined;
   readonly fresh: DaemonState | undefined;
 }
@@ -27,7 +27,7 @@ interface Pair {
 function pairOf(daemonNode: DaemonNode): Pair {
   const staying = daemonNode.pods.filter(({ isTerminating }) => !isTerminating);
   return {
-    place: daemonNode,
+    daemonNode,
     old: staying.find(({ isUpdated }) => !isUpdated),
     fresh: staying.find(({ isUpdated }) => isUpdated),
   };
@@ -51,8 +51,8 @@ function replace(pairs: readonly Pair[], maxUnavailable: number): UpdateStep {
 function surge(pairs: readonly Pair[], { maxSurge }: UpdateLimits): UpdateStep {
   const doubled = pairs.filter(({ old, fresh }) => old !== undefined && fresh !== undefined);
   const outdated = pairs.filter(({ old, fresh }) => old !== undefined && fresh === undefined);
-  const wanted = outdated.filter(({ place }) => place.fit.shouldRun);
-  const unwanted = outdated.filter(({ place }) => !place.fit.shouldRun);
+  const wanted = outdated.filter(({ daemonNode }) => daemonNode.fit.shouldRun);
+  const unwanted = outdated.filter(({ daemonNode }) => !daemonNode.fit.shouldRun);
   const allowance = Math.max(
     0,
     maxSurge - doubled.filter(({ fresh }) => !fresh!.isAvailable).length,
@@ -63,11 +63,14 @@ function surge(pairs: readonly Pair[], { maxSurge }: UpdateLimits): UpdateStep {
   ];
   // On a node that may not get a new pod, the old pod serves until enough pods are available.
   const available = pairs.filter(({ old, fresh }) => (old ?? fresh)?.isAvailable === true).length;
-  const desired = pairs.filter(({ place }) => place.fit.shouldRun).length;
+  const desired = pairs.filter(({ daemonNode }) => daemonNode.fit.shouldRun).length;
   const end = [
     ...doubled.filter(({ fresh }) => fresh!.isAvailable),
     ...unwanted.filter(({ old }) => !old!.isAvailable),
     ...unwanted.filter(({ old }) => old!.isAvailable).slice(0, Math.max(0, available - desired)),
   ];
-  return { create: create.map(({ place }) => place.node), end: end.map(({ old }) => old!) };
+  return {
+    create: create.map(({ daemonNode }) => daemonNode.node),
+    end: end.map(({ old }) => old!),
+  };
 }

@@ -113,7 +113,7 @@ function createCurrent(rollout: Rollout): ReplicaSet | 'name-taken' | undefined 
 /** Ready pods with the present template in other zones. */
 function readyInOthers({ deployment, part }: Rollout): number {
   if (part === undefined) return 0;
-  const { generation, ready, updated } = part.elsewhere;
+  const { generation, ready, updated } = part.remoteCounts;
   return generation < (deployment.metadata?.generation ?? 0) ? 0 : Math.min(ready, updated);
 }
 
@@ -226,7 +226,7 @@ function plan(rollout: Rollout, records: Records): Plan {
     ...state,
     budget: rolloutBudget(deployment),
     isCreating,
-    elsewhere: part?.elsewhere,
+    remoteCounts: part?.remoteCounts,
     nowMs: moment.nowMs,
   });
   const revision = now?.metadata?.annotations?.[REVISION];

@@ -30,7 +30,7 @@ export interface StatusInput {
   /** Whether this plan creates the current set. */
   readonly isCreating: boolean;
   /** The counts of other zones; undefined if only this zone has the Deployment. */
-  readonly elsewhere: ZoneCounts | undefined;
+  readonly remoteCounts: ZoneCounts | undefined;
   /** The ready pods of this zone. The status of its ReplicaSets counts those of all zones. */
   readonly ready: number;
   readonly nowMs: number;
@@ -62,9 +62,9 @@ export const countsHere = ({
   available: sumOf(sets, ({ status }) => status?.availableReplicas),
 });
 
-function numbersOf({ sets, budget, elsewhere }: StatusInput, all: ZoneCounts): Numbers {
+function numbersOf({ sets, budget, remoteCounts }: StatusInput, all: ZoneCounts): Numbers {
   const wanted =
-    elsewhere === undefined ? sumOf(sets, ({ spec }) => spec?.replicas) : budget.desired;
+    remoteCounts === undefined ? sumOf(sets, ({ spec }) => spec?.replicas) : budget.desired;
   return {
     replicas: all.replicas,
     updatedReplicas: all.updated,
@@ -177,9 +177,9 @@ function conditionsOf(input: StatusInput, counts: Numbers): DeploymentCondition[
 
 /** Computes the status from the sets. */
 export function deploymentStatus(input: StatusInput): DeploymentStatus {
-  const { deployment, budget, elsewhere } = input;
+  const { deployment, budget, remoteCounts } = input;
   const here = countsHere(input);
-  const all = elsewhere === undefined ? here : wholeOf(here, elsewhere, budget.desired);
+  const all = remoteCounts === undefined ? here : wholeOf(here, remoteCounts, budget.desired);
   const counts = numbersOf(input, all);
   const isNumbered = deployment.metadata?.generation !== undefined;
   const collisionCount = deployment.status?.collisionCount;

@@ -36,7 +36,7 @@ export interface ZonePart {
   /**
    * The sum of the other zones' reported counts. Unreachable zones are left out, since their replicas have failed over.
    */
-  readonly elsewhere: ZoneCounts;
+  readonly remoteCounts: ZoneCounts;
   /** Whether pods with a former template may run in another zone. */
   readonly hasOldElsewhere: boolean;
   /** Whether all zones before this one have the present template. */
@@ -99,7 +99,7 @@ export function partOf(
   return {
     desired,
     wanted: division.get(self) ?? 0,
-    elsewhere: remote.reduce(plus, NO_ZONE),
+    remoteCounts: remote.reduce(plus, NO_ZONE),
     hasOldElsewhere: [...reported.values()].some(isOld),
     isTurn: [...reported].every(([zone, counts]) => zone > self || isDone(zone, counts)),
   };

@@ -23,15 +23,15 @@ export interface AffinityRules {
   /** The topology keys that divide the nodes into domains. */
   readonly dividedBy: string;
   /** Equal for nodes that are in the same topology domain by these keys. */
-  readonly placeOf: (nodeState: NodeState) => string;
+  readonly domainOf: (nodeState: NodeState) => string;
   /** Whether the pod is currently refused by every node of this topology domain. */
-  readonly refusesPlace: (nodeState: NodeState) => boolean;
+  readonly refusesDomain: (nodeState: NodeState) => boolean;
   /** Whether individual nodes may be refused within a domain that is not. */
   readonly dependsOnNode: boolean;
   /** Why the pod cannot be on this node now, in Kubernetes' words; undefined when it can. */
   readonly refuses: (nodeState: NodeState) => string | undefined;
   /** Whether `likings` depends on the topology domain at all. */
-  readonly hasWishes: boolean;
+  readonly hasPreferences: boolean;
   /** How much the pod prefers each of these domains, from 0 to 1 for each kind of preference. */
   readonly likings: (nodeStates: readonly NodeState[]) => readonly number[];
 }
@@ -60,16 +60,16 @@ const EXISTING_ANTI_AFFINITY_REASON = "node(s) didn't satisfy existing pods anti
 
 /** Domain counts that are updated while the batch is decided. */
 interface OpenDomainCounts {
-  readonly crowd: DomainCounts;
+  readonly domainCounts: DomainCounts;
   readonly isAbout: (pending: PendingPod) => boolean;
 }
 
 interface Batch {
-  readonly census: PodCounts;
-  readonly seats: readonly NodeState[];
-  readonly seatOf: (node: string) => NodeState | undefined;
+  readonly podCounts: PodCounts;
+  readonly nodeStates: readonly NodeState[];
+  readonly nodeStateOf: (node: string) => NodeState | undefined;
   readonly labelsOf: (namespace: string) => Labels;
-  readonly placesBy: (topologyKey: string) => TopologyDomains;
+  readonly domainsBy: (topologyKey: string) => TopologyDomains;
   readonly open: OpenDomainCounts[];
   /** The placements so far. */
   readonly settled: (readonly [PendingPod, NodeState])[];
@@ -89,16 +89,16 @@ export function batchAffinity(
     return found;
   };
   const batch: Batch = {
-    census: podCounts,
-    seats: nodeStates,
-    seatOf: (node) => byName.get(node),
+    podCounts,
+    nodeStates,
+    nodeStateOf: (node) => byName.get(node),
     labelsOf,
-    placesBy: domainsBy,
+    domainsBy,
     open: [],
     settled: [],
   };
   const coming = new Map(
-    pods.flatMap(({ company }) => company.standing.map((term) => [term.text, term])),
+    pods.flatMap(({ affinityTerms }) => affinityTerms.existing.map((term) => [term.text, term])),
   );
   /** The terms of other pods that match this pod, with the pods that have them. */
   const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [ExistingPodTerm, Counts]> => {
@@ -112,7 +112,7 @@ export function batchAffinity(
   };
   return {
     likenessOf: (pending) => {
-      const { near, spreads, text } = pending.company;
+      const { near, spreads, text } = pending.affinityTerms;
       const others = [...termsAbout(pending).keys()];
       if (text === '' && others.length === 0) return '';
       const isOwn = [...near, ...spreads].map((term) =>
@@ -122,13 +122,13 @@ export function batchAffinity(
     },
     rulesFor: (pending) => {
       const others = [...termsAbout(pending).values()];
-      return pending.company.text === '' && others.length === 0
+      return pending.affinityTerms.text === '' && others.length === 0
         ? undefined
         : rulesOf(batch, pending, others);
     },
     settle: (pending, nodeState) => {
       batch.settled.push([pending, nodeState]);
-      for (const { crowd: domainCounts, isAbout } of batch.open)
+      for (const { domainCounts, isAbout } of batch.open)
         if (isAbout(pending)) domainCounts.add(nodeState, 1);
     },
     without: (gone, nodeState, evaluate) => {
@@ -136,7 +136,7 @@ export function batchAffinity(
         const left = pendingPod(pod, undefined);
         return batch.open
           .filter(({ isAbout }) => isAbout(left))
-          .map(({ crowd: domainCounts }) => domainCounts);
+          .map(({ domainCounts }) => domainCounts);
       });
       for (const domainCounts of crowds) domainCounts.add(nodeState, -1);
       const found = evaluate();
@@ -149,7 +149,7 @@ export function batchAffinity(
 interface Rule {
   readonly refuses: (nodeState: NodeState) => string | undefined;
   /** The rule's result is the same for nodes that share a domain in all of these topologies. */
-  readonly places: readonly TopologyDomains[];
+  readonly domains: readonly TopologyDomains[];
 }
 
 /** Up to this number of domains, each domain is evaluated, however few nodes there are. */
@@ -162,42 +162,50 @@ function rulesOf(
   pending: PendingPod,
   others: readonly (readonly [ExistingPodTerm, Counts])[],
 ): AffinityRules {
-  const { company } = pending;
+  const { affinityTerms } = pending;
   const about = (sets: readonly PodSet[], term: Term): DomainCounts =>
     countsOfTerm(batch, sets, term);
   const existing = others.map(([term, counts]) => ({
     weight: term.weight,
-    crowd: countsOfHolders(batch, term, counts),
+    domainCounts: countsOfHolders(batch, term, counts),
   }));
-  const apart = company.apart.map((term) => about([term.pods], term));
-  const shunned = existing.flatMap(({ weight, crowd: domainCounts }) =>
+  const apart = affinityTerms.apart.map((term) => about([term.pods], term));
+  const shunned = existing.flatMap(({ weight, domainCounts }) =>
     weight === undefined ? [domainCounts] : [],
   );
   const preferences = [
-    ...company.wishes.map((term) => ({ weight: term.weight, crowd: about([term.pods], term) })),
-    ...existing.flatMap(({ weight, crowd: domainCounts }) =>
-      weight === undefined ? [] : [{ weight, crowd: domainCounts }],
+    ...affinityTerms.preferred.map((term) => ({
+      weight: term.weight,
+      domainCounts: about([term.pods], term),
+    })),
+    ...existing.flatMap(({ weight, domainCounts }) =>
+      weight === undefined ? [] : [{ weight, domainCounts }],
     ),
   ];
-  const required = company.spreads.filter(({ isRequired }) => isRequired);
-  const soft = company.spreads.filter(({ isRequired }) => !isRequired);
+  const required = affinityTerms.spreads.filter(({ isRequired }) => isRequired);
+  const soft = affinityTerms.spreads.filter(({ isRequired }) => !isRequired);
   const spreads = soft.map((spread) => ({
     spread,
-    crowd: countsOfSpread(batch, pending, spread, soft),
+    domainCounts: countsOfSpread(batch, pending, spread, soft),
   }));
   const hasPreferences = preferences.length + spreads.length > 0;
-  const terms = [...company.near, ...company.apart, ...company.wishes, ...company.spreads];
+  const terms = [
+    ...affinityTerms.near,
+    ...affinityTerms.apart,
+    ...affinityTerms.preferred,
+    ...affinityTerms.spreads,
+  ];
   const keys = [...new Set([...terms, ...others.map(([term]) => term)].map((t) => t.topologyKey))];
   const isDividing = (key: string): boolean => {
-    const { count } = batch.placesBy(key);
+    const { count } = batch.domainsBy(key);
     // A pod's preferences are normalised across all domains.
-    return hasPreferences || count <= Math.max(FEW_DOMAINS, batch.seats.length / LARGE_DOMAIN);
+    return hasPreferences || count <= Math.max(FEW_DOMAINS, batch.nodeStates.length / LARGE_DOMAIN);
   };
   const dividing = keys.filter(isDividing);
-  const domains = dividing.map(batch.placesBy);
+  const domains = dividing.map(batch.domainsBy);
   const noneNear = (domainCounts: DomainCounts, reason: string): Rule => ({
     refuses: (nodeState) => (domainCounts.near(nodeState) > 0 ? reason : undefined),
-    places: [domainCounts.places],
+    domains: [domainCounts.domains],
   });
   const rules: readonly Rule[] = [
     ...required.map((spread) => spreadRule(batch, pending, spread, required)),
@@ -205,19 +213,19 @@ function rulesOf(
     ...apart.map((domainCounts) => noneNear(domainCounts, ANTI_AFFINITY_REASON)),
     ...shunned.map((domainCounts) => noneNear(domainCounts, EXISTING_ANTI_AFFINITY_REASON)),
   ];
-  const domainRules = rules.filter((rule) => rule.places.every((one) => domains.includes(one)));
+  const domainRules = rules.filter((rule) => rule.domains.every((one) => domains.includes(one)));
   return {
     dividedBy: JSON.stringify(dividing),
-    placeOf: (nodeState) => domains.map(({ of }) => of[nodeState.at]).join(),
-    refusesPlace: (nodeState) => firstReason(domainRules, nodeState) !== undefined,
+    domainOf: (nodeState) => domains.map(({ of }) => of[nodeState.at]).join(),
+    refusesDomain: (nodeState) => firstReason(domainRules, nodeState) !== undefined,
     dependsOnNode: domainRules.length < rules.length,
     refuses: (nodeState) => firstReason(rules, nodeState),
-    hasWishes: hasPreferences,
+    hasPreferences,
     likings: (nodeStates) => {
       const wanted = scaled(
         nodeStates.map((nodeState) =>
           preferences.reduce(
-            (sum, { weight, crowd: domainCounts }) => sum + weight * domainCounts.near(nodeState),
+            (sum, { weight, domainCounts }) => sum + weight * domainCounts.near(nodeState),
             0,
           ),
         ),
@@ -249,12 +257,14 @@ function scaled(values: readonly number[]): readonly number[] {
  */
 function evenness(
   nodeStates: readonly NodeState[],
-  spreads: readonly { readonly spread: SpreadConstraint; readonly crowd: DomainCounts }[],
+  spreads: readonly { readonly spread: SpreadConstraint; readonly domainCounts: DomainCounts }[],
 ): readonly number[] {
   const costs = nodeStates.map((nodeState) =>
-    spreads.reduce((sum, { spread, crowd }) => {
-      if (crowd.places.of[nodeState.at]! < 0) return Infinity;
-      return sum + crowd.near(nodeState) * Math.log(crowd.size + 2) + spread.maxSkew - 1;
+    spreads.reduce((sum, { spread, domainCounts }) => {
+      if (domainCounts.domains.of[nodeState.at]! < 0) return Infinity;
+      return (
+        sum + domainCounts.near(nodeState) * Math.log(domainCounts.size + 2) + spread.maxSkew - 1
+      );
     }, 0),
   );
   const known = costs.filter(Number.isFinite);
@@ -274,16 +284,16 @@ function opened(
 ): DomainCounts {
   for (const [pending, nodeState] of batch.settled)
     if (isAbout(pending)) domainCounts.add(nodeState, 1);
-  batch.open.push({ crowd: domainCounts, isAbout });
+  batch.open.push({ domainCounts, isAbout });
   return domainCounts;
 }
 
 /** Counts the pods that are in all of these sets, by the term's topology domains. */
 function countsOfTerm(batch: Batch, sets: readonly PodSet[], { topologyKey }: Term): DomainCounts {
-  const counts = batch.census.count(inAll(sets, true));
+  const counts = batch.podCounts.count(inAll(sets, true));
   const domainCounts = createDomainCounts({
     ...batch,
-    places: batch.placesBy(topologyKey),
+    domains: batch.domainsBy(topologyKey),
     counts,
   });
   return opened(batch, domainCounts, ({ pod }) =>
@@ -299,11 +309,11 @@ function countsOfHolders(
 ): DomainCounts {
   const domainCounts = createDomainCounts({
     ...batch,
-    places: batch.placesBy(topologyKey),
+    domains: batch.domainsBy(topologyKey),
     counts,
   });
-  return opened(batch, domainCounts, ({ company }) =>
-    company.standing.some((term) => term.text === text),
+  return opened(batch, domainCounts, ({ affinityTerms }) =>
+    affinityTerms.existing.some((term) => term.text === text),
   );
 }
 
@@ -314,25 +324,25 @@ function countsOfSpread(
   { pods, topologyKey, honorsAffinity, honorsTaints }: SpreadConstraint,
   together: readonly SpreadConstraint[],
 ): DomainCounts {
-  const { labelsOf, placesBy } = batch;
-  const needed = together.map((spread) => placesBy(spread.topologyKey));
+  const { labelsOf, domainsBy } = batch;
+  const needed = together.map((spread) => domainsBy(spread.topologyKey));
   const isTolerated = ({ node: { traits } }: NodeState): boolean =>
     (traits.isCordoned ? [CORDON, ...traits.taints] : traits.taints).every(
       (taint) =>
         taint.effect === 'PreferNoSchedule' ||
         demand.tolerations.some((toleration) => tolerates(toleration, taint)),
     );
-  const isCounted = batch.seats.map(
+  const isCounted = batch.nodeStates.map(
     (nodeState) =>
       needed.every(({ of }) => of[nodeState.at]! >= 0) &&
       (!honorsAffinity || matchesSelectors(demand, nodeState.node.traits)) &&
       (!honorsTaints || isTolerated(nodeState)),
   );
-  const counts = batch.census.count(inAll([pods], false));
-  const domains = placesBy(topologyKey);
+  const counts = batch.podCounts.count(inAll([pods], false));
+  const domains = domainsBy(topologyKey);
   const domainCounts = createDomainCounts({
     ...batch,
-    places: domains,
+    domains,
     counts,
     counted: ({ at }) => isCounted[at]!,
   });
@@ -352,26 +362,26 @@ function spreadRule(
   const domainCounts = countsOfSpread(batch, pending, spread, together);
   const itself = isInPodSet(spread.pods, pending.pod, batch.labelsOf) ? 1 : 0;
   const refuses = (nodeState: NodeState): string | undefined => {
-    if (domainCounts.places.of[nodeState.at]! < 0) return SPREAD_LABEL;
+    if (domainCounts.domains.of[nodeState.at]! < 0) return SPREAD_LABEL;
     const least = domainCounts.size < spread.minDomains ? 0 : domainCounts.least();
     return domainCounts.near(nodeState) + itself - least > spread.maxSkew ? SPREAD : undefined;
   };
-  return { refuses, places: [domainCounts.places] };
+  return { refuses, domains: [domainCounts.domains] };
 }
 
 /**
  * Required pod affinity: the domain must have pods that match all terms. The first of several pods that match each
  * other may go anywhere.
  */
-function affinityRule(batch: Batch, { company, pod }: PendingPod): Rule {
-  const sets = company.near.map(({ pods }) => pods);
-  const crowds = company.near.map((term) => countsOfTerm(batch, sets, term));
+function affinityRule(batch: Batch, { affinityTerms, pod }: PendingPod): Rule {
+  const sets = affinityTerms.near.map(({ pods }) => pods);
+  const crowds = affinityTerms.near.map((term) => countsOfTerm(batch, sets, term));
   const isItself = sets.every((set) => isInPodSet(set, pod, batch.labelsOf));
   const refuses = (nodeState: NodeState): string | undefined => {
     if (crowds.every((domainCounts) => domainCounts.near(nodeState) > 0)) return undefined;
-    const hasDomains = crowds.every(({ places }) => places.of[nodeState.at]! >= 0);
+    const hasDomains = crowds.every(({ domains }) => domains.of[nodeState.at]! >= 0);
     const isFirst = crowds.every((domainCounts) => domainCounts.total() === 0);
     return hasDomains && isFirst && isItself ? undefined : AFFINITY_REASON;
   };
-  return { refuses, places: crowds.map(({ places }) => places) };
+  return { refuses, domains: crowds.map(({ domains }) => domains) };
 }

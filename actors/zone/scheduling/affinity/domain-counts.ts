@@ -29,7 +29,7 @@ export function topologyDomainsOf(
 }
 
 export interface DomainCounts {
-  readonly places: TopologyDomains;
+  readonly domains: TopologyDomains;
   /** The number of pods in this node's domain; 0 for nodes without the label. */
   readonly near: (nodeState: NodeState) => number;
   readonly total: () => number;
@@ -41,43 +41,43 @@ export interface DomainCounts {
 }
 
 export interface DomainCountsOptions {
-  readonly places: TopologyDomains;
-  readonly seatOf: (node: string) => NodeState | undefined;
+  readonly domains: TopologyDomains;
+  readonly nodeStateOf: (node: string) => NodeState | undefined;
   readonly counts: Counts;
   /** Selects the nodes whose pods and domains count. Default: all. */
   readonly counted?: (nodeState: NodeState) => boolean;
-  readonly seats: readonly NodeState[];
+  readonly nodeStates: readonly NodeState[];
 }
 
 export function createDomainCounts({
-  places,
-  seatOf,
+  domains,
+  nodeStateOf,
   counts,
   counted,
-  seats,
+  nodeStates,
 }: DomainCountsOptions): DomainCounts {
-  const pods = new Int32Array(places.count);
-  const isOpen = new Uint8Array(places.count);
+  const pods = new Int32Array(domains.count);
+  const isOpen = new Uint8Array(domains.count);
   const isCounted = (nodeState: NodeState): boolean =>
-    places.of[nodeState.at]! >= 0 && (counted === undefined || counted(nodeState));
+    domains.of[nodeState.at]! >= 0 && (counted === undefined || counted(nodeState));
   let total = 0;
   let least: number | undefined;
   const add = (nodeState: NodeState, more: number): void => {
     if (!isCounted(nodeState)) return;
-    pods[places.of[nodeState.at]!]! += more;
+    pods[domains.of[nodeState.at]!]! += more;
     total += more;
     least = undefined;
   };
-  for (const nodeState of counted === undefined ? [] : seats) {
-    if (isCounted(nodeState)) isOpen[places.of[nodeState.at]!] = 1;
+  for (const nodeState of counted === undefined ? [] : nodeStates) {
+    if (isCounted(nodeState)) isOpen[domains.of[nodeState.at]!] = 1;
   }
   for (const [node, count] of counts) {
-    const nodeState = seatOf(node);
+    const nodeState = nodeStateOf(node);
     if (nodeState !== undefined) add(nodeState, count);
   }
   return {
-    places,
-    near: (nodeState) => (places.of[nodeState.at]! < 0 ? 0 : pods[places.of[nodeState.at]!]!),
+    domains,
+    near: (nodeState) => (domains.of[nodeState.at]! < 0 ? 0 : pods[domains.of[nodeState.at]!]!),
     total: () => total,
     least: () =>
       (least ??= pods.reduce((low, n, at) => (isOpen[at] && n < low ? n : low), Infinity)),

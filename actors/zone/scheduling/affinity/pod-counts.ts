@@ -183,7 +183,7 @@ export function createPodCounts(view: PodCountsView): PodCounts {
     const count = (firmness.get(firm) ?? 0) + change;
     if (count === 0) firmness.delete(firm);
     else firmness.set(firm, count);
-    for (const term of affinityTermsOf(pod).standing) {
+    for (const term of affinityTermsOf(pod).existing) {
       const known = held.get(term.text) ?? { term, counts: new Map<string, number>() };
       if (known.counts.size === 0) held.put(term.text, marksOf(term.pods.selector), known);
       add(known.counts, nodeOf(pod), change);

@@ -46,9 +46,9 @@ export interface ExistingPodTerm extends Term {
 export interface AffinityTerms {
   readonly near: readonly Term[];
   readonly apart: readonly Term[];
-  readonly wishes: readonly PreferredTerm[];
+  readonly preferred: readonly PreferredTerm[];
   readonly spreads: readonly SpreadConstraint[];
-  readonly standing: readonly ExistingPodTerm[];
+  readonly existing: readonly ExistingPodTerm[];
   /** Equal for pods with the same terms. */
   readonly text: string;
 }
@@ -57,9 +57,9 @@ export interface AffinityTerms {
 export const NO_AFFINITY_TERMS: AffinityTerms = {
   near: [],
   apart: [],
-  wishes: [],
+  preferred: [],
   spreads: [],
-  standing: [],
+  existing: [],
   text: '',
 };
 
@@ -101,7 +101,7 @@ export function affinityTermsOf(pod: Pod): AffinityTerms {
     ...near.map((one) => existingPodTerm(one, REQUIRED_WEIGHT)),
   ];
   const text = JSON.stringify([near, apart, preferences, spreads]);
-  return { near, apart, wishes: preferences, spreads, standing: existing, text };
+  return { near, apart, preferred: preferences, spreads, existing, text };
 }
 
 function existingPodTerm({ pods, topologyKey }: Term, weight: number | undefined): ExistingPodTerm {

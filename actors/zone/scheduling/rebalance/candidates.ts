@@ -26,7 +26,7 @@ export function movablePods(
     objects: view,
     records: store.view,
     mesh,
-    census: createPodCounts(view),
+    podCounts: createPodCounts(view),
     nominated: () => [],
   });
   const pods = view

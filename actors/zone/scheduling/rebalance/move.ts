@@ -27,12 +27,13 @@ export interface Move {
 const LEAST_GAIN = 25;
 
 /** A node's load fluctuates and moves with the pod, so it may only count against a move. */
-const worth = ({ wishes, spread, room }: Appraisal): number => wishes + spread + room;
+const worth = ({ preferences, spread, freeCapacity }: Appraisal): number =>
+  preferences + spread + freeCapacity;
 
 export function findMove(view: ClusterView, pending: PendingPod): Move | undefined {
   const from = pending.pod.spec?.nodeName ?? '';
   const appraisals = appraise(view, pending);
-  const home = appraisals.find(({ seat }) => seat.node.traits.name === from);
+  const home = appraisals.find(({ nodeState }) => nodeState.node.traits.name === from);
   // Pods on a node that accepts no more pods are left to `drain`, or to the user who tainted it.
   if (home === undefined || home.isForGood) return undefined;
   const open = appraisals.filter(({ reason }) => reason === undefined);
@@ -40,11 +41,17 @@ export function findMove(view: ClusterView, pending: PendingPod): Move | undefin
     (top, one) => (top === undefined || worth(one) + one.load > worth(top) + top.load ? one : top),
     undefined,
   );
-  if (best === undefined || best === home || !isSettled(best.seat, view.nowMs)) return undefined;
+  if (best === undefined || best === home || !isSettled(best.nodeState, view.nowMs))
+    return undefined;
   const gain = worth(best) - worth(home);
   const isWorthIt = gain >= LEAST_GAIN && gain + best.load - home.load >= LEAST_GAIN;
   if (home.reason === undefined && !isWorthIt) return undefined;
-  return { pod: pending.pod, from, to: best.seat.node.traits.name, why: reasonFor(home, best) };
+  return {
+    pod: pending.pod,
+    from,
+    to: best.nodeState.node.traits.name,
+    why: reasonFor(home, best),
+  };
 }
 
 /** A node that has just joined may soon be gone again. */
@@ -55,23 +62,26 @@ function isSettled({ node }: NodeState, nowMs: number): boolean {
 }
 
 function reasonFor(home: Appraisal, best: Appraisal): string {
-  const [here, there] = [home, best].map(({ seat }) => seat.node.traits.name);
+  const [here, there] = [home, best].map(({ nodeState }) => nodeState.node.traits.name);
   if (home.reason !== undefined) return `it could not be scheduled on ${here} now: ${home.reason}`;
   const gains: readonly (readonly [number, string])[] = [
-    [best.wishes - home.wishes, `${there} matches its preferences better than ${here}`],
+    [best.preferences - home.preferences, `${there} matches its preferences better than ${here}`],
     [best.spread - home.spread, `${here} runs more pods of the same owner than ${there}`],
-    [best.room - home.room, `${here} is much fuller than ${there}: ${fullness(home, best)}`],
+    [
+      best.freeCapacity - home.freeCapacity,
+      `${here} is much fuller than ${there}: ${fullness(home, best)}`,
+    ],
   ];
   return gains.reduce((top, one) => (one[0] > top[0] ? one : top))[1];
 }
 
 /** Describes how much of the scarcer resource is allocated. */
 function fullness(home: Appraisal, best: Appraisal): string {
-  const fractions = ({ seat }: Appraisal) => {
-    const { allocatable } = seat.node.traits;
+  const fractions = ({ nodeState }: Appraisal) => {
+    const { allocatable } = nodeState.node.traits;
     return {
-      CPU: 1 - seat.cpuMillis / allocatable.cpuMillis,
-      memory: 1 - seat.memoryBytes / allocatable.memoryBytes,
+      CPU: 1 - nodeState.cpuMillis / allocatable.cpuMillis,
+      memory: 1 - nodeState.memoryBytes / allocatable.memoryBytes,
     };
   };
   const [here, there] = [fractions(home), fractions(best)];

@@ -14,10 +14,10 @@ export interface Appraisal extends FilterVerdict {
   /** Whether the reason for the refusal holds whichever pods leave the node. */
   readonly isForGood: boolean;
   /** The score for the pod's own node and pod affinity preferences. */
-  readonly wishes: number;
+  readonly preferences: number;
   /** For being apart from other pods of its controller. */
   readonly spread: number;
-  readonly room: number;
+  readonly freeCapacity: number;
   /** For how busy the node is at this moment. */
   readonly load: number;
 }
@@ -25,30 +25,32 @@ export interface Appraisal extends FilterVerdict {
 export function appraise(view: ClusterView, pending: PendingPod): readonly Appraisal[] {
   const { demand, group, pod } = pending;
   const batch = openBatch(vacated(view, pending), [pending], createSeededRandom(0));
-  const rules = batch.company.rulesFor(pending);
-  const home = batch.seatOf(pod.spec?.nodeName ?? '');
+  const rules = batch.affinity.rulesFor(pending);
+  const home = batch.nodeStateOf(pod.spec?.nodeName ?? '');
   if (home === undefined) return [];
   const { onNode, inDomain, add } = batch.neighboursOf(group);
   const { name, domain } = home.node.traits;
   add(name, domain, -1);
-  return batch.company.without([pod], home, () => {
-    const reasons = batch.seats.map((nodeState) => refusedBy(batch, pending, rules, nodeState));
+  return batch.affinity.without([pod], home, () => {
+    const reasons = batch.nodeStates.map((nodeState) =>
+      refusedBy(batch, pending, rules, nodeState),
+    );
     const likings = new Map<NodeState, number>();
-    if (rules?.hasWishes === true) {
-      const open = batch.seats.filter((_nodeState, at) => reasons[at] === undefined);
+    if (rules?.hasPreferences === true) {
+      const open = batch.nodeStates.filter((_nodeState, at) => reasons[at] === undefined);
       rules.likings(open).forEach((liking, at) => likings.set(open[at]!, liking));
     }
     const costOf = domainCost(pending, { rules }, inDomain);
-    return batch.seats.map((nodeState, at) => {
+    return batch.nodeStates.map((nodeState, at) => {
       const { traits } = nodeState.node;
       const idle = traitPoints(demand, { ...nodeState.node, load: () => undefined });
       return {
-        seat: nodeState,
+        nodeState,
         reason: reasons[at],
         isForGood: refusedPermanently(batch, pending, nodeState) !== undefined,
-        wishes: idle + PREFERENCE_POINTS * (likings.get(nodeState) ?? 0),
+        preferences: idle + PREFERENCE_POINTS * (likings.get(nodeState) ?? 0),
         spread: -NODE_POINTS * onNode(traits.name) - costOf(inDomain.get(traits.domain) ?? 0),
-        room: resourcePoints(demand, nodeState),
+        freeCapacity: resourcePoints(demand, nodeState),
         load: traitPoints(demand, nodeState.node) - idle,
       };
     });

@@ -61,24 +61,26 @@ function afterMove(view: ClusterView, pending: PendingPod, { from, to }: Move): 
     if (name === from) return { ...one, use: useWithout(one.use, allocation) };
     return name === to ? { ...one, use: useWith(one.use, allocation) } : one;
   });
-  return { ...view, nodes, census: podCountsAfter(view, pending, from, to) };
+  return { ...view, nodes, podCounts: podCountsAfter(view, pending, from, to) };
 }
 
 function podCountsAfter(
-  { census, labelsOfNamespace }: ClusterView,
-  { pod, company }: PendingPod,
+  { podCounts, labelsOfNamespace }: ClusterView,
+  { pod, affinityTerms }: PendingPod,
   from: string,
   to: string,
 ): PodCounts {
   const moved = (counts: Counts): Counts =>
     new Map(counts).set(from, (counts.get(from) ?? 0) - 1).set(to, (counts.get(to) ?? 0) + 1);
   return {
-    ...census,
+    ...podCounts,
     count: (query) =>
-      query.isAbout(pod, labelsOfNamespace) ? moved(census.count(query)) : census.count(query),
+      query.isAbout(pod, labelsOfNamespace)
+        ? moved(podCounts.count(query))
+        : podCounts.count(query),
     termsAbout: (other) =>
-      census.termsAbout(other).map(({ term, counts }) => {
-        const isHeld = company.standing.some(({ text }) => text === term.text);
+      podCounts.termsAbout(other).map(({ term, counts }) => {
+        const isHeld = affinityTerms.existing.some(({ text }) => text === term.text);
         return { term, counts: isHeld ? moved(counts) : counts };
       }),
   };

@@ -59,17 +59,17 @@ function volumeOfSnapshot(view: View, namespace: string, name: string): string |
 
 /** Returns an error message if the volume cannot be cloned. */
 export function dataOf(view: View, records: StoreView, volume: string): InitialData | string {
-  const { copies } = readVolumeReplicas(records, volume) ?? {};
-  if (copies === undefined) return `there is no volume ${volume} of the class replicated`;
-  if (!copies.isFormatted || copies.source !== undefined) return 'no pod has used it yet';
-  const nodes = copies.current.filter((name) => {
+  const { replicas } = readVolumeReplicas(records, volume) ?? {};
+  if (replicas === undefined) return `there is no volume ${volume} of the class replicated`;
+  if (!replicas.isFormatted || replicas.source !== undefined) return 'no pod has used it yet';
+  const nodes = replicas.current.filter((name) => {
     const node = view.get('Node', '', name);
     return node !== undefined && makesClones(node);
   });
-  if (nodes.length > 0) return { volume, sizeBytes: copies.sizeBytes, nodes };
-  return `cloning needs a data directory on XFS or Btrfs, and there is none on ${copies.current.join(' or ')}. Copy the files with a pod that mounts both claims`;
+  if (nodes.length > 0) return { volume, sizeBytes: replicas.sizeBytes, nodes };
+  return `cloning needs a data directory on XFS or Btrfs, and there is none on ${replicas.current.join(' or ')}. Copy the files with a pod that mounts both claims`;
 }
 
 /** Whether another volume is cloned from this one, and does not have the data yet. */
 export const isBeingCopied = (records: StoreView, volume: string): boolean =>
-  [...allVolumeReplicas(records).values()].some(({ copies }) => copies.source === volume);
+  [...allVolumeReplicas(records).values()].some(({ replicas }) => replicas.source === volume);

@@ -15,7 +15,7 @@ type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
 export interface Grown {
-  readonly copies: VolumeReplicas;
+  readonly replicas: VolumeReplicas;
   readonly volume: StorageVolume;
   readonly claim: Claim;
   readonly notes: readonly Note[];
@@ -31,19 +31,19 @@ const GROWING = {
 /** The same objects where nothing changes. */
 export function grow(
   view: ObjectView,
-  { copies, volume, claim }: Omit<Grown, 'notes'>,
+  { replicas, volume, claim }: Omit<Grown, 'notes'>,
   nowMs: number,
 ): Grown {
-  const same = { copies, volume, claim, notes: [] };
+  const same = { replicas, volume, claim, notes: [] };
   if (claim.status?.phase !== 'Bound') return same;
-  if (copies.growsTo !== undefined) return { ...same, ...progress(claim, copies, nowMs) };
+  if (replicas.growsTo !== undefined) return { ...same, ...progress(claim, replicas, nowMs) };
   const wantedBytes = storageBytes(claim.spec?.resources?.requests);
   const hasBytes = storageBytes(claim.status.capacity);
-  if (wantedBytes > copies.sizeBytes) {
-    const refusal = whyNot(view, copies, claim, wantedBytes);
+  if (wantedBytes > replicas.sizeBytes) {
+    const refusal = whyNot(view, replicas, claim, wantedBytes);
     if (refusal !== undefined) return { ...same, notes: [note(claim, 'Warning', refusal)] };
     return {
-      copies: { ...copies, growsTo: wantedBytes },
+      replicas: { ...replicas, growsTo: wantedBytes },
       // The space counts as allocated from now on.
       volume: withCapacity(volume, claim.spec?.resources?.requests?.['storage'] ?? '0'),
       claim: resizing(claim, GROWING, nowMs),
@@ -56,8 +56,8 @@ export function grow(
   const conditions = [...withoutCondition(claim.status.conditions ?? [], RESIZING)];
   const done = { ...claim, status: { ...claim.status, capacity, conditions } };
   const message = `Resized volume to ${capacity['storage']}`;
-  const notes = hasBytes < copies.sizeBytes ? [note(claim, 'Normal', message)] : [];
-  return { copies, volume, claim: done, notes };
+  const notes = hasBytes < replicas.sizeBytes ? [note(claim, 'Normal', message)] : [];
+  return { replicas, volume, claim: done, notes };
 }
 
 function whyNot(

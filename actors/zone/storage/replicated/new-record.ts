@@ -34,7 +34,7 @@ export function newRecord(
   random: Random,
 ): NonNullable<Plan['also']> | string {
   const taken = new Set(
-    [...allVolumeReplicas(records).values()].map(({ copies: replicas }) => replicas.number),
+    [...allVolumeReplicas(records).values()].map(({ replicas }) => replicas.number),
   );
   const number = firstFree(taken);
   if (number === undefined) {

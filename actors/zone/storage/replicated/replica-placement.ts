@@ -32,10 +32,10 @@ export function freeStorage(
   records: StoreView,
 ): (node: Stored<'Node'>) => number {
   const promised = promisedStorage(view);
-  for (const [name, { copies }] of allVolumeReplicas(records)) {
-    const second = copies.copies.at(-1)!.node;
+  for (const [name, { replicas }] of allVolumeReplicas(records)) {
+    const second = replicas.copies.at(-1)!.node;
     if (view.get('PersistentVolume', '', name) !== undefined) continue;
-    promised.set(second, (promised.get(second) ?? 0) + copies.sizeBytes);
+    promised.set(second, (promised.get(second) ?? 0) + replicas.sizeBytes);
   }
   return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata?.name ?? '') ?? 0);
 }

@@ -31,12 +31,12 @@ export function replaceLost(
   records: StoreView,
   replicas: VolumeReplicas,
   { nowMs, random }: Moment,
-): { readonly copies: VolumeReplicas; readonly requeueAfterMs?: number } {
+): { readonly replicas: VolumeReplicas; readonly requeueAfterMs?: number } {
   const lost = lostReplica(view, replicas, nowMs);
-  if (lost === undefined) return { copies: replicas };
-  if (lost.inMs > 0) return { copies: replicas, requeueAfterMs: lost.inMs };
+  if (lost === undefined) return { replicas };
+  if (lost.inMs > 0) return { replicas, requeueAfterMs: lost.inMs };
   const moved = elsewhere(view, records, replicas, lost.node, random);
-  return moved === undefined ? { copies: replicas, requeueAfterMs: RETRY_MS } : { copies: moved };
+  return moved === undefined ? { replicas, requeueAfterMs: RETRY_MS } : { replicas: moved };
 }
 
 /** Writes the record, unless it is the one that was read. */
@@ -45,7 +45,7 @@ export const recording = (
   read: ReadVolumeReplicas,
   replicas: VolumeReplicas,
 ): Plan['also'] =>
-  replicas === read.copies
+  replicas === read.replicas
     ? undefined
     : {
         compare: [unchangedVolumeReplicas(name, read)],

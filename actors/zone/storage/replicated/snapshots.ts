@@ -46,16 +46,16 @@ export function reconcileReplicatedSnapshot(
   }
   if (content.status?.readyToUse === true) {
     if (read === undefined) return NO_PLAN;
-    const { copies, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
-    return { writes: [], also: recording(name, read, copies), requeueAfterMs };
+    const { replicas, requeueAfterMs } = replaceLost(view, records, read.replicas, moment);
+    return { writes: [], also: recording(name, read, replicas), requeueAfterMs };
   }
   if (read === undefined) return begin(view, records, content, name, moment);
   // A machine is cloning the data now.
-  if (read.copies.source !== undefined) return NO_PLAN;
+  if (read.replicas.source !== undefined) return NO_PLAN;
   return say(content, {
     snapshotHandle: name,
     creationTime: moment.nowMs * 1e6,
-    restoreSize: read.copies.sizeBytes,
+    restoreSize: read.replicas.sizeBytes,
     readyToUse: true,
   });
 }

@@ -56,10 +56,10 @@ export function maintainVolume(
       : releaseVolume(volume, keepsData ? undefined : read, moment);
   }
   if (read === undefined) return NO_PLAN;
-  const { copies: placed, requeueAfterMs } = replaceLost(view, records, read.copies, moment);
-  const before = { copies: placed, volume };
+  const { replicas: placed, requeueAfterMs } = replaceLost(view, records, read.replicas, moment);
+  const before = { replicas: placed, volume };
   const grown = claim === undefined ? undefined : grow(view, { ...before, claim }, moment.nowMs);
-  const { copies } = grown ?? before;
+  const { replicas } = grown ?? before;
   const reported = reportLocation(
     view,
     { volume, claim },
@@ -67,7 +67,7 @@ export function maintainVolume(
     moment.nowMs,
   );
   const notes = [...(grown?.notes ?? []), ...(reported.notes ?? [])];
-  return { ...reported, notes, also: recording(name, read, copies), requeueAfterMs };
+  return { ...reported, notes, also: recording(name, read, replicas), requeueAfterMs };
 }
 
 /** The machines delete their replicas once the record is gone. */
@@ -103,12 +103,12 @@ interface LocationReport {
 function reportLocation(
   view: ObjectView,
   before: LocationReport,
-  { volume, claim, copies }: LocationReport & { readonly copies: VolumeReplicas },
+  { volume, claim, replicas }: LocationReport & { readonly replicas: VolumeReplicas },
   nowMs: number,
 ): Plan {
-  const nodes = copies.copies.map(({ node }) => node);
+  const nodes = replicas.copies.map(({ node }) => node);
   const annotations = { ...volume.metadata?.annotations, [REPLICAS_ON_KEY]: nodes.join() };
-  const nodeAffinity = affinityTo(copies.current);
+  const nodeAffinity = affinityTo(replicas.current);
   const next: StorageVolume = {
     ...volume,
     metadata: { ...volume.metadata, annotations },
@@ -118,7 +118,7 @@ function reportLocation(
     ? []
     : [{ type: 'update', kind: 'PersistentVolume', object: next }];
   const said =
-    claim?.status?.phase === 'Bound' ? withLocation(view, claim, copies, nowMs) : undefined;
+    claim?.status?.phase === 'Bound' ? withLocation(view, claim, replicas, nowMs) : undefined;
   const object = said?.claim ?? claim;
   if (object !== undefined && object !== before.claim) {
     writes.push({ type: 'update', kind: 'PersistentVolumeClaim', object });

@@ -50,8 +50,8 @@ describe('slow readers of a long list', () => {
   it('each get a smaller buffer as their number grows', () => {
     const room = createSendBudget(400 * MEBIBYTE);
     const shares = Array.from({ length: 40 }, () => {
-      room.enterAnswer();
-      return room.answerBytes();
+      room.beginResponse();
+      return room.responseBytes();
     });
     assert.equal(shares[0], MEBIBYTE);
     assert.ok(shares.every((share, at) => at === 0 || share <= shares[at - 1]!));

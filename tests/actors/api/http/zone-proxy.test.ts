@@ -100,7 +100,7 @@ describe('the API of every zone at one address', () => {
       tls: {
         ...serving,
         clientAuthority: authority.certificate,
-        guestAuthorities: new Map(
+        remoteZoneAuthorities: new Map(
           [other, 'lyon'].map((name) => [name, authorities.get(name)!.certificate]),
         ),
       },

@@ -42,7 +42,7 @@ interface Said {
 
 function saidIn(response: ApiResponse): Said {
   if (response.type === 'pieces') {
-    return JSON.parse(Buffer.concat([...response.pieces]).toString()) as Said;
+    return JSON.parse(Buffer.concat([...response.chunks]).toString()) as Said;
   }
   assert.equal(response.type, 'text');
   return JSON.parse(response.text) as Said;

@@ -441,7 +441,7 @@ describe('the containers actor', () => {
     await world.until(isReady);
     const { podIP } = world.pod('web')!.status!;
     const serving: boolean[] = [];
-    world.tellServing = (_uid, isServing) => serving.push(isServing);
+    world.reportServing = (_uid, isServing) => serving.push(isServing);
     world.host.loseSandbox(uid);
     assert.ok(await world.until(() => isReady() && world.pod('web')?.status?.podIP !== podIP));
     assert.deepEqual([serving.includes(false), serving.at(-1)], [true, true]);

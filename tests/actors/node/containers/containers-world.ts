@@ -36,7 +36,7 @@ export interface World {
   /** What probes see: undefined is a success. */
   problem: (path: string) => string | undefined;
   /** Receives the containers actor's reports of whether a pod is serving. */
-  tellServing: (uid: string, isServing: boolean) => void;
+  reportServing: (uid: string, isServing: boolean) => void;
   /** What the peer's own directory of static pods holds when it boots, and from then on; undefined: it has none. */
   manifests: readonly StaticFile[] | undefined;
   /** What keeps the volumes of pods; undefined: they have none. */
@@ -74,7 +74,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
   let serial = 0;
 
   const prober: Prober = {
-    look: async (target) => world.problem(target.type === 'http' ? target.path : target.type),
+    probe: async (target) => world.problem(target.type === 'http' ? target.path : target.type),
   };
   const settle = async <T>(call: Promise<T>): Promise<T> => {
     let isDone = false;
@@ -94,7 +94,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
     manifests: undefined,
     volumes: undefined,
     barrier: async () => ok(0),
-    tellServing: () => undefined,
+    reportServing: () => undefined,
     settle,
     jump: (offsetMs) => peer.clock.setWallOffset(offsetMs),
     crash: () => {
@@ -128,7 +128,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
           ? {}
           : { staticPods: { read: async () => ok(world.manifests ?? []) } }),
         ...(world.volumes !== undefined && { volumes: world.volumes }),
-        tellServing: (uid, isServing) => world.tellServing(uid, isServing),
+        reportServing: (uid, isServing) => world.reportServing(uid, isServing),
       });
     },
     log: () => log,

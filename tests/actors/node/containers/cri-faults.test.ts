@@ -77,7 +77,7 @@ describe('the cri driver with a failing engine', function () {
   it('reports a timeout while the engine hangs, and creates a pod only once when it resumes', async () => {
     await harness.close();
     // Only here: an engine that works may take longer on a busy machine.
-    await begin({ answerLimitMs: 2_000 });
+    await begin({ responseTimeoutMs: 2_000 });
     const pod = podConfig();
     await machine.engine.freeze();
     const asked = driver.runPod(pod);

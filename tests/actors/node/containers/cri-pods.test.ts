@@ -170,7 +170,7 @@ describe('pods on containerd', function () {
     const command = ['sleep', '1234'];
     const target = { type: 'exec', containerId, command, timeoutMs: 1_000 } as const;
     const { signal } = new AbortController();
-    const looked = createNodeProber(harness.driver()).look(target, signal);
+    const looked = createNodeProber(harness.driver()).probe(target, signal);
     assert.equal(await looked, 'no answer within 1000 ms');
     // The engine ends it a moment after the probe has given up.
     let left = command.join(' ');

@@ -103,7 +103,7 @@ describe('a container engine', () => {
     await begin({ Status: () => ({ status: { conditions }, info: networkInfo() }) });
     writeFileSync(join(engine.directory, '10-others.conflist'), '{');
     const found = await findEngine([engine.socket]);
-    const why = /NetworkReady: cni plugin.*its configuration in .* does not work/;
+    const why = /NetworkReady: cni plugin.*its CNI configuration in .* does not work/;
     assert.match(found.ok ? '' : found.error.message, why);
   });
 

@@ -115,7 +115,7 @@ describe('the mount of a snapshot', () => {
       words: ['-t', 'overlay', '-o', 'index=off,lowerdir=10000/fs:10001/fs,ro', '--', 'overlay'],
       cwd: SNAPSHOTS,
     });
-    assert.match(overlay(127).words[3]!, /:10126\/fs,ro$/);
+    assert.match(overlay(127).args[3]!, /:10126\/fs,ro$/);
     assert.throws(() => overlay(450), /it has 450 layers/);
   });
 });

@@ -72,7 +72,7 @@ export function createLivePeer(): LivePeer {
         ...(volumes === undefined ? {} : { volumes }),
         objects,
         store,
-        tellServing: () => undefined,
+        reportServing: () => undefined,
       });
     },
     create: async (object) => {

@@ -21,7 +21,7 @@ const prober = createNodeProber({
   exec: async () => failed(new SkeinError('unsupported', 'not here')),
 });
 const look = (target: ProbeTarget): Promise<ProbeOutcome> =>
-  prober.look(target, new AbortController().signal);
+  prober.probe(target, new AbortController().signal);
 
 describe('probes by http', () => {
   it('send the headers of the manifest in place of the defaults, and treat 200 to 299 as success', async () => {

@@ -109,7 +109,7 @@ function live(
   const proceed = (event?: PodEvent): void => {
     if (event !== undefined) life = afterEvent(pod, life, event, nowMs);
     const decision = decide(pod, life, nowMs);
-    life = decision.life;
+    life = decision.lifecycle;
     for (const action of decision.actions) {
       check(action);
       open.push(action);
@@ -293,7 +293,7 @@ describe('the lifecycle of a pod', () => {
     life = afterEvent(pod, life, { type: 'end', graceMs: 5 }, 0);
     const decision = decide(pod, life, 0);
     assert.deepEqual(decision.actions, [{ type: 'stop-sandbox' }]);
-    const ended = afterEvent(pod, decision.life, { type: 'sandbox-stopped' }, 1);
+    const ended = afterEvent(pod, decision.lifecycle, { type: 'sandbox-stopped' }, 1);
     assert.deepEqual(decide(pod, ended, 2).actions, []);
     assert.equal(phaseOf(pod, ended), 'Failed');
   });

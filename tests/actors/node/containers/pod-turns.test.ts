@@ -298,7 +298,7 @@ describe('a pod that an earlier release left in its engine', () => {
     const pod = { ...podOf(named('main')), status: { containerStatuses: [ofBefore] } };
     const life = beginLife(pod, found, true, 0);
     const stops = (): boolean => {
-      const { life: later } = decide(pod, life, 1);
+      const { lifecycle: later } = decide(pod, life, 1);
       return decide(pod, later, 1_001).actions.some(({ type }) => type === 'stop');
     };
     assert.equal(stops(), false);

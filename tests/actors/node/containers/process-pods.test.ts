@@ -159,7 +159,7 @@ describe('processes of pods', () => {
     const prober = createNodeProber(harness.driver());
     const { signal } = new AbortController();
     const look = async (target: ProbeTarget): Promise<string | undefined> => {
-      const outcome = await prober.look(target, signal);
+      const outcome = await prober.probe(target, signal);
       return typeof outcome === 'object' ? Object.values(outcome).join() : outcome;
     };
     const { id } = await start(['sleep', '1000']);

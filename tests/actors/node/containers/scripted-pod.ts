@@ -149,7 +149,7 @@ export function scriptedPod(
         life = afterEvent(pod, life, event, nowMs);
       }
       const decision = decide(pod, life, nowMs);
-      life = decision.life;
+      life = decision.lifecycle;
       for (const action of decision.actions) {
         if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
           say(messagesOfAction(action));

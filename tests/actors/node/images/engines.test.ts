@@ -74,8 +74,8 @@ describe('the images of two machines', function () {
         engine: driver.images!,
         mesh: meshes.get(peer)!,
         files: createDiskBlobFiles(join(directory, 'arriving')),
-        kept: createDiskLoadedBlobs(join(directory, 'kept')),
-        openDoor: openLoopbackImageServer,
+        loadedBlobs: createDiskLoadedBlobs(join(directory, 'kept')),
+        openServer: openLoopbackImageServer,
         registries: createHttpsRegistries(),
       });
       shared.push(images);

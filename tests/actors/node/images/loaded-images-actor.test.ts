@@ -56,7 +56,7 @@ describe('the loaded images actor', () => {
     };
     system.spawn('kept-images', loadedImagesActor, {
       self: 'a',
-      kept: memoryBlobs(whole),
+      loadedBlobs: memoryBlobs(whole),
       loaded: () => [imageOf('lost:1', LOST), imageOf('there:1', THERE)],
       peers: () => [{ peer: 'a', isAlive: true }],
       ask: async (digest) =>

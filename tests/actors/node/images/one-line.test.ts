@@ -64,7 +64,7 @@ describe('an image for ten machines', () => {
       const files = createDiskBlobFiles(join(directory, peer));
       const desk = await openPullServer({
         content: { open: nothing, rename: nothing, forget: async () => undefined },
-        kept: { open: nothing },
+        loadedBlobs: { open: nothing },
         arrivals: createBlobDownloads(files, clock),
         registries: createHttpsRegistries(),
         mesh,
@@ -72,7 +72,7 @@ describe('an image for ten machines', () => {
         holders: () => [],
         mirrors: () => [url],
         isUsedBy: () => true,
-        openDoor: openLoopbackImageServer,
+        openServer: openLoopbackImageServer,
         clock,
         random: createSystemRandom(),
       });
@@ -87,8 +87,8 @@ describe('an image for ten machines', () => {
 
   /** Pulls as an engine does: the manifest first, then all of its blobs at once. */
   const pull = async (desk: PullServer): Promise<void> => {
-    const place = { registry: 'registry.test', repository: 'app', mirrors: [url] };
-    const wish = { digest: digestOf(manifest), place, isRegistryAway: false };
+    const location = { registry: 'registry.test', repository: 'app', mirrors: [url] };
+    const wish = { digest: digestOf(manifest), location, isRegistryAway: false };
     const { name, credentials, close } = desk.open(wish);
     const { username, password } = credentials;
     const authorization = `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`;
@@ -113,7 +113,7 @@ describe('an image for ten machines', () => {
   it('is served only to the engine, not to other programs of the machine', async () => {
     const { name } = desks[0]!.open({
       digest: digestOf(manifest),
-      place: { registry: 'registry.test', repository: 'app', mirrors: [url] },
+      location: { registry: 'registry.test', repository: 'app', mirrors: [url] },
       isRegistryAway: false,
     });
     const path = name.replace(/\/(.*)@(.*)/, '/v2/$1/manifests/$2');

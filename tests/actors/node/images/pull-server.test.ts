@@ -29,7 +29,7 @@ describe('a machine that pulls what many others have', () => {
     let asked: string[] = [];
     const desk = await openPullServer({
       content: { open: nothing, rename: nothing, forget: async () => undefined },
-      kept: { open: nothing },
+      loadedBlobs: { open: nothing },
       arrivals: createBlobDownloads(files, clock),
       registries: { resolve: nothing, open: nothing },
       mesh: {
@@ -44,7 +44,7 @@ describe('a machine that pulls what many others have', () => {
       holders: () => PEERS,
       mirrors: () => [],
       isUsedBy: () => true,
-      openDoor: async (answer) => {
+      openServer: async (answer) => {
         ask = answer;
         return { address: 'door.test', close: () => undefined };
       },
@@ -54,8 +54,8 @@ describe('a machine that pulls what many others have', () => {
     const first = new Set<string>();
     for (let pulls = 0; pulls < 20; pulls++) {
       asked = [];
-      const place = { registry: 'registry.test', repository: 'app', mirrors: [] };
-      const { credentials, close } = desk.open({ digest: DIGEST, place, isRegistryAway: false });
+      const location = { registry: 'registry.test', repository: 'app', mirrors: [] };
+      const { credentials, close } = desk.open({ digest: DIGEST, location, isRegistryAway: false });
       const shown = Buffer.from(`${credentials.username}:${credentials.password}`);
       const authorization = `Basic ${shown.toString('base64')}`;
       const url = `/v2/app/manifests/${DIGEST}`;

@@ -56,7 +56,7 @@ function worldOf(world: World) {
   };
   const images = createSharedImages({
     engine,
-    desk: {
+    server: {
       open: (wish) => {
         pulls.push(wish);
         return { name: 'from peers', credentials: SECRET, close: () => [] };

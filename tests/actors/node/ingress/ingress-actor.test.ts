@@ -73,7 +73,7 @@ function startScene() {
       onMember: () => () => undefined,
     },
     proxy,
-    frontOf: () => undefined,
+    listenerOf: () => undefined,
     report: (standing) => {
       scene.told.push(standing?.isReady);
       scene.message = standing?.message ?? '';

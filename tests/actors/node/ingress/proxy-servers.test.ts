@@ -41,9 +41,9 @@ describe('the servers of the proxy', () => {
     ]);
     const servers = serversOf(backend, {
       view,
-      outlook: { node: 'a', isReachable: () => true, isDoubted: () => false },
+      endpointHealth: { node: 'a', isReachable: () => true, isDoubted: () => false },
       isDirect: () => false,
-      frontOf: (_, clusterIP) => ({ address: clusterIP, port: 80 }),
+      listenerOf: (_, clusterIP) => ({ address: clusterIP, port: 80 }),
     });
     assert.deepEqual(servers, [
       { address: '192.0.2.1', port: 8_080, weight: 1 },

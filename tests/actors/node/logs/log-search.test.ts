@@ -50,7 +50,7 @@ function peersWith(copied: Readonly<Record<string, string>>, dead: readonly stri
       logCopies: peer === 'b' ? copied : {},
     },
   }));
-  const copies: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> = {
+  const replicas: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> = {
     writtenToMs: (peer) => (peer in copied ? 50 : undefined),
     search: async function* (peer) {
       yield lineOf(`copy of ${peer}`, 5);
@@ -80,7 +80,7 @@ function peersWith(copied: Readonly<Record<string, string>>, dead: readonly stri
         yield lineOf(`own of ${self}`, 7);
         yield { end: true, isCut: false };
       },
-      ...(self === 'b' && { copies }),
+      ...(self === 'b' && { replicas }),
     }),
   );
   const nodes = peers.map((peer) => peer.toUpperCase());
@@ -97,14 +97,14 @@ describe('a search in the logs of all peers', () => {
         'B: own of b',
         'C: copy of c',
       ]);
-      assert.deepEqual(found.copies, [{ node: 'C', from: 'B', untilMs: 50 }], `${index}`);
-      assert.deepEqual(found.silent, [{ node: 'C', why: 'it is dead' }]);
+      assert.deepEqual(found.replicas, [{ node: 'C', from: 'B', untilMs: 50 }], `${index}`);
+      assert.deepEqual(found.unreachable, [{ node: 'C', why: 'it is dead' }]);
     }
   });
 
   it('has the logs of a machine that has left, or whose disk is new', async () => {
     const { searches, nodes } = peersWith({ gone: 'X', before: 'A' }, []);
-    const [{ search, hasCopiesOf }] = searches as [LogSearch];
+    const [{ search, hasReplicasOf }] = searches as [LogSearch];
     const texts = async (asked: readonly string[], only?: string): Promise<readonly string[]> =>
       (await search(QUESTION, asked, only)).lines.map(({ text }) => text).toSorted();
     assert.deepEqual(await texts(nodes), [
@@ -115,7 +115,7 @@ describe('a search in the logs of all peers', () => {
       'own of c',
     ]);
     assert.deepEqual(await texts(['A'], 'A'), ['copy of before', 'own of a']);
-    assert.deepEqual([hasCopiesOf('X'), hasCopiesOf('C')], [true, false]);
+    assert.deepEqual([hasReplicasOf('X'), hasReplicasOf('C')], [true, false]);
     assert.deepEqual(await texts([]), [], 'who may read nothing costs nobody anything');
   });
 });

@@ -30,7 +30,7 @@ describe('results of several peers', () => {
     const merged = await mergeResults([answerOf('a', [7, 4, 1], {}), late, broken], 10);
     assert.equal(shown(merged), 'a1 b2 a4 b6 a7');
     assert.equal(merged.isCut, false);
-    assert.deepEqual(merged.silent, [{ node: 'c', why: 'gone' }]);
+    assert.deepEqual(merged.unreachable, [{ node: 'c', why: 'gone' }]);
     assert.deepEqual(merged.late, [{ node: 'b', searchedToMs: 2 }]);
   });
 

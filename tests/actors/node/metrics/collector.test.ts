@@ -65,12 +65,12 @@ describe('a scrape cycle', () => {
     await turn();
     assert.deepEqual(await newest('sent'), { web: 7 });
     assert.deepEqual(await newest('up'), { web: 1, db: 0 });
-    assert.deepEqual(collector.troubles(), [], 'it may only be starting');
+    assert.deepEqual(collector.problems(), [], 'it may only be starting');
     await turn();
-    assert.deepEqual(collector.troubles(), ['failed to scrape pod shop/db:80: connection refused']);
+    assert.deepEqual(collector.problems(), ['failed to scrape pod shop/db:80: connection refused']);
     isUp = true;
     await turn();
-    assert.deepEqual(collector.troubles(), []);
+    assert.deepEqual(collector.problems(), []);
     assert.deepEqual(await newest('sent'), { web: 7, db: 8 });
   });
 
@@ -103,7 +103,7 @@ describe('a scrape cycle', () => {
     await turn();
     assert.deepEqual(await newest('up'), { web: 0, db: 1 });
     assert.match(
-      collector.troubles().join(),
+      collector.problems().join(),
       /^failed to scrape pod shop\/web:80: .*more than 10002? samples/,
     );
   });
@@ -117,7 +117,7 @@ describe('a scrape cycle', () => {
     await turn();
     assert.deepEqual(await newest('orders'), { small: 1 });
     assert.equal(Object.keys(await newest('up')).length, 7);
-    assert.deepEqual(collector.troubles(), [
+    assert.deepEqual(collector.problems(), [
       'pods use 50000 of 50000 series, most in the namespaces big (49997), shop (3)',
       'namespace big has used its share of the 50000 series, counting those that ended recently: 4015 series are dropped',
     ]);
@@ -142,7 +142,7 @@ describe('a scrape cycle', () => {
     assert.equal(Object.keys(await newest('quick')).length, 40);
     assert.equal(Object.keys(await newest('up')).length, 80);
     await turn();
-    assert.match(collector.troubles()[0]!, /^failed to scrape pod slow\/.* used up the 15 s/);
+    assert.match(collector.problems()[0]!, /^failed to scrape pod slow\/.* used up the 15 s/);
   });
 
   it('reports every namespace, in sentences that a machine survey accepts', async () => {
@@ -150,7 +150,7 @@ describe('a scrape cycle', () => {
     const names = [...Array.from({ length: 30 }, (_, at) => `noisy.p${at}`), 'web'];
     const { turn, collector } = await world(Object.fromEntries(names.map((one) => [one, broken])));
     await turn();
-    const sentences = collector.troubles();
+    const sentences = collector.problems();
     assert.equal(sentences.length, 16);
     assert.ok(sentences.every(({ length }) => length <= 512));
     assert.ok(sentences.some((one) => one.startsWith('failed to scrape pod shop/web')));

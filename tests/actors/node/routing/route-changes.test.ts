@@ -163,12 +163,12 @@ function scene() {
       counters: { connections: 0, refused: 0, failedAttempts: 0 },
     },
     balancer: createBalancer(),
-    elsewhere: nowhereElse,
+    remoteZones: nowhereElse,
     nodeName: 'n1',
     hasClusterAddresses: false,
     nodeAddress: '127.70.0.1',
     frontAddress: '127.70.0.1',
-    fronts: board,
+    listeners: board,
   });
   return {
     view,
@@ -180,7 +180,7 @@ function scene() {
           return led!;
         })
         .sort((a, b) => (a.key < b.key ? -1 : 1)),
-    shown: () => board.fronts.map(({ service, port: at }) => `default/${service}:${at}`).sort(),
+    shown: () => board.listeners.map(({ service, port: at }) => `default/${service}:${at}`).sort(),
     take: (one: Step): void => {
       if (one.type === 'write') {
         store.apply({ compare: [], success: [one.operation] });

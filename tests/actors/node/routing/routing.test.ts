@@ -231,7 +231,7 @@ describe('a proxy listener', () => {
   const reach: EndpointDialers = {
     streams,
     dial: (_host, port) => streams.connect({ node: 'here', uid: '' }, port),
-    elsewhere: createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock),
+    remoteZones: createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock),
   };
 
   it('carries bytes both ways and tries the next endpoint when one cannot be reached', async () => {
@@ -315,12 +315,12 @@ describe('a proxy listener', () => {
       listener: { listen: () => new Promise((resolve) => (opened = resolve)) },
       forwarder: createForwarder(reach, createBalancer(), clock),
       balancer: createBalancer(),
-      elsewhere: nowhereElse,
+      remoteZones: nowhereElse,
       nodeName: 'a',
       hasClusterAddresses: false,
       nodeAddress: '127.70.0.1',
       frontAddress: '127.70.0.1',
-      fronts: createListenerRegistry(),
+      listeners: createListenerRegistry(),
     });
     await simulation.run({ untilMs: simulation.nowMs() + 100 });
     let isStopped = false;

@@ -45,7 +45,7 @@ describe('the sockets of a Service', () => {
     const service = { metadata: { namespace, name }, spec: { clusterIP, ports: [{ port }] } };
     let attempts = 0;
     let isTaken = true;
-    const fronts = createListenerRegistry();
+    const listeners = createListenerRegistry();
     system.spawn('routing', routingActor, {
       view: viewOf([{ kind: 'Service', object: service }]),
       mesh: {
@@ -70,11 +70,11 @@ describe('the sockets of a Service', () => {
         counters: { connections: 0, refused: 0, failedAttempts: 0 },
       },
       balancer: createBalancer(),
-      elsewhere: nowhereElse,
+      remoteZones: nowhereElse,
       ...places,
       nodeName: 'a',
       hasClusterAddresses: true,
-      fronts,
+      listeners,
     });
     await simulation.run({ until: () => attempts === 4, limitMs: 60_000 });
     const told = log
@@ -82,7 +82,7 @@ describe('the sockets of a Service', () => {
       .filter(({ message }) => message.includes('failed to open a proxy listener'));
     assert.equal(told.length, 1);
     isTaken = false;
-    await simulation.run({ until: () => fronts.fronts.length === 2, limitMs: 60_000 });
-    assert.equal(fronts.fronts[1]?.address, '10.96.7.7:80');
+    await simulation.run({ until: () => listeners.listeners.length === 2, limitMs: 60_000 });
+    assert.equal(listeners.listeners[1]?.address, '10.96.7.7:80');
   });
 });

@@ -39,9 +39,9 @@ describe('a UDP proxy listener', () => {
         return dialDatagrams(HOST, port);
       },
     };
-    const elsewhere = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
+    const remoteZones = createRemoteZoneRouter(createMemoryStore(), standaloneLinks, clock);
     const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'no TCP here')));
-    const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
+    const forwarder = createForwarder({ streams, dial, remoteZones }, createBalancer(), clock);
     const endpoints = [{ node: 'a', podUid: 'p', port: pod.address().port }];
     const route = someRoute({ protocol: 'UDP', endpoints });
     const front = await createUdpProxyListener().listen(HOST, 0, (stream, client) => {

@@ -27,7 +27,7 @@ const slice = {
 };
 
 /** A peer that routes for one Service. `events` tells what it did. */
-function scene(elsewhere: typeof nowhereElse) {
+function scene(remoteZones: typeof nowhereElse) {
   const simulation = createSimulation(1);
   const { clock, random, dispatcher } = simulation.peer('a');
   const log = createRingLogger(clock, 10);
@@ -61,7 +61,7 @@ function scene(elsewhere: typeof nowhereElse) {
       counters: { connections: 0, refused: 0, failedAttempts: 0 },
     },
     balancer: createBalancer(),
-    elsewhere,
+    remoteZones,
     kernel: {
       put: (_owner, places, frontOf) => {
         const [place] = places;
@@ -80,7 +80,7 @@ function scene(elsewhere: typeof nowhereElse) {
     hasClusterAddresses: true,
     nodeAddress: '192.0.2.1',
     frontAddress: '127.70.0.1',
-    fronts: createListenerRegistry(),
+    listeners: createListenerRegistry(),
   });
   const settle = () => simulation.run({ untilMs: simulation.nowMs() + 100 });
   return { put, events, settle };

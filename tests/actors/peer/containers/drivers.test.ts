@@ -20,11 +20,11 @@ describe('a peer that starts again', () => {
   it('writes nothing to a disk that may be full while it runs pods as before', async () => {
     const { path, remove } = temporaryDirectory();
     const at = (name: string): string => join(path, name);
-    const places = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
+    const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
     const log = createRingLogger(createSystemClock());
     const begin = async (): Promise<number> => {
-      await hostDrivers({ drivers: ['process'], log }, { peer: 'p', places, address: '127.0.0.1' });
-      return statSync(places.drivers).ino;
+      await hostDrivers({ drivers: ['process'], log }, { peer: 'p', paths, address: '127.0.0.1' });
+      return statSync(paths.drivers).ino;
     };
     assert.equal(await begin(), await begin());
     remove();
@@ -46,13 +46,13 @@ describe('a peer that ignored an engine because of a warning, as an earlier rele
     prepare: (driver: ContainerDriver) => Promise<unknown> = async () => undefined,
   ): Promise<readonly string[]> => {
     const at = (name: string): string => join(engine.directory, name);
-    const places = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
-    const place = { peer: 'p', places, address: '127.0.0.1', sockets: [engine.socket] };
+    const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
+    const place = { peer: 'p', paths, address: '127.0.0.1', sockets: [engine.socket] };
     const log = createRingLogger(createSystemClock());
     const before = (await hostDrivers({ drivers: ['process'], log }, place)).create(undefined);
     await prepare(before);
     await before.close();
-    writeFileSync(places.drivers, '{"drivers":["process"]}\n');
+    writeFileSync(paths.drivers, '{"drivers":["process"]}\n');
     await hostDrivers({ ...wishes, log }, place);
     const { names, create } = await hostDrivers({ log }, place);
     const driver = create(undefined);
@@ -87,9 +87,9 @@ describe('a peer that finds no container engine', () => {
 
   const start = (isService: boolean, sockets: readonly string[]): Promise<HostDrivers> => {
     const at = (name: string): string => join(engine.directory, name);
-    const places = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
+    const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
     const log = createRingLogger(createSystemClock());
-    return hostDrivers({ isService, log }, { peer: 'p', places, address: '127.0.0.1', sockets });
+    return hostDrivers({ isService, log }, { peer: 'p', paths, address: '127.0.0.1', sockets });
   };
 
   it('runs no pod as a process if it is a service, and takes an engine at a later start', async () => {
@@ -124,8 +124,8 @@ describe('a peer on a machine with a container engine', () => {
     wishes: Pick<HostOptions, 'drivers' | 'criSocket'>,
   ): Promise<HostDrivers> => {
     const at = (name: string): string => join(machine.directory, peer, name);
-    const places = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
-    const place = { peer, places, address: machine.address };
+    const paths = { pods: at('pods'), engine: at('engine'), drivers: at('drivers.json') };
+    const place = { peer, paths, address: machine.address };
     return hostDrivers({ ...wishes, log: createRingLogger(createSystemClock()) }, place);
   };
 

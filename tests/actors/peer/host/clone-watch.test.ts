@@ -24,7 +24,7 @@ describe('two machines with one identity', () => {
   const watchOf = (startedMs: number) => {
     const log = createRingLogger(clock, 100);
     const ends: SkeinError[] = [];
-    const kept = {
+    const credentials = {
       current: () => ({
         name: 'ada',
         membershipKey: Buffer.from(authority.keys.membershipKey).toString('base64'),
@@ -32,7 +32,7 @@ describe('two machines with one identity', () => {
     };
     const parts = {
       identity,
-      kept,
+      credentials,
       options: { log, dataDirectory: '/data' },
       startedMs,
       meshAddress: '127.0.0.1:1',

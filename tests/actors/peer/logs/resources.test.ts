@@ -16,21 +16,22 @@ async function world() {
   const store = createMemoryStore();
   const { view } = createObjects(store);
   const asked: { question: PeerLogQuery; nodes: readonly string[] }[] = [];
-  const answer: { lines: NodeLine[]; copies: FoundLogs['copies'] } & Omit<FoundLogs, 'lines'> = {
-    lines: [],
-    isCut: false,
-    silent: [{ node: 'n2', why: 'it is dead' }],
-    late: [],
-    copies: [],
-  };
+  const answer: { lines: NodeLine[]; replicas: FoundLogs['replicas'] } & Omit<FoundLogs, 'lines'> =
+    {
+      lines: [],
+      isCut: false,
+      unreachable: [{ node: 'n2', why: 'it is dead' }],
+      late: [],
+      replicas: [],
+    };
   const search = async (question: PeerLogQuery, nodes: readonly string[]) => {
     asked.push({ question, nodes });
     return answer;
   };
   // A machine that has left the cluster.
-  const hasCopiesOf = (node: string): boolean => node === 'n0';
+  const hasReplicasOf = (node: string): boolean => node === 'n0';
   const extras = [
-    logResource({ view, logSearch: { search, hasCopiesOf }, clock: createTestClock() }),
+    logResource({ view, logSearch: { search, hasReplicasOf }, clock: createTestClock() }),
   ];
   const fixture = await createFixture({ store, extras, roles: true });
   const { json } = fixture;
@@ -109,7 +110,7 @@ describe('a search in the logs of all peers', () => {
 
   it('says whose lines come from replicas, also of a machine that has left', async () => {
     const { ask, answer } = await world();
-    answer.copies = [{ node: 'n0', from: 'n1', untilMs: 0 }];
+    answer.replicas = [{ node: 'n0', from: 'n1', untilMs: 0 }];
     const response = await ask('GET', `${PATH}?node=n0`);
     assert.ok(response.type === 'stream');
     const [text] = (await response.stream.toArray()) as [string];

@@ -35,7 +35,7 @@ describe('a directory for backups', () => {
     await place.clear('one');
     assert.deepEqual(await place.list(), []);
     const missing = openBackupDestination(join(directory, 'not-mounted'), {}, signal);
-    const isMissing = /there is no directory .*not-mounted/;
+    const isMissing = /the directory .*not-mounted does not exist/;
     await assert.rejects(missing.write('one', pieces(1)), isMissing);
     await assert.rejects(missing.list(), isMissing);
   });

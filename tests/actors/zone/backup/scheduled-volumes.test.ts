@@ -19,7 +19,7 @@ const claim = (name: string, phase = 'Bound') => ({
   status: { phase },
 });
 
-async function check(place: BackupDestination): Promise<void> {
+async function check(destination: BackupDestination): Promise<void> {
   const read: string[] = [];
   const schedule = { lock: await lockFor('a passphrase for tests') };
   const save = (claims: readonly object[], broken = ''): Promise<void> =>
@@ -27,7 +27,7 @@ async function check(place: BackupDestination): Promise<void> {
       name: 'one.backup',
       label: { cluster: 'c', zone: 'z', createdAt: '', revision: 1 },
       schedule,
-      place,
+      destination,
       view: { list: () => claims } as VolumeBackup['view'],
       readClaim: async function* ({ claim: { metadata } }) {
         read.push(metadata!.name!);
@@ -37,16 +37,16 @@ async function check(place: BackupDestination): Promise<void> {
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });
-  await place.write('one.backup', Readable.from([Buffer.from('state')]));
+  await destination.write('one.backup', Readable.from([Buffer.from('state')]));
   const claims = [claim('a'), claim('b'), claim('unbound', 'Pending')];
   await assert.rejects(save(claims, 'a'), /lacks the data of shop\/a: its node is down$/);
-  assert.deepEqual(await place.list('one.backup.volumes'), ['shop.b']);
+  assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.b']);
   await save(claims);
   assert.deepEqual(read, ['a', 'b', 'a']);
-  assert.deepEqual(await place.list('one.backup.volumes'), ['shop.a', 'shop.b']);
+  assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.a', 'shop.b']);
   await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: the claim is waiting/);
-  await place.remove('one.backup');
-  assert.deepEqual(await place.list(), []);
+  await destination.remove('one.backup');
+  assert.deepEqual(await destination.list(), []);
 }
 
 describe('the volumes of a scheduled backup', () => {

@@ -46,13 +46,13 @@ async function watched(
     isBroken,
     duties: ({ store, objects }) =>
       alertDuties(withStore(store), objects, {
-        tell: async (_receiver, notice) => {
+        notify: async (_receiver, notice) => {
           if (world.isAway || notice?.title.includes('refused') === true)
             return failed(new SkeinError('unavailable', 'nobody there'));
           if (notice !== undefined) heard.push(notice);
           return ok(undefined);
         },
-        place: () => ({ cluster: 'office', dashboard: 'https://one.test/ui/' }),
+        source: () => ({ cluster: 'office', dashboard: 'https://one.test/ui/' }),
         examine: async () => world.found,
         readLog: async () => ok(Readable.from([Buffer.from('first\nno \u001bdatabase\n')])),
       }),

@@ -37,21 +37,25 @@ const lost = alert('p3', {
 /** A receiver, alerts that come and go, and the notifications that it gets at each moment. */
 function ear(severity: Alert['severity'] = 'warning') {
   const firing = new Map<string, Alert>();
-  const told = new Map<string, AlertDelivery>();
+  const deliveries = new Map<string, AlertDelivery>();
   return {
     fires: (one: Alert) => void firing.set(idOf(one), one),
     ends: (one: Alert) => void firing.delete(idOf(one)),
     at: (nowMs: number, isSilenced: () => boolean = () => false): readonly string[] => {
       const aloneMs = new Map([...firing].map(([id, { firedAtMs }]) => [id, firedAtMs]));
-      const standing = { firing, told, isSilenced, aloneMs };
-      const { news } = pendingNotifications(standing, [{ name: 'phone', severity }], nowMs);
-      for (const one of news) {
-        for (const [id, record] of deliveriesAfter(one, told, new Set(['phone']), nowMs)) {
-          if (record === undefined) told.delete(id);
-          else told.set(id, record);
+      const standing = { firing, deliveries, isSilenced, aloneMs };
+      const { notifications } = pendingNotifications(
+        standing,
+        [{ name: 'phone', severity }],
+        nowMs,
+      );
+      for (const one of notifications) {
+        for (const [id, record] of deliveriesAfter(one, deliveries, new Set(['phone']), nowMs)) {
+          if (record === undefined) deliveries.delete(id);
+          else deliveries.set(id, record);
         }
       }
-      return news.map(({ firing: fresh, over }) =>
+      return notifications.map(({ firing: fresh, over }) =>
         [
           ...fresh.map(({ alert: { name }, followers }) =>
             [name, ...followers.map((one) => one.name)].join('<'),

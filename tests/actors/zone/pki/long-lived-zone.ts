@@ -184,7 +184,7 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
       ...(name === leader && { founded: authority }),
     });
     const issuer = createIssuer(clock, random);
-    const desk = createSigner({
+    const signer = createSigner({
       self: name,
       store,
       objects: { get: () => undefined, list: () => [] },
@@ -197,13 +197,13 @@ export async function createLongLivedZone(options: LongLivedOptions): Promise<Lo
       system,
       clock,
       checkProof: isJoinProven,
-      checkTieProof: isFederationProven,
+      checkFederationProof: isFederationProven,
       issuer,
-      desk,
+      signer,
       authority: keeping.current,
       holders: () => options.voters.filter((peer) => peer !== name),
     });
-    system.spawn(joiningProtocol.path, joiningActor, { admission, desk });
+    system.spawn(joiningProtocol.path, joiningActor, { admission, signer });
     const peer: LongLivedPeer = {
       name,
       host,

@@ -148,7 +148,7 @@ describe('replication/autoscaling', () => {
       tolerance: { up: 0.1, down: 0.1 },
       replicas: 6,
       pods,
-      elsewhere: 4,
+      remoteReplicas: 4,
       metrics: new Map(pods.map(({ metadata }) => [metadata!.uid!, metric])),
       nowMs: NOW_MS,
     });

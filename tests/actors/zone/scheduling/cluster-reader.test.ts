@@ -16,7 +16,7 @@ async function zone() {
   const reader = createClusterReader({
     objects: objects.view,
     records: store.view,
-    census: createPodCounts(objects.view),
+    podCounts: createPodCounts(objects.view),
     nominated: () => [],
     mesh: { member: () => undefined, memberNamed: () => ({ facts: { load } }) as never },
   });

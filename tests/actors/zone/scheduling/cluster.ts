@@ -92,7 +92,7 @@ export function clusterView(
   const { view } = createObjects(store);
   return {
     nodes,
-    census: createPodCounts(view),
+    podCounts: createPodCounts(view),
     labelsOfNamespace: (name) => namespaces[name] ?? {},
     storage: storageView(view),
     devices: deviceView(view),

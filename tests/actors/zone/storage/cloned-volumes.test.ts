@@ -81,7 +81,7 @@ const copyOf = (storage: string) =>
   });
 
 const recordOf = ({ eye }: StorageCluster, name: string) =>
-  readVolumeReplicas(eye().store.view, name)?.copies;
+  readVolumeReplicas(eye().store.view, name)?.replicas;
 
 describe('clones of replicated volumes', () => {
   it('begin at a machine that has the data, and may be larger', async () => {
@@ -174,7 +174,10 @@ describe('clones of replicated volumes', () => {
     await cluster.until('another machine has a copy', () => !nodes().includes(lost), 180_000);
     assert.deepEqual(nodes(), [kept, NODES.find((node) => node !== kept && node !== lost)]);
     const whyStay = (node: string) => soleSnapshotRefusal(cluster.eye().store.view, node);
-    assert.match(whyStay(kept) ?? '', new RegExp(`${kept} has the only current replica of ${name()}`));
+    assert.match(
+      whyStay(kept) ?? '',
+      new RegExp(`${kept} has the only current replica of ${name()}`),
+    );
     assert.equal(whyStay(nodes()[1]!), undefined);
   });
 

@@ -35,7 +35,7 @@ function devicesOf(
     address: name,
     missing: () => Promise.resolve(missing),
     canClone: () => Promise.resolve(true),
-    look: () => {
+    inspect: () => {
       copies.notice(machine);
       copies.meet();
       copies.catchUp();
@@ -96,19 +96,19 @@ async function createReplicatedCluster(
     ...cluster,
     copies,
     full,
-    wish: async (node, wish) => {
+    wish: async (node, desired) => {
       const volume = cluster.volumeOf('data')!.metadata!.name!;
       let isDone = false;
       keepers.get(node)!.tell({
         type: 'wish',
         volume,
-        wish,
+        desired,
         settle: (done) => {
           assert.ok(done.ok, done.ok ? '' : done.error.message);
           isDone = true;
         },
       });
-      await cluster.until(`the volume is ${wish} on ${node}`, () => isDone);
+      await cluster.until(`the volume is ${desired} on ${node}`, () => isDone);
     },
     leave: async (node) => {
       let isDone = false;
@@ -210,7 +210,7 @@ describe('a replicated volume', () => {
     await ask('2Gi');
     await cluster.until('the claim has it', () => size() === '2Gi');
     const [read] = allVolumeReplicas(cluster.eye().store.view).values();
-    assert.deepEqual([read!.copies.sizeBytes, read!.copies.growsTo], [2 * 2 ** 30, undefined]);
+    assert.deepEqual([read!.replicas.sizeBytes, read!.replicas.growsTo], [2 * 2 ** 30, undefined]);
     assert.equal(findCondition(cluster.claim('data')?.status?.conditions, 'Resizing'), undefined);
     await ask('20Gi');
     await cluster.until('it says what is missing', () =>
@@ -263,7 +263,7 @@ describe('a replicated volume', () => {
     await cluster.leave(other);
     assert.equal(cluster.copies.machine(other).disk, undefined);
     const [read] = allVolumeReplicas(cluster.eye().store.view).values();
-    assert.deepEqual(read!.copies.current, [node]);
+    assert.deepEqual(read!.replicas.current, [node]);
   });
 
   it('reports what each machine lacks for a second replica', async () => {

@@ -21,7 +21,7 @@ export function judgeOf(
     objects,
     authorization: createAuthorization(objects.view),
     duties,
-    saidName: (peer) => peer,
+    publishedName: (peer) => peer,
     clock,
     log: createRingLogger(clock, 10),
   });

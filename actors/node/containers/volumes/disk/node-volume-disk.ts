@@ -37,7 +37,7 @@ export interface NodeVolumeDiskOptions {
   /** Whether the engine mounts volumes: then each subPath has a mount of its own. */
   readonly isMounted: boolean;
   /** How long a volume's disk or server may be unresponsive. Default: 30 s. */
-  readonly patienceMs?: number;
+  readonly timeoutMs?: number;
   readonly log: Logger;
 }
 
@@ -45,11 +45,11 @@ const SUB_PATHS = '.subpaths';
 const IO_TIMEOUT_MS = 30_000;
 
 export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk {
-  const { directory, log, patienceMs = IO_TIMEOUT_MS } = options;
+  const { directory, log, timeoutMs = IO_TIMEOUT_MS } = options;
   const pods = join(directory, 'pods');
   const memory = options.memory ?? join(directory, 'memory');
   const claims = join(directory, 'claims');
-  const workIn = createFileWorker(directory, patienceMs);
+  const workIn = createFileWorker(directory, timeoutMs);
   let memoryReady: Promise<boolean> | undefined;
 
   /** Finds or creates the directory in memory, once per run of this peer. True when it is in memory. */

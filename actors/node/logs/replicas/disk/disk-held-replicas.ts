@@ -68,7 +68,10 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
     const { parts, pods, atMs, isAll } = await unzipBatch(zipped);
     const files = growing.get(peer) ?? (await open(paths));
     if (growingBytes() + parts.reduce((sum, { bytes }) => sum + bytes.length, 0) > shareBytes) {
-      throw new SkeinError('overloaded', 'no space is left for replicas of running containers\' logs');
+      throw new SkeinError(
+        'overloaded',
+        "no space is left for replicas of running containers' logs",
+      );
     }
     await rememberPods(paths, pods);
     const sizes: number[] = [];
@@ -131,10 +134,7 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
   };
 }
 
-async function rememberPods(
-  paths: LogReplicaPaths,
-  pods: ReplicationBatch['pods'],
-): Promise<void> {
+async function rememberPods(paths: LogReplicaPaths, pods: ReplicationBatch['pods']): Promise<void> {
   for (const pod of pods) {
     await writeFileAtomic(join(paths.pods, `${pod.uid}.json`), JSON.stringify(pod));
   }

@@ -26,11 +26,11 @@ export interface OwnExportsDependencies {
   readonly measureClaims: (claims: readonly UsedClaim[]) => Promise<readonly MetricFamily[]>;
   readonly claimsInUse: () => readonly UsedClaim[];
   /** Whether this peer exports the metrics of objects that belong to no node. */
-  readonly tellsZone: () => boolean;
+  readonly exportsZoneSeries: () => boolean;
   /** This peer's own metrics, as text. */
   readonly printPeer: () => string;
   /** Receives each usage sample, so that it need not be measured twice. */
-  readonly tellUsage: (sample: UsageSample) => void;
+  readonly reportUsage: (sample: UsageSample) => void;
   readonly clock: Clock;
 }
 
@@ -69,7 +69,7 @@ export function createOwnExports(
       deps.measureClaims(deps.claimsInUse()),
     ]);
     const memoryBytes = machine.memoryBytes - machine.memoryAvailableBytes;
-    deps.tellUsage({
+    deps.reportUsage({
       atMs: clock.monotonicMs(),
       machine: { cpuMs: machine.cpuMs, memoryBytes },
       containers,
@@ -79,7 +79,7 @@ export function createOwnExports(
     const states = [
       ...podSeries(pods),
       ...(known === undefined ? [] : nodeSeries(known)),
-      ...(deps.tellsZone() ? zoneSeries(view) : []),
+      ...(deps.exportsZoneSeries() ? zoneSeries(view) : []),
     ];
     return [
       exported('apiserver', deps.printPeer()),

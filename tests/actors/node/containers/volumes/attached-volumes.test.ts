@@ -39,7 +39,7 @@ describe('attached volumes', () => {
       const { handle = '', life = '' } = source.csi?.volumeAttributes ?? {};
       return handle === '' ? undefined : ok({ id: handle, details: { life } });
     },
-    bring: ({ id }) => call(`bring ${id}`, { path: `/v/${id}`, isOwned: false }),
+    attach: ({ id }) => call(`bring ${id}`, { path: `/v/${id}`, isOwned: false }),
     takeAway: ({ id }) => call(`take away ${id}`, undefined),
     perPod: {
       open: ({ id }, { pod }) =>

@@ -98,7 +98,7 @@ describe('volume mounts', () => {
     const path = join(directory, 'mounts', 'hung');
     const hangUp = await mountHung(path);
     if (hangUp === undefined) return skipBecause(this, 'file system that hangs', 'no FUSE');
-    const disk = createNodeVolumeDisk({ directory, isMounted: true, log, patienceMs: 1_000 });
+    const disk = createNodeVolumeDisk({ directory, isMounted: true, log, timeoutMs: 1_000 });
     try {
       const claim = { type: 'claim', path, isReadOnly: false, isOwned: true } as const;
       const access = { group: 4_242, trustsRoot: false, isShared: false };

@@ -73,7 +73,7 @@ function createServer() {
     name: 'nfs',
     volumeFor: ({ source }) =>
       source.nfs === undefined ? undefined : ok({ id: 'a', details: {} }),
-    bring: () => answer('bring', { path: '/a', isOwned: false }),
+    attach: () => answer('bring', { path: '/a', isOwned: false }),
     takeAway: () => answer('take away', undefined),
   };
   return server;
@@ -91,9 +91,9 @@ describe('the volumes of a node', () => {
   /** Tokens of an authority that is being replaced. */
   const ageing = new Set<string>();
 
-  const open = (disk: VolumeDisk, brought?: AttachedVolumes): NodeVolumes =>
+  const open = (disk: VolumeDisk, attached?: AttachedVolumes): NodeVolumes =>
     createNodeVolumes({
-      ...(brought !== undefined && { brought }),
+      ...(attached !== undefined && { attached }),
       nodeName: 'node-a',
       hostIP: '127.70.3.1',
       objects: objects.view,

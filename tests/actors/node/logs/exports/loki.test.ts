@@ -119,6 +119,6 @@ describe('logs that are exported to Loki', () => {
     writeFileSync(join(directory, 'loki'), 'loki.example.org');
     file.write('stdout', Buffer.from('newer\n'));
     file.close();
-    await assert.rejects(send(session), /the first line of .*loki is no URL such as https:/);
+    await assert.rejects(send(session), /the first line of .*loki must be a URL such as https:/);
   });
 });

@@ -236,7 +236,7 @@ describe('log replicas at another peer', () => {
     const tight = holder(3 * FILE_BYTES);
     const session = await open(tight);
     for (let i = 0; i < 5; i++) write('x'.repeat(16_000));
-    await assert.rejects(copyAll(session), /no room for copies/);
+    await assert.rejects(copyAll(session), /no space is left for replicas/);
     rmSync(logReplicaPaths(away, SOURCE).place, { recursive: true });
     await copyAll(await open());
     end('a');

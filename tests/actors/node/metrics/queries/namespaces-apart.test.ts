@@ -50,9 +50,9 @@ async function world(namespaces: Record<string, { uid: string; text: string }>) 
     measureMachine: async () => [],
     measureClaims: async () => [],
     claimsInUse: () => [],
-    tellsZone: () => false,
+    exportsZoneSeries: () => false,
     printPeer: () => '',
-    tellUsage: () => undefined,
+    reportUsage: () => undefined,
   } as unknown as OwnExportsDependencies;
   const start = () => {
     const { collect, description } = createCollector({

@@ -145,7 +145,7 @@ describe('the store of series', () => {
     assert.ok(said.includes('the disk is full: the oldest metrics were deleted'));
     disk.setCapacityBytes(Infinity);
     await write(0.5);
-    assert.equal(store.trouble(), undefined);
+    assert.equal(store.problem(), undefined);
   });
 
   it('reports what is lost when the disk is not writable for hours', async () => {
@@ -155,7 +155,7 @@ describe('the store of series', () => {
     for (let row = 0; row < 500; row++) {
       await run(add(store, START_MS + row * PERIOD_MS, { text: `row ${row}` }));
     }
-    assert.match(store.trouble() ?? '', /no room/);
+    assert.match(store.problem() ?? '', /no room/);
     const lost = log.lines().find(({ message }) => message.startsWith('dropping metrics'));
     assert.equal(lost?.fields['from'], new Date(START_MS).toISOString());
   });

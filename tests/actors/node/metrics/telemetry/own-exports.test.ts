@@ -73,9 +73,9 @@ describe('what a peer measures itself', () => {
         return [];
       },
       claimsInUse: () => [],
-      tellsZone: () => true,
+      exportsZoneSeries: () => true,
       printPeer: () => 'skein_members 1\n',
-      tellUsage: (sample) => void told.push(sample),
+      reportUsage: (sample) => void told.push(sample),
       clock: createSystemClock(),
     });
     const texts = new Map((await readOwn()).map(({ key, text }) => [key, text]));

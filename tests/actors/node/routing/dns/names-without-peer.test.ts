@@ -110,7 +110,7 @@ describe('a pod whose peer is down', () => {
 
     const families = ['ip', 'ip6'] as const;
     const program = createNftProcess(['nsenter', here[1]!, 'nft', '-i']);
-    rules = createRulesetWriter({ program, parts: [dnsRuleSection], families, clock, log });
+    rules = createRulesetWriter({ program, sections: [dnsRuleSection], families, clock, log });
     const system = createActorSystem({
       peer: 'a',
       clock,
@@ -119,9 +119,9 @@ describe('a pod whose peer is down', () => {
       dispatcher: createImmediateDispatcher(),
       onFailure: (_, error) => assert.fail(error),
     });
-    const ways = createPodPathTable();
-    system.spawn('relief', dnsFailoverActor, { node: 'a', address: ADDRESS, ways, rules });
-    ways.show(new Map([['b', ['10.244.2.0/24']]]), new Set(['b']));
+    const podPaths = createPodPathTable();
+    system.spawn('relief', dnsFailoverActor, { node: 'a', address: ADDRESS, podPaths, rules });
+    podPaths.show(new Map([['b', ['10.244.2.0/24']]]), new Set(['b']));
     const settled = await rules.settled();
     assert.ok(settled.ok, settled.ok ? '' : settled.error.message);
 
@@ -158,7 +158,7 @@ describe('a pod whose peer is down', () => {
     await end(back);
     assert.deepEqual(await asked(), all);
 
-    ways.show(new Map(), new Set());
+    podPaths.show(new Map(), new Set());
     await rules.settled();
     assert.notEqual(await ask('+notcp'), right);
     await system.stop();

@@ -81,9 +81,9 @@ function zone(
   const mesh = { member: () => undefined, memberNamed: () => undefined };
   const guests = { node: 'n', records: store.view, view, mesh, streams, clock, random };
   acceptCrossZoneConnections(ties, { service: routeRemoteConnections(guests) });
-  const elsewhere = createRemoteZoneRouter(store, ties, clock);
+  const remoteZones = createRemoteZoneRouter(store, ties, clock);
   const dial = () => Promise.resolve(failed(new SkeinError('unavailable', 'not here')));
-  const forwarder = createForwarder({ streams, dial, elsewhere }, createBalancer(), clock);
+  const forwarder = createForwarder({ streams, dial, remoteZones }, createBalancer(), clock);
   const outlook = { node: 'n', isReachable: () => true, isDoubted: () => false };
   const routeTo = (key: string) => {
     const [namespace, name] = key.split('/') as [string, string];
@@ -98,7 +98,7 @@ function zone(
       const counts = { generation: 1, replicas: ready, updated: ready, ready, available: ready };
       put(countsKey(from, { resource: 'services', namespace, name }), JSON.stringify(counts));
     },
-    zonesFor: (key: string) => elsewhere.zones(routeTo(key)),
+    zonesFor: (key: string) => remoteZones.zones(routeTo(key)),
     /** What a client receives when it sends `hello` to a Service's proxy listener. */
     ask: async (key: string): Promise<string> => {
       const [client, front] = connectedPair();

@@ -30,7 +30,7 @@ function start() {
   };
   const log = createRingLogger(clock, 10);
   const families = ['ip', 'ip6'] as const;
-  const writer = createRulesetWriter({ program, parts: ruleSections, families, clock, log });
+  const writer = createRulesetWriter({ program, sections: ruleSections, families, clock, log });
   const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
   const refuse = (times: number): void => void (refusals = times);
   return { pass, writer, written, refuse, log };

@@ -29,7 +29,7 @@ describe("the kernel's rules of a machine with two peers", () => {
     const words = ['-n', 'sh', '-c', inside, process.execPath, OPEN_TWICE, adapter.href];
     const { stdout } = await promisify(execFile)('unshare', words);
     const [first, second, third] = JSON.parse(stdout) as [boolean, string, boolean];
-    assert.match(second, /^another peer of this machine has the kernel's rules/);
+    assert.match(second, /^another peer on this machine already manages the nftables rules/);
     assert.ok(first && third);
   });
 });

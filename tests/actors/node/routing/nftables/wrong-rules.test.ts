@@ -33,7 +33,7 @@ describe('a rule that the kernel rejects', function () {
     program = createNftProcess(['unshare', '-n', 'nft', '-i']);
     const clock = createSystemClock();
     log = createRingLogger(clock, 20);
-    writer = createRulesetWriter({ program, parts: ruleSections, families: ['ip'], clock, log });
+    writer = createRulesetWriter({ program, sections: ruleSections, families: ['ip'], clock, log });
     writer.change('ip', [{ type: 'chain', name: 'one', rules: ['accept'] }]);
   });
   afterEach(() => writer.close());

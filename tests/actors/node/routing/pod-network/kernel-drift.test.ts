@@ -7,7 +7,7 @@ import { podRoutes } from '../../../../../actors/node/routing/pod-network/route-
 const way = { link: 'skein-mesh', mtu: 16_000 } as const;
 const entries = podRoutes(
   ['10.244.1.0/24'],
-  [{ node: 'b', ranges: ['10.244.2.0/24'], way }],
+  [{ node: 'b', ranges: ['10.244.2.0/24'], path: way }],
   ['skein-mesh'],
 );
 const printed = `10.244.2.0/24 via 10.244.2.0 dev skein-mesh src 10.244.1.0 onlink mtu 16000

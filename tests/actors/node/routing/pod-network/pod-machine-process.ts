@@ -99,7 +99,7 @@ const links = createShellNetworkLinks(['sh']);
 const door = createNetworkGate(clock);
 const rules = createRulesetWriter({
   program: createNftProcess(['nft', '-i']),
-  parts: [podNetworkRuleSection],
+  sections: [podNetworkRuleSection],
   families: ['ip', 'ip6'],
   clock,
   log,
@@ -150,10 +150,10 @@ system.spawn('pod-network', podNetworkActor, {
   isEngineFree: () => Promise.resolve(ok(true)),
   hasEngineNetwork: () => Promise.resolve(false),
   configureEngine: () => Promise.resolve(ok(undefined)),
-  wireKeys: keysOf(own),
+  wireGuardKeys: keysOf(own),
   rules,
-  ways: createPodPathTable(),
-  door,
+  podPaths: createPodPathTable(),
+  gate: door,
   memory: createPodNetworkMemory(),
 });
 

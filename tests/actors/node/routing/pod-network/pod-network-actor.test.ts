@@ -30,7 +30,7 @@ describe('pods on a machine', () => {
     const onFailure = (path: string, why: Error): void => assert.fail(`${path}: ${why.message}`);
     const system = createActorSystem({ peer: 'a', clock, random, log, dispatcher, onFailure });
     const refuse = () => Promise.resolve(failed(new SkeinError('unavailable', 'no such link')));
-    const door = createNetworkGate(clock);
+    const gate = createNetworkGate(clock);
     system.spawn('pod-network', podNetworkActor, {
       node: 'a',
       address: '10.0.0.1',
@@ -56,19 +56,19 @@ describe('pods on a machine', () => {
       isEngineFree: () => Promise.resolve(ok(true)),
       hasEngineNetwork: () => Promise.resolve(false),
       configureEngine: refuse,
-      wireKeys: { secret: '', public: '' },
+      wireGuardKeys: { secret: '', public: '' },
       rules: {
         change: () => undefined,
         expect: () => () => undefined,
         settled: () => Promise.resolve(ok(undefined)),
       },
-      ways: createPodPathTable(),
-      door,
+      podPaths: createPodPathTable(),
+      gate,
       memory: createPodNetworkMemory(),
       ...over,
     });
     await simulation.run({ untilMs: 8_000 });
-    return door.trouble();
+    return gate.problem();
   }
 
   it('start if another program has configured their network, even if the kernel accepts no rules', async () => {
@@ -134,7 +134,7 @@ describe('pods on a machine', () => {
       isEngineFree: () => Promise.resolve(ok(true)),
       hasEngineNetwork: () => Promise.resolve(false),
       configureEngine: done,
-      wireKeys: { secret: '', public: '' },
+      wireGuardKeys: { secret: '', public: '' },
       rules: {
         expect: () => () => undefined,
         change: (_family, changes) => {
@@ -145,8 +145,8 @@ describe('pods on a machine', () => {
         },
         settled: done,
       },
-      ways: createPodPathTable(),
-      door: createNetworkGate(clock),
+      podPaths: createPodPathTable(),
+      gate: createNetworkGate(clock),
       memory: createPodNetworkMemory(),
     };
     const start = (over: Partial<PodNetworkOptions> = {}): void => {
@@ -165,7 +165,7 @@ describe('pods on a machine', () => {
         compare: [],
         success: [{ type: 'put', key: networkKey, value: JSON.stringify(network) }],
       });
-    return { start, tell, until, elements, set, ways: options.ways };
+    return { start, tell, until, elements, set, ways: options.podPaths };
   }
   const memberWith = (peer: string, status: MemberStatus): Member => ({
     peer,

@@ -16,7 +16,7 @@ import { createPodPathTable } from '../../../../../actors/node/routing/pod-netwo
 const OWN = ['10.244.1.0/24', 'fd00:0:0:1::/64'];
 const links: readonly PodLink[] = ['skein-mesh', 'skein-lan'];
 const carried = { link: 'skein-mesh', mtu: 16_000 } as const;
-const other: OtherMachine = { node: 'b', ranges: ['10.244.2.0/24'], way: carried };
+const other: OtherMachine = { node: 'b', ranges: ['10.244.2.0/24'], path: carried };
 
 describe('the plan for pods of other machines', () => {
   it('routes their range to the peer that carries frames', () => {
@@ -29,7 +29,7 @@ describe('the plan for pods of other machines', () => {
 
   it('changes one route when the path to a machine changes', () => {
     const before = podRoutes(OWN, [other], links);
-    const wired = { ...other, way: { link: 'skein-wire', mtu: 1420 } } as const;
+    const wired = { ...other, path: { link: 'skein-wire', mtu: 1420 } } as const;
     assert.deepEqual(linkCommands(before, podRoutes(OWN, [wired], links)), [
       'ip route replace 10.244.2.0/24 dev skein-wire proto 74 src 10.244.1.0 mtu 1420',
     ]);

@@ -36,14 +36,14 @@ describe('connections through a proxy listener', () => {
       reached.push(host);
       return ok(new PassThrough());
     },
-    elsewhere: {
+    remoteZones: {
       zones: () => [{ name: 'far', pods: 1 }],
       connect: async (zone) => {
         reached.push(`zone ${zone}`);
         return ok(new PassThrough());
       },
     },
-    judge: createPolicyEvaluator(createPolicyCluster(policies).view, 'here'),
+    policyEvaluator: createPolicyEvaluator(createPolicyCluster(policies).view, 'here'),
   });
   const connect = async (
     on: EndpointDialers,

@@ -97,7 +97,7 @@ function scene() {
       view: cluster.view,
       rules,
       memory: createPolicyMemory(cluster.view, 'here', pods, isDirect),
-      ways: { onChange: () => () => undefined },
+      podPaths: { onChange: () => () => undefined },
       report: () => assert.fail('there is no budget'),
     },
     { directive: 'restart', maxRestarts: 5, withinMs: 60_000, backoffMs: 1 },

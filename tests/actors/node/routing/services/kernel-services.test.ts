@@ -44,7 +44,7 @@ function start(flows: readonly string[] = []) {
     network: { services: ['10.96.0.0/12'] },
     isService: (address) => address.startsWith('10.96.'),
     hasShortWays: true,
-    isLedByOthers: (address) => address === '10.96.0.5',
+    isProxiedByOthers: (address) => address === '10.96.0.5',
   });
   const put = (owner: string, ...places: readonly Frontend[]): void =>
     kernel.put(owner, places, () => undefined);

@@ -75,7 +75,7 @@ for (const choosing of ['numbers', 'clients'] as const) {
         writer?.close();
         writer = createRulesetWriter({
           program: createNftProcess(program),
-          parts: ruleSections,
+          sections: ruleSections,
           families,
           clock,
           log,

@@ -128,7 +128,7 @@ describe('volumes of storage drivers', () => {
     await create('VolumeAttachment', await sidecars.attach(made, volume(), 'machine-1'));
   };
   const use = async (pod: Pod): Promise<Result<string>> => {
-    const sources = { objects: objects.view, nodeName: NODE, brought };
+    const sources = { objects: objects.view, nodeName: NODE, attached: brought };
     const plan = planVolume(pod, pod.spec!.volumes![0]!, sources);
     if (!plan.ok) return plan;
     assert.equal(plan.value.type, 'brought');
@@ -289,7 +289,7 @@ describe('volumes of storage drivers', () => {
     });
     await change('PersistentVolume', larger.volume);
     await change('PersistentVolumeClaim', larger.claim);
-    const sources = { objects: objects.view, nodeName: NODE, brought };
+    const sources = { objects: objects.view, nodeName: NODE, attached: brought };
     const plan = valueOf(planVolume(pod, pod.spec!.volumes![0]!, sources));
     for (let twice = 0; twice < 2; twice++) {
       valueOf(await brought.refresh(plan as Parameters<AttachedVolumes['refresh']>[0]));

@@ -27,7 +27,7 @@ interface Proposal {
 interface Peer {
   readonly machine: CopyMachine;
   reachesLog: boolean;
-  wish: ReplicaNeeds['wish'];
+  wish: ReplicaNeeds['desired'];
   /** A step that was decided, and is not done yet. */
   step: { readonly step: ReplicaStep; readonly revision: number } | undefined;
   /** What the log has not answered yet. */
@@ -145,7 +145,7 @@ export function createCopyWorld(
       connectsTo: machine.link?.to,
     };
     const step = nextStep(log, machine.name, seen, {
-      wish: peer.wish,
+      desired: peer.wish,
       otherAddress: other,
       isWriterLost: log.writer !== undefined && isLost(log.writer),
       isOtherExpected: !isLost(other) && random.integer(4) > 0,

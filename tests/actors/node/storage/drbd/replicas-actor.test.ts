@@ -41,7 +41,7 @@ describe('the volume replica actor', () => {
       address: '10.0.0.1',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),
-      look: () => {
+      inspect: () => {
         const files = steps.length > 0 ? [] : [{ volume: 'pvc-1', number: 0, id: '1' }];
         const none = { devices: new Map(), connections: new Map(), mounted: new Set<string>() };
         return Promise.resolve(ok({ files, ...none }));
@@ -96,7 +96,7 @@ describe('the volume replica actor', () => {
       address: 'a',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),
-      look: () =>
+      inspect: () =>
         Promise.resolve(
           ok({
             files: [{ volume: 'pvc-1', number: 0, id: 'a' }],
@@ -119,13 +119,13 @@ describe('the volume replica actor', () => {
     const keeper = system.spawn('copies', replicasActor, { node: 'a', store, objects, devices });
     const pass = () => simulation.run({ untilMs: simulation.nowMs() + 60_000 });
     await pass();
-    for (const wish of ['here', 'away'] as const) {
+    for (const desired of ['here', 'away'] as const) {
       let outcome: Result<void> | undefined;
       const settle = (done: Result<void>): void => void (outcome = done);
-      keeper.tell({ type: 'wish', volume: 'pvc-1', wish, settle });
+      keeper.tell({ type: 'wish', volume: 'pvc-1', desired, settle });
       await pass();
-      assert.deepEqual([wish, outcome], [wish, ok(undefined)]);
-      assert.equal(mounted.size, wish === 'here' ? 1 : 0);
+      assert.deepEqual([desired, outcome], [desired, ok(undefined)]);
+      assert.equal(mounted.size, desired === 'here' ? 1 : 0);
     }
     const stopped = system.stop();
     await pass();

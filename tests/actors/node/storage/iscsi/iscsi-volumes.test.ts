@@ -62,7 +62,7 @@ describe('iSCSI volumes', () => {
       volumeFor,
       bring: async (asked: RequestedVolume) => {
         const volume = volumeFor(asked);
-        return volume.ok ? bringer.bring(volume.value, asked) : volume;
+        return volume.ok ? bringer.attach(volume.value, asked) : volume;
       },
       takeAway: (asked: RequestedVolume) => bringer.takeAway(valueOf(volumeFor(asked))),
     };

@@ -27,7 +27,7 @@ describe('NFS volumes', () => {
   const bring = async (spec: PersistentVolumeSpec, isClaim?: boolean) => {
     const asked = ask(spec, isClaim);
     const volume = valueOf(nfs.volumeFor(asked)!);
-    const place = valueOf(await nfs.bring(volume, asked));
+    const place = valueOf(await nfs.attach(volume, asked));
     assert.deepEqual(place, { path: `/mounts/${volume.id}`, isOwned: false });
     const { type, source, options } = mounted.at(-1)!;
     return [type, source, options.join()];

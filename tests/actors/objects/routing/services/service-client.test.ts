@@ -81,7 +81,7 @@ describe('a request to a Service', () => {
     path: '/',
     body: 'ü',
     timeoutMs: 10_000,
-    answerLimitBytes: 1_000,
+    responseLimitBytes: 1_000,
     ...more,
   });
   const refused = (answer: Result<unknown>): string => {

@@ -38,7 +38,7 @@ export function createTiedDesks(names: readonly string[]): TiedDesks {
     const entry = () => ok(entryOf(name));
     desks.set(
       name,
-      createCharterClient({ store, ties: ties.of(name), clock, random, name, entry }),
+      createCharterClient({ store, federation: ties.of(name), clock, random, name, entry }),
     );
   }
   return { ties, stores, desks };

@@ -47,8 +47,8 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
     const { clock, random } = simulated;
     const own = ties.of(name);
     const entry = () => ok(entryOf(name));
-    const desk = createCharterClient({ store, ties: own, clock, random, name, entry });
-    sit([charterDuty({ store, ties: own, charter: desk })]);
+    const desk = createCharterClient({ store, federation: own, clock, random, name, entry });
+    sit([charterDuty({ store, federation: own, charter: desk })]);
     zones.set(name, { zone, desk, charter: () => charterOf(zone.memory.view) });
   }
   const of = (name: string): ZoneInTime => zones.get(name)!;

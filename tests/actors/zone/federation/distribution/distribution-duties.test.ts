@@ -36,8 +36,8 @@ async function openParis(seed: number) {
     runs: [],
     isPriced: false,
   });
-  answerOffers({ offerHere, ties: tied.of('office') });
-  const ties = {
+  answerOffers({ offerHere, federation: tied.of('office') });
+  const federation = {
     ...tied.of('paris'),
     zones: () => [{ name: 'office', news: undefined, roundTripMs: 1, ...office }],
     onZones: (changed: () => void) => {
@@ -46,7 +46,7 @@ async function openParis(seed: number) {
     },
   };
   for (const peer of cluster.peers)
-    peer.sit(distributionDuties({ ...peer, ties, clock: peer.simulated.clock, offerHere }));
+    peer.sit(distributionDuties({ ...peer, federation, clock: peer.simulated.clock, offerHere }));
   const hear = (isHeard: boolean): void => {
     Object.assign(office, { isHeard, sinceMs: cluster.eye().simulated.clock.monotonicMs() });
     listeners.forEach((changed) => changed());

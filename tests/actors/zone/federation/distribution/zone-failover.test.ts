@@ -16,9 +16,9 @@ function createWatch() {
   const look = (): number => {
     if (!isHeard) brokenMs = nowMs;
     const next = nextFailoverState(standing, { isHeard, forMs: nowMs - sinceMs, brokenMs }, nowMs);
-    if (next.standing !== standing) writes += 1;
-    standing = next.standing;
-    return next.lookInMs ?? Infinity;
+    if (next.state !== standing) writes += 1;
+    standing = next.state;
+    return next.recheckInMs ?? Infinity;
   };
   return {
     covered: () => standing?.covered ?? 0,

@@ -91,7 +91,7 @@ export async function createTiedClusters(
       const { clock, random } = simulated;
       const charter = createCharterClient({
         store,
-        ties: own,
+        federation: own,
         clock,
         random,
         name,
@@ -100,11 +100,11 @@ export async function createTiedClusters(
       serveSubscribers({
         store,
         view: objects.view,
-        ties: own,
+        federation: own,
         clock,
         log: createRingLogger(clock, 100),
       });
-      peer.sit(duties({ store, objects, ties: own, charter, writeLate: noLateWrites }));
+      peer.sit(duties({ store, objects, federation: own, charter, writeLate: noLateWrites }));
     }
     const { objects } = zone.peers[0]!;
     const { view } = objects;

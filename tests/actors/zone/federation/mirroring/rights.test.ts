@@ -41,7 +41,7 @@ async function openOffice() {
   const parts = {
     store: memory,
     objects: createObjects(memory),
-    ties: standaloneLinks,
+    federation: standaloneLinks,
     writeLate: noLateWrites,
   };
   const judge = judgeOf(memory, createSystemClock(), [mirroringDuty(parts)]);

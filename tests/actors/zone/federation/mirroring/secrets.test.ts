@@ -47,7 +47,7 @@ describe('a Secret of a shared namespace', () => {
     const metadata = { name: 'password', namespace: 'shop', uid: 'u' };
     const object = { metadata, data: { word: 'c2VjcmV0' }, type: 'Opaque' };
     assert.ok((await paris.objects.write([{ type: 'create', kind: 'Secret', object }])).ok);
-    serveSubscribers({ ...paris, ties: ties.of('paris') });
+    serveSubscribers({ ...paris, federation: ties.of('paris') });
     const arrived = new Promise<void>((resolve) => {
       office.view.watch(['Secret'], () => resolve());
     });

@@ -92,7 +92,7 @@ async function createWorld(spec: Partial<CronJobSpec> = {}) {
     at,
     end,
     change,
-    lookInMs: () => lookInMs,
+    recheckInMs: () => lookInMs,
     active: () => (cronJob().status?.active ?? []).map(({ name }) => name),
   };
 }
@@ -106,7 +106,7 @@ describe('replication/cron-job/cron-job-controller', () => {
   it('creates a Job when it is due, named after the scheduled time', async () => {
     const world = await createWorld({ timeZone: 'Asia/Kolkata' });
     assert.deepEqual(world.jobs(), []);
-    assert.equal(world.lookInMs(), 570_100);
+    assert.equal(world.recheckInMs(), 570_100);
     await world.at(10);
     const [job] = world.jobs();
     assert.equal(job!.metadata?.name, run(10));
@@ -117,7 +117,7 @@ describe('replication/cron-job/cron-job-controller', () => {
     assert.ok(job!.spec?.selector !== undefined);
     assert.deepEqual(world.active(), [run(10)]);
     assert.equal(world.cronJob().status?.lastScheduleTime, '2026-01-01T00:10:00Z');
-    assert.equal(world.lookInMs(), 600_100);
+    assert.equal(world.recheckInMs(), 600_100);
   });
 
   it('runs only the last of several missed scheduled times', async () => {
@@ -168,7 +168,7 @@ describe('replication/cron-job/cron-job-controller', () => {
   it('creates no Jobs while it is suspended, and runs the last missed time afterwards', async () => {
     const world = await createWorld({ suspend: true });
     await world.at(25);
-    assert.deepEqual([world.jobs().length, world.lookInMs()], [0, undefined]);
+    assert.deepEqual([world.jobs().length, world.recheckInMs()], [0, undefined]);
     await world.change((spec) => ({ ...spec, suspend: false }));
     assert.deepEqual(namesOf(world.jobs()), [run(20)]);
   });
@@ -177,7 +177,7 @@ describe('replication/cron-job/cron-job-controller', () => {
     const world = await createWorld({ schedule: '0 0 * * *' });
     await world.at(35);
     await world.change((spec) => ({ ...spec, schedule: '0,30 * * * *' }));
-    assert.deepEqual([world.jobs().length, world.lookInMs()], [0, 1_500_100]);
+    assert.deepEqual([world.jobs().length, world.recheckInMs()], [0, 1_500_100]);
     await world.at(36);
     assert.deepEqual(world.jobs(), []);
   });

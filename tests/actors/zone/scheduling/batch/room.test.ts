@@ -77,7 +77,7 @@ const outcomeOf = (decision: Decision): string => {
   const { rescue } = decision;
   if (rescue === undefined) return 'waits';
   const names = rescue.victims.map(({ metadata }) => metadata!.name!).sort();
-  return [`${rescue.seat.node.traits.name}!`, ...names].join(' ');
+  return [`${rescue.nodeState.node.traits.name}!`, ...names].join(' ');
 };
 const outcomes = (
   view: ClusterView,

@@ -58,7 +58,7 @@ describe('a scheduler that gives devices', () => {
       objects: forgetful,
       records: store.view,
       mesh,
-      census: createPodCounts(objects.view),
+      podCounts: createPodCounts(objects.view),
       nominated: () => [],
     });
     view = () => reader.read(0);
