@@ -1,6 +1,6 @@
 // What the command line uses of a peer: how to start one.
 
-export { outliveStrayErrors } from './node/containers/keeper/stray-errors.ts';
+export { logUncaughtErrors } from './node/containers/keeper/stray-errors.ts';
 export {
   checkBackup,
   homeNamespacesIn,

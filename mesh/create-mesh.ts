@@ -161,7 +161,7 @@ export async function createMesh(options: MeshOptions): Promise<CountingMesh> {
   };
 }
 
-interface HandlerParts {
+interface HandlerDependencies {
   readonly tell: (message: MeshMessage) => void;
   /** Counts a hint from this origin; false when it exceeds the budget. */
   readonly hearsHint: (origin: string) => boolean;
@@ -171,7 +171,7 @@ interface HandlerParts {
   readonly options: Pick<MeshOptions, 'clock' | 'log'>;
 }
 
-function createHandlers(deps: HandlerParts): TransportHandlers {
+function createHandlers(deps: HandlerDependencies): TransportHandlers {
   const { tell, hearsHint, router, streams, counters } = deps;
   const { clock, log } = deps.options;
   const gate = createGossipGate();

@@ -27,7 +27,7 @@ export type { MemberVerdict } from './libp2p/member-handshake.ts';
 export { createLibp2pTransport } from './libp2p/libp2p-transport.ts';
 export { federateZone } from './libp2p/federate-zone.ts';
 export { federationRequest } from './identity/federation-request.ts';
-export type { FederationGrant, TieRequest } from './identity/federation-request.ts';
+export type { FederationGrant, FederationJoinRequest } from './identity/federation-request.ts';
 export { joinRequest } from './identity/join-request.ts';
 export { isJoinProven, isFederationProven, proveJoin, tokenKey } from './identity/join-proof.ts';
 export { LABELS_LIMIT, TAINTS_LIMIT, UNREADY_LIMIT } from './facts/fact-values.ts';
@@ -71,7 +71,7 @@ export type {
   RemoteTransport,
   KnownZone,
 } from './federation/remote-transport.ts';
-export { PASS_LIFE_MS } from './federation/remote-verification.ts';
+export { PASS_LIFETIME_MS } from './federation/remote-verification.ts';
 export { joinStreams } from './federation/joined-streams.ts';
 export { respondToZone, requestFromZone, openMessageStream } from './federation/message-stream.ts';
 export type { MessageStream } from './federation/message-stream.ts';

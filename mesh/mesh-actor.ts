@@ -35,9 +35,9 @@ import {
 import { sendUpdates } from './membership/member-updates.ts';
 import { onSyncMessage, openSync } from './membership/member-sync.ts';
 import { createMembership } from './membership/membership.ts';
-import { newsFor, reachable, schedule, sendGossip, sendQuick } from './mesh-state.ts';
+import { updatesFor, reachable, schedule, sendGossip, sendQuick } from './mesh-state.ts';
 import type { MeshArgs, MeshContext, MeshMessage, MeshState } from './mesh-state.ts';
-import { createOutlook } from './membership/partition-detection.ts';
+import { createPartitionDetector } from './membership/partition-detection.ts';
 import { createOverlay } from './links/overlay.ts';
 import type { PeerId } from './transport.ts';
 
@@ -85,7 +85,7 @@ function start(args: MeshArgs, ctx: MeshContext): MeshState {
     lag,
     detector: createFailureDetector(timing, ctx.random, { helpersFor, lag: lag.steps, isStarting }),
     overlay,
-    outlook: createOutlook(timing),
+    outlook: createPartitionDetector(timing),
     links,
     news: createDissemination(),
     questions: new Map(),
@@ -167,7 +167,7 @@ function onGossip(
   switch (message.type) {
     case 'ping': {
       applyUpdates(state, from, message.news, ctx);
-      const ack: GossipMessage = { type: 'ack', seq: message.seq, news: newsFor(state, from) };
+      const ack: GossipMessage = { type: 'ack', seq: message.seq, news: updatesFor(state, from) };
       // Answers the way the ping came, since that way works.
       if (isDatagram) sendQuick(state, from, ack);
       else sendGossip(state, from, ack);

@@ -17,7 +17,7 @@ import type { Lag } from './lag.ts';
 import type { Membership } from './membership/membership.ts';
 import type { MeshView } from './mesh-view.ts';
 import type { NodeFacts } from './mesh.ts';
-import type { OutlookTracker } from './membership/partition-detection.ts';
+import type { PartitionDetector } from './membership/partition-detection.ts';
 import type { Overlay } from './links/overlay.ts';
 import type { PeerSet } from './peer-set.ts';
 import type { PeerSigner } from './identity/peer-signer.ts';
@@ -26,7 +26,7 @@ import { DATAGRAM_LIMIT_BYTES } from './transport.ts';
 import type { LinkChange, PeerId, Transport } from './transport.ts';
 
 /** The news that fits on a probe without exceeding a datagram. */
-const NEWS_ON_PROBE = { count: 32, bytes: 900 };
+const UPDATES_PER_PROBE = { count: 32, bytes: 900 };
 
 /** The only topic on which hints are published. */
 export const HINT_TOPIC = 'skein/hints/2';
@@ -122,7 +122,7 @@ export interface MeshState extends MeshArgs {
   readonly lag: Lag;
   readonly detector: FailureDetector;
   readonly overlay: Overlay;
-  readonly outlook: OutlookTracker;
+  readonly outlook: PartitionDetector;
   readonly links: Links;
   readonly news: Dissemination;
   /** Reported deaths that still have to be checked, at most QUESTIONS_LIMIT. */
@@ -211,8 +211,8 @@ export function publishHint(state: MeshState, makeHint: () => Hint, ctx: MeshCon
 }
 
 /** The news for a message to `to`. If `to` itself is suspected, that comes first. */
-export function newsFor(state: MeshState, to: PeerId): readonly MemberUpdate[] {
-  const fresh = state.news.take(state.membership.size(), NEWS_ON_PROBE);
+export function updatesFor(state: MeshState, to: PeerId): readonly MemberUpdate[] {
+  const fresh = state.news.take(state.membership.size(), UPDATES_PER_PROBE);
   const doubt = doubtOf(state, to);
   if (doubt === undefined) return fresh;
   return [doubt, ...fresh.filter((update) => update.peer !== to)];

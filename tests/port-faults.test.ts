@@ -166,9 +166,9 @@ const keepers: Faults = {
         'runtime/errors',
       ].map((name) => JSON.stringify(resolve(`dist/${name}.js`)));
       const script = `
-        import { outliveStrayErrors } from ${strays};
+        import { logUncaughtErrors } from ${strays};
         import { assert } from ${runtime};
-        outliveStrayErrors(({ message }) => console.log(message));
+        logUncaughtErrors(({ message }) => console.log(message));
         setTimeout(() => { throw new Error('thrown'); });
         setTimeout(() => Promise.reject(new Error('rejected')), 1);
         setTimeout(() => assert(false, 'one and one is two'), 20);
@@ -431,8 +431,8 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/objects/store/sealing/secret-cipher.ts': 'actors/objects/store/sealing-store.test.ts',
   'actors/objects/pki/x509-library.ts': 'nothing of the outside fails here',
   'actors/zone/backup/backup-cipher.ts': 'actors/zone/backup/backup-file.test.ts',
-  'actors/zone/backup/destinations/': 'actors/zone/backup/places.test.ts',
-  'actors/api/audit/sinks/': 'actors/api/audit/audit-places.test.ts',
+  'actors/zone/backup/destinations/': 'actors/zone/backup/destinations.test.ts',
+  'actors/api/audit/sinks/': 'actors/api/audit/audit-sinks.test.ts',
   'actors/objects/routing/services/service-client.ts':
     'actors/objects/routing/services/service-client.test.ts',
   'actors/admission/webhooks/url-client.ts': 'actors/admission/webhook-server.test.ts',
@@ -452,7 +452,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/objects/logs/rotated-files.ts': 'actors/node/containers/log-reader.test.ts',
   'actors/node/logs/worker/': 'actors/node/logs/archive.test.ts',
   'actors/node/logs/log-workers.ts': 'actors/node/logs/log-programs.test.ts',
-  'actors/node/logs/replicas/disk/': 'actors/node/logs/replicas/copies-on-disk.test.ts',
+  'actors/node/logs/replicas/disk/': 'actors/node/logs/replicas/replicas-on-disk.test.ts',
   'actors/node/logs/exports/loki-target.ts': 'actors/node/logs/exports/loki.test.ts',
   'actors/node/logs/disk-log-archive.ts': 'actors/node/logs/log-programs.test.ts',
   'actors/node/containers/volumes/disk/': files,

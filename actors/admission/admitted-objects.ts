@@ -104,7 +104,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
     const admitAll = (
       all: readonly ObjectWrite[],
       requests: ReturnType<typeof requestsOf>,
-      known: KnownAnswer = () => undefined,
+      known: CachedAdmission = () => undefined,
     ): Promise<readonly AdmissionResult[]> =>
       Promise.all(
         all.map(async (one, i) => {
@@ -138,7 +138,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
   return { view, write };
 }
 
-type KnownAnswer = (write: ObjectWrite) => AdmissionResult | undefined;
+type CachedAdmission = (write: ObjectWrite) => AdmissionResult | undefined;
 
 const refusedOf = (
   writes: readonly ObjectWrite[],
@@ -152,7 +152,7 @@ const refusedOf = (
 function answersFor(
   writes: readonly ObjectWrite[],
   results: readonly AdmissionResult[],
-): KnownAnswer {
+): CachedAdmission {
   const known = new Map(writes.map((write, i) => [write.object.metadata?.uid, i]));
   return ({ type, object }) => {
     const at = type === 'create' ? known.get(object.metadata?.uid) : undefined;

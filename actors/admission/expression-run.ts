@@ -4,7 +4,7 @@ import { Budget } from '../cel/budget.ts';
 import type { Compiled } from '../cel/expression.ts';
 import { ExpressionError } from '../cel/expression-error.ts';
 import { authorizerOf, resourceCheckOf } from '../cel/library/authorizer.ts';
-import type { AccessAnswer, AccessQuestion } from '../cel/library/authorizer.ts';
+import type { AccessDecision, AccessRequest } from '../cel/library/authorizer.ts';
 import type { Value } from '../cel/values.ts';
 import type { Requester } from '../kinds/kind-definition.ts';
 import type { KubernetesObject } from '../kinds/kinds.ts';
@@ -23,11 +23,11 @@ export const CONDITIONS_COST_LIMIT = 2_500_000;
 export const POLICY_COST_LIMIT = 10_000_000;
 
 /** Whether a user may do something. */
-export type AnswerAccess = (user: Requester, query: AccessQuestion) => AccessAnswer;
+export type CheckAccess = (user: Requester, query: AccessRequest) => AccessDecision;
 
 export interface ExpressionPorts {
   readonly view: Pick<ObjectView, 'get' | 'kinds'>;
-  readonly checkAccess: AnswerAccess;
+  readonly checkAccess: CheckAccess;
   /** Converts custom resources to another version. */
   readonly convert: Convert;
 }
@@ -46,7 +46,7 @@ export function valuesOf(
   params: KubernetesObject | null = null,
 ): Values {
   const { user, served, namespace, name, subresource } = request;
-  const ask = (query: AccessQuestion): AccessAnswer => checkAccess(user, query);
+  const ask = (query: AccessRequest): AccessDecision => checkAccess(user, query);
   const { group, plural: resource } = served.names;
   const inNamespace = served.names.namespaced ? view.get('Namespace', '', namespace) : undefined;
   return {

@@ -19,7 +19,7 @@ import type { CallService } from '../objects/routing/services/service-client.ts'
 import { MIRRORING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
-interface AdmittedWritesParts {
+interface AdmittedWritesDependencies {
   /** Writes without admission. */
   readonly plain: Objects;
   readonly store: Store;
@@ -40,7 +40,7 @@ const isSeen = (behalf: Behalf): boolean =>
   behalf.type !== 'duty' || behalf.duty === MIRRORING_DUTY;
 
 export function admitWrites(
-  { plain, store, authorization, ask, node, ...hearing }: AdmittedWritesParts,
+  { plain, store, authorization, ask, node, ...hearing }: AdmittedWritesDependencies,
   { clock, random, log, api }: PeerPorts,
 ): { readonly objects: Objects; readonly admission: Admission; readonly convert: Convert } {
   const { onCall, onConversion, sawCertificate } = hearing;

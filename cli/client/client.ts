@@ -13,7 +13,7 @@ const CONNECT_TIMEOUT_MS = 3_000;
 /** The timeout for responses; slower commands set their own. */
 const RESPONSE_TIMEOUT_MS = 30_000;
 /** The largest answer that is read into memory. */
-const ANSWER_LIMIT_BYTES = 256 * 1024 * 1024;
+const RESPONSE_LIMIT_BYTES = 256 * 1024 * 1024;
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -148,8 +148,8 @@ async function readText(response: IncomingMessage): Promise<string> {
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > ANSWER_LIMIT_BYTES)
-      throw new Error(`the response exceeds ${ANSWER_LIMIT_BYTES} bytes`);
+    if (length > RESPONSE_LIMIT_BYTES)
+      throw new Error(`the response exceeds ${RESPONSE_LIMIT_BYTES} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString('utf8');

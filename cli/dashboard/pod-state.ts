@@ -69,7 +69,7 @@ function crashed(container: ContainerStatus, health: Health): PodState {
 }
 
 /** Undefined for a container that is starting normally. */
-function troubleOf(container: ContainerStatus, image: string, nowMs: number): PodState | undefined {
+function problemOf(container: ContainerStatus, image: string, nowMs: number): PodState | undefined {
   const { reason = '', message = '' } = container.state?.waiting ?? {};
   const detail = message === '' ? reason : short(message);
   if (OF_IMAGES.has(reason)) {
@@ -120,7 +120,7 @@ export function podState(pod: Pod, nowMs: number): PodState {
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const imageOf = (name: string): string =>
     spec.containers?.find((container) => container.name === name)?.image ?? '';
-  const problems = containers.flatMap((one) => troubleOf(one, imageOf(one.name), nowMs) ?? []);
+  const problems = containers.flatMap((one) => problemOf(one, imageOf(one.name), nowMs) ?? []);
   const problem = problems.find(({ health }) => health === 'fault') ?? problems[0];
   if (problem !== undefined) return problem;
   if (conditionOf(pod, 'Ready')?.status === 'True') return { health: 'well', word: 'ready' };

@@ -22,7 +22,7 @@ import { clientOf, createDemoCluster, PEER_NAMES } from './demo-cluster.ts';
 import { podProblems } from './pod-problems.ts';
 import type { DemoEvent, DemoPod } from './pod-problems.ts';
 import type { PinnedPorts } from './ports.ts';
-import { answersOf, frontOf } from './service-check.ts';
+import { responsesOf, frontendOf } from './service-check.ts';
 import { demoSummary, zonesSummary } from './summary.ts';
 
 /** A Deployment and a Service named hello. */
@@ -135,10 +135,10 @@ async function bringUp(
     );
     const check = { timeoutMs: RESPONSE_TIMEOUT_MS, interrupted };
     // A zone with a pod of its own answers by itself.
-    const frontends = await Promise.all(clients.map((one) => frontOf(one, 'hello', 1, check)));
+    const frontends = await Promise.all(clients.map((one) => frontendOf(one, 'hello', 1, check)));
     const responses = options.hasZones
-      ? (await Promise.all(frontends.map(({ address }) => answersOf(address, 1, check)))).flat()
-      : await answersOf(frontends[0]!.address, REPLICAS, check);
+      ? (await Promise.all(frontends.map(({ address }) => responsesOf(address, 1, check)))).flat()
+      : await responsesOf(frontends[0]!.address, REPLICAS, check);
     report(`the service answers from ${new Set(responses).size} different pods`);
     return frontends.map(({ address }, index) => [accesses[index]!.name, address]);
   } finally {

@@ -46,7 +46,7 @@ function trouble(port: number): Promise<string | undefined> {
 const triple = (first: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => first + index);
 
-async function firstTrouble(ports: readonly number[]): Promise<string | undefined> {
+async function firstProblem(ports: readonly number[]): Promise<string | undefined> {
   for (const port of ports) {
     const why = await trouble(port);
     if (why !== undefined) return `port ${port} of ${HOST} cannot be used: ${why}`;
@@ -58,7 +58,7 @@ async function firstTrouble(ports: readonly number[]): Promise<string | undefine
 export async function freePorts(first: number, count: number): Promise<readonly number[]> {
   for (let tried = 0; tried < TRIPLES_LIMIT; tried++) {
     const ports = triple(first + tried * count, count);
-    if ((await firstTrouble(ports)) === undefined) return ports;
+    if ((await firstProblem(ports)) === undefined) return ports;
   }
   throw refused(
     `No ${count} consecutive free ports were found from ${first} up. ` +
@@ -74,7 +74,7 @@ async function pinnedOrFree(
 ): Promise<readonly number[]> {
   if (pinned === undefined) return freePorts(first, count);
   const ports = triple(pinned, count);
-  const why = await firstTrouble(ports);
+  const why = await firstProblem(ports);
   if (why === undefined) return ports;
   throw refused(`${label} ${pinned}: ${why}. Stop that program, or pin another port.`);
 }
@@ -100,7 +100,7 @@ export async function keepPorts(plan: PortPlan, pinned: PinnedPorts): Promise<Po
         'Omit the pinned ports, or remove .skein to start over.',
     );
   }
-  const why = await firstTrouble([...plan.mesh, ...plan.api]);
+  const why = await firstProblem([...plan.mesh, ...plan.api]);
   if (why === undefined) return plan;
   throw refused(
     `The peers in .skein keep their ports, and ${why}. Another \`npm start\` may be running here. ` +

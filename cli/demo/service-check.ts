@@ -44,7 +44,7 @@ async function repeatUntil<T>(
 }
 
 /** The address of the service at this peer, once it has `endpoints` ready ones. */
-export const frontOf = (
+export const frontendOf = (
   client: Client,
   service: string,
   endpoints: number,
@@ -58,7 +58,7 @@ export const frontOf = (
   });
 
 /** Resolves with one answer from each of `count` pods. */
-export function answersOf(
+export function responsesOf(
   address: string,
   count: number,
   options: CheckOptions,

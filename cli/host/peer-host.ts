@@ -4,9 +4,9 @@ import type { HostedPeer, HostOptions } from '../../actors/index.ts';
 import type { Logger } from '../../runtime/index.ts';
 
 /** From now on, uncaught errors are logged and do not end the process, unless an invariant of the peer is broken. */
-export async function outliveStrayErrors(log: Logger): Promise<void> {
+export async function logUncaughtErrors(log: Logger): Promise<void> {
   const actors = await import('../../actors/index.ts');
-  actors.outliveStrayErrors(({ message, stack }) =>
+  actors.logUncaughtErrors(({ message, stack }) =>
     log.error('uncaught error; the operation that caused it is abandoned', { why: message, stack }),
   );
 }

@@ -18,7 +18,7 @@ interface Answer {
 /** The program's environment, and whether it can ask the user. */
 type Surroundings = Pick<Terminal, 'environment' | 'directory' | 'isInteractive' | 'interrupted'>;
 
-const ANSWER_LIMIT_BYTES = 1024 * 1024;
+const RESPONSE_LIMIT_BYTES = 1024 * 1024;
 
 /** Resolves with the program's output. The program may ask the user, so it shares standard input and standard error. */
 function run(program: CredentialProgram, terminal: Surroundings): Promise<string> {
@@ -46,7 +46,7 @@ function run(program: CredentialProgram, terminal: Surroundings): Promise<string
     let text = '';
     child.stdout.setEncoding('utf8').on('data', (more: string) => {
       text += more;
-      if (text.length > ANSWER_LIMIT_BYTES) child.kill();
+      if (text.length > RESPONSE_LIMIT_BYTES) child.kill();
     });
     child.on('error', (error: NodeJS.ErrnoException) =>
       fail(error.code === 'ENOENT' ? 'is not installed here' : `did not run: ${error.message}`),

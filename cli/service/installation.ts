@@ -25,7 +25,7 @@ import { readUnit } from './systemd.ts';
 import { commandText, unitFlags } from './unit.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
-const HOW_TO_LOOK = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
+const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
 
 interface Installation {
   readonly options: HostOptions;
@@ -132,7 +132,7 @@ export async function install(invocation: Invocation): Promise<void> {
   if (aside !== undefined) terminal.out(`The data of the previous peer is now in ${aside}\n`);
   if (ready === undefined || membership === undefined) {
     terminal.out(
-      `Skein is installed as a service. It is not ready yet, and keeps retrying.\n${HOW_TO_LOOK}`,
+      `Skein is installed as a service. It is not ready yet, and keeps retrying.\n${STATUS_HINT}`,
     );
     return;
   }
@@ -146,7 +146,7 @@ export async function install(invocation: Invocation): Promise<void> {
   if (passphrase !== undefined && existsSync(`${file}.volumes`)) {
     await fillClaims({ file: file!, passphrase }, dataDirectory, invocation);
   }
-  terminal.out(HOW_TO_LOOK);
+  terminal.out(STATUS_HINT);
   if (membership.isFounder && (!isService || replacesData)) {
     await printJoinCommand(
       args.texts('announce')[0] ?? /\bmesh=(\S+)/.exec(ready)![1]!,

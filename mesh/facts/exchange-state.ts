@@ -15,7 +15,7 @@ const HOT_ROUNDS = 3;
 const WARM_ROUNDS = 5;
 
 /** How many peers are contacted per round while there is news, and when there is none. */
-const NEWS_FANOUT = 3;
+const UPDATE_FANOUT = 3;
 const IDLE_FANOUT = 1;
 
 /** What was requested from one peer is not requested from another for this long. */
@@ -81,7 +81,7 @@ export function createExchangeState(): ExchangeState {
       if (hotRounds > 0) hotRounds -= 1;
       else if (rumors.isEmpty()) warmRounds = Math.max(0, warmRounds - 1);
       roundMs = nowMs;
-      return rumors.isEmpty() ? IDLE_FANOUT : NEWS_FANOUT;
+      return rumors.isEmpty() ? IDLE_FANOUT : UPDATE_FANOUT;
     },
     paceMs: ({ factsHotMs, factsIntervalMs, factsIdleMs }) => {
       if (hotRounds > 0) return factsHotMs;

@@ -8,7 +8,7 @@ import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
 
 /** How long a pass is valid. The clocks of two zones may differ by as much. */
-export const PASS_LIFE_MS = 86_400_000;
+export const PASS_LIFETIME_MS = 86_400_000;
 
 export interface RemotePeerTerms {
   /** The peer id that the connection has proved. */
@@ -32,7 +32,7 @@ export function verifyRemotePeer(
     return failed(new SkeinError('unauthorized', sentence));
   }
   const { notBefore, notAfter } = shown.value.claims;
-  if (notAfter - notBefore > PASS_LIFE_MS) {
+  if (notAfter - notBefore > PASS_LIFETIME_MS) {
     const sentence = `peer ${peer} presented a membership certificate instead of a short-lived federation pass: another peer of ${zone.name} has the keys to issue one`;
     return failed(new SkeinError('unauthorized', sentence));
   }

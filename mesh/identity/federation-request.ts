@@ -5,7 +5,7 @@ import { z } from 'zod';
 const bytes = (maxLength: number) =>
   z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);
 
-export interface TieRequest {
+export interface FederationJoinRequest {
   readonly tokenId: string;
   /** A signature by the token's key, see `join-proof.ts`. */
   readonly proof: Uint8Array;
@@ -29,4 +29,4 @@ export const federationRequest = z.object({
   transcript: bytes(1024),
   name: z.string().max(63),
   entry: z.string().max(16_384),
-}) satisfies z.ZodType<TieRequest>;
+}) satisfies z.ZodType<FederationJoinRequest>;

@@ -5,7 +5,7 @@ import type { SigningKey } from './ed25519-signer.ts';
 import { joinProofBytes, federationProofBytes } from './join-transcript.ts';
 import type { SignedJoinFields, SignedFederationFields } from './join-transcript.ts';
 import type { JoinRequest } from './membership-authority.ts';
-import type { TieRequest } from './federation-request.ts';
+import type { FederationJoinRequest } from './federation-request.ts';
 
 /** Separates this key from all others that are derived from a secret. */
 const DOMAIN = Buffer.from('skein join token 1\0', 'utf8');
@@ -28,7 +28,7 @@ export const proveFederation = (
   fields: SignedFederationFields,
 ): Uint8Array => signEd25519(tokenKey(secret).seed, federationProofBytes(transcript, fields));
 
-export const isFederationProven = (publicKey: Uint8Array, request: TieRequest): boolean =>
+export const isFederationProven = (publicKey: Uint8Array, request: FederationJoinRequest): boolean =>
   verifyEd25519(publicKey, federationProofBytes(request.transcript, request), request.proof);
 
 /** Checks that the joiner holds the token of this public key, and signed exactly this request in this handshake. */

@@ -1,7 +1,7 @@
 // The bytes a joiner signs to prove that it knows the token's secret, now and to this acceptor of this cluster. Pure.
 
 import type { JoinRequest } from './membership-authority.ts';
-import type { TieRequest } from './federation-request.ts';
+import type { FederationJoinRequest } from './federation-request.ts';
 import { lengthPrefixed } from './token.ts';
 import type { PeerId } from '../transport.ts';
 
@@ -47,7 +47,7 @@ export function joinProofBytes(transcript: Uint8Array, request: SignedJoinFields
   ]);
 }
 
-export type SignedFederationFields = Pick<TieRequest, 'name' | 'entry'>;
+export type SignedFederationFields = Pick<FederationJoinRequest, 'name' | 'entry'>;
 
 /** The same for a zone. A fixed tag distinguishes it from the request of a peer. */
 export const federationProofBytes = (

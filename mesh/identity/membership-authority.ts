@@ -2,7 +2,7 @@
 
 import type { Result } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
-import type { FederationGrant, TieRequest } from './federation-request.ts';
+import type { FederationGrant, FederationJoinRequest } from './federation-request.ts';
 
 /** A joiner's request, after noise has proved that it holds the key of `peer`. */
 export interface JoinRequest {
@@ -80,7 +80,7 @@ export interface MembershipAuthority {
    * Checks the proof, counts a use of the token, and adds the zone to the charter. Errors: those of `redeem`, and
    * unsupported in a zone that cannot federate yet.
    */
-  readonly redeemTie: (request: TieRequest) => Promise<Result<FederationGrant>>;
+  readonly redeemTie: (request: FederationJoinRequest) => Promise<Result<FederationGrant>>;
   /** Issues new certificates for a member. Errors: forbidden once its membership has ended, unavailable. */
   readonly renew: (wish: RenewalRequest) => Promise<Result<Renewal>>;
   /**

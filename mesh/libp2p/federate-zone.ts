@@ -2,7 +2,7 @@
 
 import type { Result } from '../../runtime/index.ts';
 import { proveFederation } from '../identity/join-proof.ts';
-import type { FederationGrant, TieRequest } from '../identity/federation-request.ts';
+import type { FederationGrant, FederationJoinRequest } from '../identity/federation-request.ts';
 import { federationVerdict } from './join-messages.ts';
 import { runTokenHandshake, refusal } from './token-handshake.ts';
 import type { TokenHandshakeOptions } from './token-handshake.ts';
@@ -11,7 +11,7 @@ import type { TokenHandshakeOptions } from './token-handshake.ts';
 const RESPONSE_LIMIT_BYTES = 512 * 1024;
 
 export interface FederateZoneOptions
-  extends Omit<TokenHandshakeOptions, 'limitBytes'>, Pick<TieRequest, 'name' | 'entry'> {}
+  extends Omit<TokenHandshakeOptions, 'limitBytes'>, Pick<FederationJoinRequest, 'name' | 'entry'> {}
 
 /** Also returns the cluster that answered. Errors: those of `joinCluster`, and conflict when another zone has this name. */
 export const federateZone = (

@@ -9,7 +9,7 @@ import type { MemberChange, MembershipOutcome } from './membership.ts';
 import type { Member } from '../mesh.ts';
 import {
   gossipPartners,
-  newsFor,
+  updatesFor,
   publishHint,
   reachable,
   schedule,
@@ -139,7 +139,7 @@ function ping(
   { to, seq, way }: Extract<DetectorEffect, { type: 'ping' }>,
   ctx: MeshContext,
 ): readonly DetectorEffect[] {
-  const message = { type: 'ping', seq, news: newsFor(state, to) } as const;
+  const message = { type: 'ping', seq, news: updatesFor(state, to) } as const;
   state.questions.delete(to);
   switch (way) {
     case 'datagram': {
@@ -233,7 +233,7 @@ function onChange(state: MeshState, { record, was }: MemberChange, ctx: MeshCont
     if (status === 'dead' && state.links.up.has(peer)) {
       // The peer may only have been frozen. This is the first message that it reads when it wakes up, and it can then
       // refute.
-      sendGossip(state, peer, { type: 'news', news: newsFor(state, peer) });
+      sendGossip(state, peer, { type: 'news', news: updatesFor(state, peer) });
     }
   }
   if (status !== was) {

@@ -6,7 +6,7 @@ import { gossipPartners, schedule, sendQuick } from '../mesh-state.ts';
 import type { MeshContext, MeshState } from '../mesh-state.ts';
 
 /** Little news is sent as a datagram; much of it, as when many join, in frames. */
-const NEWS_IN_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
+const UPDATES_PER_ROUND = { count: CLAIMS_PER_MESSAGE, bytes: 16_384 };
 
 export function scheduleUpdates(state: MeshState, ctx: MeshContext): void {
   if (state.isNewsTimed) return;
@@ -20,7 +20,7 @@ export function sendUpdates(state: MeshState, ctx: MeshContext): void {
   const size = state.membership.size();
   const { gossipFanout, gossipIntervalMs } = state.timing;
   for (const peer of gossipPartners(state, gossipFanout, ctx)) {
-    const updates: readonly MemberUpdate[] = state.news.take(size, NEWS_IN_ROUND);
+    const updates: readonly MemberUpdate[] = state.news.take(size, UPDATES_PER_ROUND);
     if (updates.length > 0) sendQuick(state, peer, { type: 'news', news: updates });
   }
   if (state.news.isEmpty()) return;

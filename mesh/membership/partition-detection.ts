@@ -16,13 +16,13 @@ const MIN_UNREACHABLE = 3;
 /** One in this many of the members that were alive. */
 const UNREACHABLE_SHARE = 3;
 
-export interface OutlookTracker {
+export interface PartitionDetector {
   readonly note: (peer: PeerId, status: MemberStatus | undefined, nowMs: number) => void;
   /** `alive` is the number of members that are alive and not suspected, with this peer. */
   readonly judge: (alive: number, nowMs: number) => Outlook;
 }
 
-export function createOutlook(timing: MeshTiming): OutlookTracker {
+export function createPartitionDetector(timing: MeshTiming): PartitionDetector {
   /** Suspect and dead members, and since when they are silent; sorted by time. */
   const silentSince = new Map<PeerId, number>();
   let isPartitioned = false;

@@ -4,7 +4,7 @@
 
 import { isReady, nodeOf, untilPods } from '../e2e/cluster.ts';
 import { createSmallZone, eventually } from '../e2e/small-zone.ts';
-import { createWriterBook } from '../e2e/writer-book.ts';
+import { createWriterBook } from '../e2e/writer-journal.ts';
 
 const kills = Number(process.argv[2] ?? 5);
 const names = ['ada', 'bob', 'cyd'] as const;

@@ -1,7 +1,7 @@
 // The three-peer demo cluster with real processes, which are killed, stopped and restarted.
 
 import assert from 'node:assert/strict';
-import { answersOf, frontOf } from '../../cli/demo/service-check.ts';
+import { responsesOf, frontendOf } from '../../cli/demo/service-check.ts';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
 import type { ApiList } from '../../cli/client/watch.ts';
@@ -56,8 +56,8 @@ describe('three peers on one machine', function () {
     const pods = await untilPods(cluster.at('peer-1'), threeReady());
     assert.deepEqual(pods.map(nodeOf).sort(), [...PEER_NAMES], 'one pod for each failure domain');
     for (const name of PEER_NAMES) {
-      const front = await frontOf(cluster.at(name), 'hello', 3, check);
-      const answers = await answersOf(front.address, 3, check);
+      const front = await frontendOf(cluster.at(name), 'hello', 3, check);
+      const answers = await responsesOf(front.address, 3, check);
       assert.deepEqual(
         answers,
         pods.map((pod) => `Hello from ${pod.metadata?.name} on ${nodeOf(pod)}`).sort(),
@@ -82,7 +82,7 @@ describe('three peers on one machine', function () {
     await allWell();
     const [asked] = others(victim);
     const client = cluster.at(asked!);
-    const front = await frontOf(client, 'hello', 3, check);
+    const front = await frontendOf(client, 'hello', 3, check);
     await cluster.kill([victim]);
     await eventually(
       () => client.json<ListedPeer>({ path: `/apis/skein.dev/v1/peers/${victim}` }),
@@ -106,8 +106,8 @@ describe('three peers on one machine', function () {
         ({ staleMs }) => staleMs < 2_000,
       );
       assert.ok(['leader', 'follower', 'learner'].includes(role), role);
-      const front = await frontOf(cluster.at(name as PeerName), 'hello', 3, check);
-      assert.equal((await answersOf(front.address, 3, check)).length, 3);
+      const front = await frontendOf(cluster.at(name as PeerName), 'hello', 3, check);
+      assert.equal((await responsesOf(front.address, 3, check)).length, 3);
     }
     const { items } = await cluster.at('peer-1').json<ApiList>({ path: '/api/v1/nodes' });
     assert.equal(items.length, PEER_NAMES.length, 'a peer came back as another node');

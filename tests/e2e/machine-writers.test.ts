@@ -6,7 +6,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { createWriterBook } from './writer-book.ts';
+import { createWriterBook } from './writer-journal.ts';
 
 /** This peer leads, and the test reaches the others through its machine, so it is never the one that fails. */
 const OBSERVER = 'peer-1';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { nodeOf, isReady, untilPods } from './cluster.ts';
 import { createSmallZone, eventually } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
-import { createWriterBook } from './writer-book.ts';
+import { createWriterBook } from './writer-journal.ts';
 
 const names = ['ada', 'bob', 'cyd'];
 

@@ -1,6 +1,6 @@
 // Answers the authorization checks that CEL expressions make.
 
-import type { AnswerAccess } from '../../admission/expression-run.ts';
+import type { CheckAccess } from '../../admission/expression-run.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 import type { Authorizer } from './attributes.ts';
 
@@ -10,7 +10,7 @@ const accountUser = (namespace: string, name: string): Requester => ({
 });
 
 export const answerAccess =
-  (authorize: Authorizer): AnswerAccess =>
+  (authorize: Authorizer): CheckAccess =>
   (user, { verb, serviceAccount, path, ...resource }) => {
     const subject =
       serviceAccount === undefined

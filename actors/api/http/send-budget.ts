@@ -11,7 +11,7 @@ const WATCHES_FRACTION = 1 / 8;
  * The most unsent bytes for one client before production pauses. Below the minimum, each piece would have to wait for
  * the client.
  */
-const ANSWER_BYTES = { least: 64 * 1024, most: 1024 * 1024 } as const;
+const RESPONSE_BYTES = { least: 64 * 1024, most: 1024 * 1024 } as const;
 /** Unsent data exists several times: as text, encrypted, and in the system's buffers. */
 const COPIES = 4;
 /** A watcher that is further behind is disconnected and must start again. */
@@ -34,12 +34,12 @@ function availableMemory(): number {
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }
 
-const within = (bytes: number, { least, most }: typeof ANSWER_BYTES | typeof WATCH_BYTES): number =>
+const within = (bytes: number, { least, most }: typeof RESPONSE_BYTES | typeof WATCH_BYTES): number =>
   Math.min(most, Math.max(least, bytes));
 
 export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
   const forResponses = memoryBytes * RESPONSES_FRACTION;
-  const mostResponses = Math.floor(forResponses / (ANSWER_BYTES.least * COPIES));
+  const mostResponses = Math.floor(forResponses / (RESPONSE_BYTES.least * COPIES));
   let responses = 0;
   let watches = 0;
   return {
@@ -51,7 +51,7 @@ export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
       responses++;
       return () => void responses--;
     },
-    responseBytes: () => within(forResponses / COPIES / responses, ANSWER_BYTES),
+    responseBytes: () => within(forResponses / COPIES / responses, RESPONSE_BYTES),
     enterWatch: () => {
       watches++;
       return () => void watches--;

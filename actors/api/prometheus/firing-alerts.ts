@@ -18,7 +18,7 @@ export interface FiringAlert {
   readonly value: '1';
 }
 
-export interface AlertParts {
+export interface AlertDependencies {
   readonly extras: ExtraResources;
   readonly view: Pick<ObjectView, 'list'>;
   readonly authorize: Authorizer;
@@ -52,7 +52,7 @@ function alertOf(object: JsonObject): FiringAlert {
 
 /** The firing alerts in the namespaces whose alerts the user may list. */
 export async function firingAlerts(
-  { extras, view, authorize }: AlertParts,
+  { extras, view, authorize }: AlertDependencies,
   user: User,
 ): Promise<readonly FiringAlert[]> {
   const resource = extras.find(({ plural }) => plural === PLURAL);

@@ -16,7 +16,7 @@ export interface Continuation {
 const TOKEN_LENGTH_LIMIT = 2_048;
 
 /** Kubernetes also keeps old revisions for about this long. A slower client must learn that its list is outdated. */
-const LIFE_MS = 5 * 60_000;
+const LIFETIME_MS = 5 * 60_000;
 
 /** Makes the token for `metadata.continue`. */
 export const printContinuation = ({ revision, after, begunAtMs, left }: Continuation): string =>
@@ -24,7 +24,7 @@ export const printContinuation = ({ revision, after, begunAtMs, left }: Continua
 
 /** Whether the list began too long ago to continue at its revision. */
 export const isOver = ({ begunAtMs = Infinity }: Continuation, nowMs: number): boolean =>
-  nowMs - begunAtMs > LIFE_MS;
+  nowMs - begunAtMs > LIFETIME_MS;
 
 const broken = (): Error =>
   badRequest('the continue token is not valid for this API: start the list again without it');

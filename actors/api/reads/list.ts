@@ -108,7 +108,7 @@ const TOO_OLD = 'the revision of this list has been compacted: start the list ag
 const GO_ON =
   'or use the continue token of this response, which lists the remaining objects at the current revision';
 
-async function keptPage(
+async function cachedPage(
   read: () => Promise<Page>,
   tooOld = (): Error => expired(TOO_OLD),
 ): Promise<Page> {
@@ -137,7 +137,7 @@ async function nextPage(
   };
   if (isOver(at, clock.wallMs())) throw tooOld();
   await awaitFreshness(store, clock, { revision: at.revision, exact: true });
-  const page = await keptPage(() => pageOfStore(exchange, selection, limit, at), tooOld);
+  const page = await cachedPage(() => pageOfStore(exchange, selection, limit, at), tooOld);
   return { ...page, begunAtMs: at.begunAtMs };
 }
 
@@ -157,13 +157,13 @@ async function readPage(exchange: Exchange, selection: Selection): Promise<Page>
   if (fresh.warning !== undefined) exchange.warnings.push(fresh.warning);
   if (bound.exact) {
     const at = { revision: bound.revision!, after: prefix };
-    return keptPage(() => pageOfStore(exchange, selection, limit, at));
+    return cachedPage(() => pageOfStore(exchange, selection, limit, at));
   }
   if (gateway.objects.view.revision() >= fresh.atLeast) {
     return pageOfView(exchange, selection, limit);
   }
   const at = { revision: gateway.store.view.revision(), after: prefix };
-  return keptPage(() => pageOfStore(exchange, selection, limit, at));
+  return cachedPage(() => pageOfStore(exchange, selection, limit, at));
 }
 
 /** The stored text, if it is what clients see: not for another form, nor for defaults that came later. */

@@ -20,13 +20,13 @@ import type { WatchPlan } from './watch-stream.ts';
 import { startWatch } from './watch-stream.ts';
 
 /** Without timeoutSeconds, a watch lasts between one and two times this long, so that not all clients return at once. */
-const USUAL_LIFE_MS = 30 * 60_000;
-const LONGEST_LIFE_MS = 24 * 3_600_000;
+const DEFAULT_LIFETIME_MS = 30 * 60_000;
+const LONGEST_LIFETIME_MS = 24 * 3_600_000;
 
 function lifeMs({ request, gateway }: Exchange): number {
   const seconds = wholeNumber(request.query, 'timeoutSeconds') ?? 0;
-  if (seconds > 0) return Math.min(seconds * 1_000, LONGEST_LIFE_MS);
-  return USUAL_LIFE_MS + gateway.random.integer(USUAL_LIFE_MS);
+  if (seconds > 0) return Math.min(seconds * 1_000, LONGEST_LIFETIME_MS);
+  return DEFAULT_LIFETIME_MS + gateway.random.integer(DEFAULT_LIFETIME_MS);
 }
 
 function refuseInitialEvents(why: string): StatusError {

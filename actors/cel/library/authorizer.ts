@@ -12,7 +12,7 @@ import type { Library } from './library.ts';
 import { overloadsOf } from './signature.ts';
 
 /** An authorization check: for a `path`, or for a `resource` of a `group`. */
-export interface AccessQuestion {
+export interface AccessRequest {
   readonly verb: string;
   /** A ServiceAccount to check instead of the requesting user. */
   readonly serviceAccount?: { readonly namespace: string; readonly name: string };
@@ -26,14 +26,14 @@ export interface AccessQuestion {
   readonly labelSelector?: string;
 }
 
-export interface AccessAnswer {
+export interface AccessDecision {
   readonly allowed: boolean;
   readonly reason?: string;
   /** Why there is no answer. */
   readonly error?: string;
 }
 
-type Ask = (query: AccessQuestion) => AccessAnswer;
+type Ask = (query: AccessRequest) => AccessDecision;
 
 const name = (last: string): string => `kubernetes.authorization.${last}`;
 const [AUTHORIZER, PATH, GROUP, RESOURCE, DECISION] = [
@@ -52,16 +52,16 @@ export const RESOURCE_CHECK_TYPE = opaque(RESOURCE);
 class Inquiry extends OpaqueValue {
   readonly typeName: string;
   readonly ask: Ask;
-  readonly question: Partial<AccessQuestion>;
+  readonly question: Partial<AccessRequest>;
 
-  constructor(typeName: string, ask: Ask, query: Partial<AccessQuestion>) {
+  constructor(typeName: string, ask: Ask, query: Partial<AccessRequest>) {
     super();
     this.typeName = typeName;
     this.ask = ask;
     this.question = query;
   }
 
-  with(typeName: string, query: Partial<AccessQuestion>): Inquiry {
+  with(typeName: string, query: Partial<AccessRequest>): Inquiry {
     return new Inquiry(typeName, this.ask, { ...this.question, ...query });
   }
 
@@ -76,14 +76,14 @@ export const authorizerOf = (ask: Ask): OpaqueValue => new Inquiry(AUTHORIZER, a
 /** The value of `authorizer.requestResource`. */
 export const resourceCheckOf = (
   ask: Ask,
-  resource: Omit<AccessQuestion, 'path' | 'verb'>,
+  resource: Omit<AccessRequest, 'path' | 'verb'>,
 ): OpaqueValue => new Inquiry(RESOURCE, ask, resource);
 
 class Decision extends OpaqueValue {
   readonly typeName = DECISION;
-  readonly answer: AccessAnswer;
+  readonly answer: AccessDecision;
 
-  constructor(decision: AccessAnswer) {
+  constructor(decision: AccessDecision) {
     super();
     this.answer = decision;
   }
@@ -118,7 +118,7 @@ const perSelector = (_: number, size: number): number =>
   LIST_COST + Math.ceil(size * CHARACTER_COST) + Math.ceil(size / 2) * (LIST_COST + OBJECT_COST);
 
 const detail =
-  (field: keyof AccessQuestion) =>
+  (field: keyof AccessRequest) =>
   (one: Inquiry, text: string): Inquiry =>
     one.with(RESOURCE, { [field]: text });
 

@@ -8,7 +8,7 @@ import { uniquenessErrors } from '../custom/unique-items.ts';
 import { schemaErrors } from '../custom/value-checks.ts';
 import { invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import type { SchemaPosition } from './schema-place.ts';
+import type { SchemaPosition } from './schema-position.ts';
 
 export function defaultErrors(
   schema: StructuralSchema,

@@ -7,7 +7,7 @@ import { compileRule } from '../custom/compiled-rule.ts';
 import { isResource } from '../custom/structural-schema.ts';
 import { forbidden, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import type { PlacedSchema } from './schema-place.ts';
+import type { PlacedSchema } from './schema-position.ts';
 
 /** The worst-case cost limit of one rule, over all values that it is evaluated for, and of all rules of one schema. */
 export const RULE_COST_LIMIT = 10_000_000;

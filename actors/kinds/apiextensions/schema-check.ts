@@ -6,7 +6,7 @@ import type { FieldError } from '../rules/field-errors.ts';
 import { defaultErrors } from './default-validation.ts';
 import { ruleVerdict, totalCostErrors } from './rule-validation.ts';
 import { schemaFormErrors } from './schema-form.ts';
-import { placedSchemas } from './schema-place.ts';
+import { placedSchemas } from './schema-position.ts';
 import { structuralErrors } from './structural-form.ts';
 
 /** With a status of its own, the schema of a status is used alone, so the root may not add to it. */

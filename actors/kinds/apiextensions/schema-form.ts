@@ -5,7 +5,7 @@ import { findField } from '../custom/field-path.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { forbidden, invalid, notAmong, notSupported, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import type { SchemaPosition } from './schema-place.ts';
+import type { SchemaPosition } from './schema-position.ts';
 
 type Errors = readonly FieldError[];
 

@@ -6,7 +6,7 @@ import type { WrittenSchema } from '../custom/structural-schema.ts';
 import { forbidden, invalid, required } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { sameJson } from '../values/canonical-json.ts';
-import type { SchemaPosition } from './schema-place.ts';
+import type { SchemaPosition } from './schema-position.ts';
 
 type Errors = readonly FieldError[];
 

@@ -9,7 +9,7 @@ import { oneOf, sameValue } from '../rules/field-rules.ts';
 import type { PodCertificateRequest } from './certificate-kinds.ts';
 import { certificateIn, pemBlocks } from './pem-blocks.ts';
 import { requestedKey } from './requested-key.ts';
-import { SHORTEST_LIFE_SECONDS, USUAL_LIFE_SECONDS } from './signer-rules.ts';
+import { SHORTEST_LIFETIME_SECONDS, DEFAULT_LIFETIME_SECONDS } from './signer-rules.ts';
 
 type Errors = readonly FieldError[];
 type Request = Readonly<PodCertificateRequest>;
@@ -87,7 +87,7 @@ function validateTimes({ spec, status = {} }: Request, fromMs: number, untilMs: 
     return isRight ? [] : [invalid(`status.${field}`, time, rule)];
   };
   const seconds = (untilMs - fromMs) / 1_000;
-  const longest = spec?.maxExpirationSeconds ?? USUAL_LIFE_SECONDS;
+  const longest = spec?.maxExpirationSeconds ?? DEFAULT_LIFETIME_SECONDS;
   const lifetimeMessage = `leaf certificate lifetime must be >= 1 hour and <= spec.maxExpirationSeconds (${longest})`;
   return [
     ...within('notBefore', [fromMs, fromMs], 'must be the NotBefore time of the leaf certificate'),
@@ -97,7 +97,7 @@ function validateTimes({ spec, status = {} }: Request, fromMs: number, untilMs: 
       [fromMs + MARGIN_MS, untilMs - MARGIN_MS],
       'must be at least 10 minutes after status.notBefore and before status.notAfter',
     ),
-    ...(seconds >= SHORTEST_LIFE_SECONDS && seconds <= longest
+    ...(seconds >= SHORTEST_LIFETIME_SECONDS && seconds <= longest
       ? []
       : [invalid(CHAIN, seconds, lifetimeMessage)]),
   ];

@@ -11,9 +11,9 @@ import type { PodCertificateRequest } from './certificate-kinds.ts';
 import { answerOf, validateAnswer } from './pod-certificate-answer.ts';
 import { requestedKey } from './requested-key.ts';
 import {
-  longestLifeSeconds,
-  SHORTEST_LIFE_SECONDS,
-  USUAL_LIFE_SECONDS,
+  longestLifetimeSeconds,
+  SHORTEST_LIFETIME_SECONDS,
+  DEFAULT_LIFETIME_SECONDS,
   validateSignerName,
   validateSignerNotes,
 } from './signer-rules.ts';
@@ -58,7 +58,7 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec }) => {
-      if (spec !== undefined) spec.maxExpirationSeconds ??= USUAL_LIFE_SECONDS;
+      if (spec !== undefined) spec.maxExpirationSeconds ??= DEFAULT_LIFETIME_SECONDS;
     },
     validate: validateRequest,
     validateUpdate: (next, old) => unchanged('spec', next.spec, old.spec),
@@ -71,9 +71,9 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
 
 function validateRequest({ spec }: Readonly<PodCertificateRequest>): Errors {
   if (spec === undefined) return [required('spec')];
-  const { signerName, maxExpirationSeconds: seconds = USUAL_LIFE_SECONDS } = spec;
-  const longest = longestLifeSeconds(signerName);
-  const range = `must be in the range [${SHORTEST_LIFE_SECONDS}, ${longest}]`;
+  const { signerName, maxExpirationSeconds: seconds = DEFAULT_LIFETIME_SECONDS } = spec;
+  const longest = longestLifetimeSeconds(signerName);
+  const range = `must be in the range [${SHORTEST_LIFETIME_SECONDS}, ${longest}]`;
   return [
     ...validateSignerName(signerName, 'spec.signerName'),
     ...validateSignerNotes(spec.unverifiedUserAnnotations, 'spec.unverifiedUserAnnotations'),
@@ -81,7 +81,7 @@ function validateRequest({ spec }: Readonly<PodCertificateRequest>): Errors {
       ...requiredName(`spec.${whose}Name`, spec[`${whose}Name`], subdomainProblems),
       ...validateUid(`spec.${whose}UID`, spec[`${whose}UID`]),
     ]),
-    ...(seconds < SHORTEST_LIFE_SECONDS || seconds > longest
+    ...(seconds < SHORTEST_LIFETIME_SECONDS || seconds > longest
       ? [invalid('spec.maxExpirationSeconds', seconds, range)]
       : []),
     ...validateKey('spec.stubPKCS10Request', spec.stubPKCS10Request),

@@ -8,12 +8,12 @@ import { qualifiedNameProblems, subdomainProblems } from '../../values/name-rule
 
 type Errors = readonly FieldError[];
 
-export const SHORTEST_LIFE_SECONDS = 3_600;
-export const USUAL_LIFE_SECONDS = 24 * 3_600;
+export const SHORTEST_LIFETIME_SECONDS = 3_600;
+export const DEFAULT_LIFETIME_SECONDS = 24 * 3_600;
 
 /** Of a pod's certificate. Signers under Kubernetes' own domain give a day at most. */
-export const longestLifeSeconds = (signer: string): number =>
-  /^([^/]*\.)?kubernetes\.io\//.test(signer) ? USUAL_LIFE_SECONDS : 91 * USUAL_LIFE_SECONDS;
+export const longestLifetimeSeconds = (signer: string): number =>
+  /^([^/]*\.)?kubernetes\.io\//.test(signer) ? DEFAULT_LIFETIME_SECONDS : 91 * DEFAULT_LIFETIME_SECONDS;
 
 export function validateSignerName(name: string, path: string): Errors {
   if (name === '') return [required(path)];

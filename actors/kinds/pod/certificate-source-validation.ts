@@ -5,8 +5,8 @@ import { CERTIFICATE_PATHS, KEY_TYPES } from '../certificates/certificate-kinds.
 import type { PodCertificateProjection } from '../certificates/certificate-kinds.ts';
 import { bundleNameProblems } from '../certificates/cluster-trust-bundle.ts';
 import {
-  longestLifeSeconds,
-  SHORTEST_LIFE_SECONDS,
+  longestLifetimeSeconds,
+  SHORTEST_LIFETIME_SECONDS,
   validateSignerName,
   validateSignerNotes,
 } from '../certificates/signer-rules.ts';
@@ -64,18 +64,18 @@ export function validateCertificateSource(
     ...validateSignerName(signerName, `${path}.signerName`),
     ...validateSignerNotes(userAnnotations, `${path}.userAnnotations`),
     ...(KEY_TYPES.includes(keyType) ? [] : [notAmong(`${path}.keyType`, keyType, KEY_TYPES)]),
-    ...validateLife(source, `${path}.maxExpirationSeconds`),
+    ...validateLifetime(source, `${path}.maxExpirationSeconds`),
     ...files.flatMap((field) => validateFile(`${path}.${field}`, source[field]!)),
     ...(files.length === 0 ? [required(path, some)] : []),
   ];
 }
 
-function validateLife(
+function validateLifetime(
   { signerName, maxExpirationSeconds: seconds }: Readonly<PodCertificateProjection>,
   path: string,
 ): Errors {
-  const longest = longestLifeSeconds(signerName);
-  if (seconds === undefined || (seconds >= SHORTEST_LIFE_SECONDS && seconds <= longest)) return [];
-  const bound = seconds > longest ? `<= ${longest}` : `>= ${SHORTEST_LIFE_SECONDS}`;
+  const longest = longestLifetimeSeconds(signerName);
+  if (seconds === undefined || (seconds >= SHORTEST_LIFETIME_SECONDS && seconds <= longest)) return [];
+  const bound = seconds > longest ? `<= ${longest}` : `>= ${SHORTEST_LIFETIME_SECONDS}`;
   return [invalid(path, seconds, `if provided, maxExpirationSeconds must be ${bound}`)];
 }

@@ -1,7 +1,7 @@
 // Warnings about CustomResourceDefinitions: formats that are not checked, and sets that do not merge.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { placedSchemas } from '../apiextensions/schema-place.ts';
+import { placedSchemas } from '../apiextensions/schema-position.ts';
 import { isKnownFormat } from '../custom/text-formats.ts';
 import type { WrittenSchema } from '../custom/structural-schema.ts';
 import type { Warnings } from './deprecated-names.ts';

@@ -39,7 +39,7 @@ import type {
   ContainersArgs,
   ContainersMessage,
   ContainersState,
-  Doing,
+  ActorContext,
 } from './containers-state.ts';
 import {
   retryDeferredResizes,
@@ -58,10 +58,10 @@ import {
 import { findPods } from './found-pods.ts';
 import { refusalOf } from './pod-admission.ts';
 import { podActor } from './pod/pod-actor.ts';
-import { beginLife } from './pod/pod-adoption.ts';
+import { initialLifecycle } from './pod/pod-adoption.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf, isRefused, isServing } from './pod/pod-state.ts';
-import type { Ending, PodLife } from './pod/pod-state.ts';
+import type { Ending, PodLifecycle } from './pod/pod-state.ts';
 import { createStartQueue } from './pod/start-queue.ts';
 import { refersTo, startReferences } from './pod/pod-references.ts';
 import {
@@ -148,7 +148,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
   },
 };
 
-function handle(state: ContainersState, message: ContainersMessage, ctx: Doing): void {
+function handle(state: ContainersState, message: ContainersMessage, ctx: ActorContext): void {
   switch (message.type) {
     case 'open':
       return ctx.run(
@@ -179,7 +179,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
         .get(message.sandbox.config.uid)
         ?.ref.tell({ type: 'happened', event: message });
     case 'life-changed':
-      return lifeChanged(state, message.uid, message.lifecycle, ctx);
+      return lifecycleChanged(state, message.uid, message.lifecycle, ctx);
     case 'evict':
       return evict(state, message.victim, ctx);
     case 'pod-news':
@@ -245,7 +245,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: Doing):
 function handleOpened(
   state: ContainersState,
   outcome: Result<ReadonlyMap<string, FoundPod>>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   if (!outcome.ok) {
     ctx.log.error('the container driver does not open', { why: outcome.error.message });
@@ -270,7 +270,7 @@ const driverOf = ({ driver, objects }: ContainersState, pod: Stored<'Pod'>): Con
 function adopt(
   state: ContainersState,
   pod: Stored<'Pod'>,
-  ctx: Doing,
+  ctx: ActorContext,
   hasWaited: boolean = false,
 ): void {
   const uid = pod.metadata?.uid ?? '';
@@ -315,7 +315,7 @@ function adopt(
     refusal,
   });
   const begun = { sandbox: undefined, containers: [] };
-  const lifecycle = beginLife(pod, begun, false, ctx.clock.wallMs());
+  const lifecycle = initialLifecycle(pod, begun, false, ctx.clock.wallMs());
   const { namespace = '', name = '' } = pod.metadata ?? {};
   state.pods.set(uid, { ref, namespace, name, lifecycle, isGone: false, isLeaving: false, given });
   resizePod(state, pod, driverOf(state, pod), ctx);
@@ -339,7 +339,7 @@ function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['f
   return refusalOf({ pod, others, node, isPromised });
 }
 
-function podChanged(state: ContainersState, change: ObjectChange, ctx: Doing): void {
+function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorContext): void {
   if (!state.isOpen) return;
   const { object, previous } = change as ObjectChange<'Pod'>;
   if (isMirror(object ?? previous ?? {})) return mirrorChanged(state, object, ctx);
@@ -375,14 +375,14 @@ function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChang
 }
 
 /** The pod fails here but stays in the store, and its controller replaces it. */
-function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: Doing): void {
+function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: ActorContext): void {
   const event = { type: 'Warning', reason: EVICTED, message, container: '' } as const;
   queueEvent(state, uid, event, ctx);
   const failure = { reason: EVICTED, message };
   state.pods.get(uid)?.ref.tell({ type: 'happened', event: { type: 'end', graceMs, failure } });
 }
 
-function lifeChanged(state: ContainersState, uid: string, life: PodLife, ctx: Doing): void {
+function lifecycleChanged(state: ContainersState, uid: string, life: PodLifecycle, ctx: ActorContext): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
   entry.lifecycle = life;

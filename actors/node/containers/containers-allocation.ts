@@ -6,13 +6,13 @@ import type { Result } from '../../../runtime/index.ts';
 import { allocationKey, readAllocation } from '../../objects/scheduling/allocation.ts';
 import { releasePods } from '../../objects/containers/pod-release.ts';
 import { retryMs } from './containers-state.ts';
-import type { ContainersState, Doing } from './containers-state.ts';
+import type { ContainersState, ActorContext } from './containers-state.ts';
 
 /**
  * One write at a time, for all such pods. It works from the allocation record, so it also finds what earlier runs left
  * there.
  */
-export function releaseAllocation(state: ContainersState, ctx: Doing): void {
+export function releaseAllocation(state: ContainersState, ctx: ActorContext): void {
   const { store, objects, nodeName, pods, found } = state;
   if (state.isFreeing) return;
   const gone = Object.keys(readAllocation(store.view.get(allocationKey(nodeName)))).filter(
@@ -30,7 +30,7 @@ export function releaseAllocation(state: ContainersState, ctx: Doing): void {
 export function handleAllocationReleased(
   state: ContainersState,
   outcome: Result<unknown>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   state.isFreeing = false;
   if (outcome.ok) return releaseAllocation(state, ctx);

@@ -10,7 +10,7 @@ import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf } from './pod/pod-state.ts';
 import { releaseAllocation } from './containers-allocation.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
-import type { ContainersState, Doing } from './containers-state.ts';
+import type { ContainersState, ActorContext } from './containers-state.ts';
 
 const ORPHAN_RETRY_MS = 30_000;
 
@@ -19,7 +19,7 @@ export function handlePodGone(
   state: ContainersState,
   pod: Stored<'Pod'>,
   uid: string,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const entry = state.pods.get(uid);
   if (entry === undefined)
@@ -30,7 +30,7 @@ export function handlePodGone(
   entry.ref.tell({ type: 'happened', event: { type: 'end', graceMs: graceMsOf(pod) } });
 }
 
-export function leaveIfEnded(state: ContainersState, uid: string, ctx: Doing): void {
+export function leaveIfEnded(state: ContainersState, uid: string, ctx: ActorContext): void {
   const entry = state.pods.get(uid);
   if (entry !== undefined && hasEnded(entry)) leave(state, uid, ctx);
 }
@@ -39,7 +39,7 @@ export function leaveIfEnded(state: ContainersState, uid: string, ctx: Doing): v
  * The pod's processes have ended and its final status is written. Removes its files here, then deletes it from the
  * store.
  */
-export function leave(state: ContainersState, uid: string, ctx: Doing): void {
+export function leave(state: ContainersState, uid: string, ctx: ActorContext): void {
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isLeaving) return;
   entry.isLeaving = true;
@@ -75,7 +75,7 @@ export function handlePodLeft(
   state: ContainersState,
   uid: string,
   outcome: Result<unknown>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
@@ -94,7 +94,7 @@ export function handlePodLeft(
 }
 
 /** Now this peer knows which of the pods that it found here no longer exist in the zone. */
-export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: Doing): void {
+export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: ActorContext): void {
   if (!outcome.ok) return ctx.after('orphans', RETRY_LIMIT_MS, { type: 'seek-orphans' });
   for (const [uid, found] of state.found) {
     if (isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
@@ -109,7 +109,7 @@ export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: 
 }
 
 /** The drivers of orphaned volumes and devices may themselves be pods, which start after this peer. */
-export function straysReleased(outcome: Result<unknown>, ctx: Doing): void {
+export function straysReleased(outcome: Result<unknown>, ctx: ActorContext): void {
   if (outcome.ok) return;
   ctx.log.debug('failed to clean up after earlier pods; retrying', { why: outcome.error.message });
   ctx.after('strays', ORPHAN_RETRY_MS, { type: 'seek-orphans' });
@@ -131,7 +131,7 @@ async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   return outcome;
 }
 
-export function endOrphan(state: ContainersState, uid: string, found: FoundPod, ctx: Doing): void {
+export function endOrphan(state: ContainersState, uid: string, found: FoundPod, ctx: ActorContext): void {
   ctx.run(
     async () => releaseFiles(state, uid, await endPod(state.driver, found)),
     (outcome) => ({
@@ -146,7 +146,7 @@ export function orphanEnded(
   state: ContainersState,
   uid: string,
   outcome: Result<unknown>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   if (outcome.ok) {
     state.found.delete(uid);

@@ -16,7 +16,7 @@ import { NODE_NOT_READY } from '../../kinds/pod/pod-status.ts';
 import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs } from './containers-state.ts';
-import type { ContainersState, Doing } from './containers-state.ts';
+import type { ContainersState, ActorContext } from './containers-state.ts';
 import type { PodEventMessage } from './pod/event-messages.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
 import { withActualResources } from './resizing/given-resources.ts';
@@ -30,7 +30,7 @@ const PENDING_EVENTS_LIMIT = 256;
 const EVENTS_PER_WRITE = 50;
 
 /** Writes changed statuses, one transaction at a time. */
-export function flush(state: ContainersState, ctx: Doing): void {
+export function flush(state: ContainersState, ctx: ActorContext): void {
   if (state.isWriting || state.dirty.size === 0) return;
   const { view, write } = state.objects;
   const record = state.store.view.get(allocationKey(state.nodeName));
@@ -78,7 +78,7 @@ function withZoneMark(state: ContainersState, pod: Stored<'Pod'>, status: PodSta
 export function restoreReadiness(
   state: ContainersState,
   pods: readonly Stored<'Pod'>[],
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   if (isConsideredLost(state)) return;
   for (const { metadata, status } of pods) {
@@ -89,7 +89,7 @@ export function restoreReadiness(
 }
 
 /** Undefined for a pod whose status this peer does not manage, or not any more. */
-function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: Doing): PodStatus | undefined {
+function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: ActorContext): PodStatus | undefined {
   const uid = pod.metadata?.uid ?? '';
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isGone || !isHere(state, pod, uid)) return undefined;
@@ -112,7 +112,7 @@ export function handleWritten(
   state: ContainersState,
   uids: readonly string[],
   outcome: Result<unknown>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   state.isWriting = false;
   if (outcome.ok) {
@@ -136,7 +136,7 @@ export function handleWritten(
 export function handleInspected(
   state: ContainersState,
   outcome: Result<readonly WildcardListener[]>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   ctx.after('inspect', INSPECT_INTERVAL_MS, { type: 'inspect' });
   if (!outcome.ok) return;
@@ -172,7 +172,7 @@ export function queueEvent(
   state: ContainersState,
   uid: string,
   event: PodEventMessage,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   state.news.push({ uid, news: event });
   if (state.news.length > PENDING_EVENTS_LIMIT) state.news.shift();
@@ -180,7 +180,7 @@ export function queueEvent(
 }
 
 /** Writes waiting Events, a few at a time. After a failure they are lost, since nothing depends on them. */
-export function flushEvents(state: ContainersState, ctx: Doing): void {
+export function flushEvents(state: ContainersState, ctx: ActorContext): void {
   if (state.isWritingEvents || state.news.length === 0) return;
   const { view, write } = state.objects;
   const writes = new Map<string, ObjectWrite>();

@@ -11,7 +11,7 @@ import {
 } from '../../objects/scheduling/allocation.ts';
 import { queueEvent } from './containers-reporting.ts';
 import { flushSoon, RETRY_LIMIT_MS } from './containers-state.ts';
-import type { ContainersState, Doing, PodEntry } from './containers-state.ts';
+import type { ContainersState, ActorContext, PodEntry } from './containers-state.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
 import { podSharesOf, resourcesOf } from './manifest/container-resources.ts';
 import {
@@ -26,7 +26,7 @@ import type { Resize } from './resizing/resize-decision.ts';
 
 const RETRY_SOON_MS = 200;
 
-function say(state: ContainersState, uid: string, resize: Resize, ctx: Doing): void {
+function say(state: ContainersState, uid: string, resize: Resize, ctx: ActorContext): void {
   const entry = state.pods.get(uid)!;
   const isChanged = JSON.stringify(entry.resize) !== JSON.stringify(resize);
   entry.resize = resize;
@@ -48,7 +48,7 @@ export function resizePod(
   state: ContainersState,
   pod: Stored<'Pod'>,
   driver: ContainerDriver,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const uid = pod.metadata?.uid ?? '';
   const entry = state.pods.get(uid);
@@ -79,7 +79,7 @@ export function resizePromised(
   state: ContainersState,
   uid: string,
   outcome: Result<unknown>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
@@ -94,7 +94,7 @@ function change(
   pod: Stored<'Pod'>,
   containers: readonly Container[],
   driver: ContainerDriver,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const uid = pod.metadata?.uid ?? '';
   say(state, uid, { type: 'under-way' }, ctx);
@@ -145,7 +145,7 @@ export function handleResized(
   uid: string,
   names: readonly string[],
   outcome: Result<ActualResources>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
@@ -167,7 +167,7 @@ export function handleResized(
 }
 
 /** Retries deferred resizes after another pod has left the node. */
-export function retryDeferredResizes({ pods }: ContainersState, ctx: Doing): void {
+export function retryDeferredResizes({ pods }: ContainersState, ctx: ActorContext): void {
   for (const [uid, { resize }] of pods) {
     if (resize?.type === 'pending') ctx.after(`resize ${uid}`, 0, { type: 'resize', uid });
   }

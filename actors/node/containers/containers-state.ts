@@ -17,7 +17,7 @@ import type { FoundPod } from './pod/pod-adoption.ts';
 import type { DnsConfig } from './driver/pod-config.ts';
 import type { ClusterDns } from './manifest/pod-dns.ts';
 import type { PodFiles } from './manifest/pod-files.ts';
-import type { PodLife } from './pod/pod-state.ts';
+import type { PodLifecycle } from './pod/pod-state.ts';
 import type { PodEventMessage } from './pod/event-messages.ts';
 import type { PodDevices } from './devices/pod-devices.ts';
 import type { PodVolumes } from './volumes/pod-volumes.ts';
@@ -113,7 +113,7 @@ export interface PodEntry {
   readonly ref: ActorRef<PodMessage>;
   readonly namespace: string;
   readonly name: string;
-  lifecycle: PodLife;
+  lifecycle: PodLifecycle;
   /** The pod was deleted from the store, or is bound elsewhere. */
   isGone: boolean;
   /** Whether the pod is being removed from this peer. */
@@ -157,7 +157,7 @@ export interface Statics {
   isMirroring: boolean;
 }
 
-export type Doing = Context<ContainersMessage>;
+export type ActorContext = Context<ContainersMessage>;
 
 const RETRY_FIRST_MS = 100;
 export const RETRY_LIMIT_MS = 5_000;
@@ -180,7 +180,7 @@ export function isHere(
 export const hasEnded = ({ lifecycle }: PodEntry): boolean =>
   lifecycle.ending?.isAsked === true && lifecycle.sandbox.type === 'stopped';
 
-export function flushSoon(ctx: Doing): void {
+export function flushSoon(ctx: ActorContext): void {
   ctx.after('flush', FLUSH_MS, { type: 'flush' });
 }
 

@@ -16,7 +16,7 @@ import type { ObjectTransaction } from '../../objects/scheduling/allocation.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { endOrphan } from './containers-departure.ts';
 import { flushSoon } from './containers-state.ts';
-import type { ContainersState, Doing, Statics } from './containers-state.ts';
+import type { ContainersState, ActorContext, Statics } from './containers-state.ts';
 import type { PodConfig } from './driver/pod-config.ts';
 import { readStaticPods } from './static/static-pod.ts';
 import type { StaticFile, UnreadFile } from './static/static-pod.ts';
@@ -34,11 +34,11 @@ export const noStatics = (isRead: boolean): Statics => ({
 
 /** The functions of the containers actor that also handle static pods. */
 export interface PodHandlers {
-  readonly adopt: (state: ContainersState, pod: Stored<'Pod'>, ctx: Doing) => void;
-  readonly gone: (state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: Doing) => void;
+  readonly adopt: (state: ContainersState, pod: Stored<'Pod'>, ctx: ActorContext) => void;
+  readonly gone: (state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: ActorContext) => void;
 }
 
-export function readStatics(state: ContainersState, ctx: Doing): void {
+export function readStatics(state: ContainersState, ctx: ActorContext): void {
   ctx.run(
     async () => state.staticPods?.read() ?? ok([]),
     (outcome) => ({ type: 'statics-read', outcome }),
@@ -49,7 +49,7 @@ export function readStatics(state: ContainersState, ctx: Doing): void {
 export function staticsRead(
   state: ContainersState,
   outcome: Result<readonly (StaticFile | UnreadFile)[]>,
-  ctx: Doing,
+  ctx: ActorContext,
   keeping: PodHandlers,
 ): void {
   if (state.staticPods !== undefined)
@@ -83,7 +83,7 @@ export function staticsRead(
   mirror(state, ctx);
 }
 
-function readFile({ statics, nodeName }: ContainersState, file: StaticFile, ctx: Doing): void {
+function readFile({ statics, nodeName }: ContainersState, file: StaticFile, ctx: ActorContext): void {
   const { name, text } = file;
   const before = statics.files.get(name);
   if (isDeepStrictEqual(before?.text, text)) return;
@@ -110,7 +110,7 @@ function isAwaited({ pods, found }: ContainersState, { metadata }: Stored<'Pod'>
 }
 
 /** Ends the pods whose files were removed, even while the peer was down. */
-function endRemoved(state: ContainersState, ctx: Doing, { adopt, gone }: PodHandlers): void {
+function endRemoved(state: ContainersState, ctx: ActorContext, { adopt, gone }: PodHandlers): void {
   for (const pod of state.objects.view.podsOnNode(state.nodeName)) {
     const uid = pod.metadata?.uid ?? '';
     if (!isMirror(pod) || state.statics.pods.has(uid)) continue;
@@ -130,7 +130,7 @@ function withStatus({ objects }: ContainersState, pod: Stored<'Pod'>): Stored<'P
 }
 
 /** Creates a missing mirror pod, or deletes a wrong one. That change triggers the next step. */
-function mirror(state: ContainersState, ctx: Doing): void {
+function mirror(state: ContainersState, ctx: ActorContext): void {
   const { objects, statics } = state;
   const next = statics.isRead && !statics.isMirroring ? nextMirroring(state) : undefined;
   if (next === undefined) return;
@@ -160,7 +160,7 @@ function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
 }
 
 /** After a failure, the next check of the files tries again. */
-export function mirrored(state: ContainersState, outcome: Result<unknown>, ctx: Doing): void {
+export function mirrored(state: ContainersState, outcome: Result<unknown>, ctx: ActorContext): void {
   state.statics.isMirroring = false;
   if (outcome.ok) return mirror(state, ctx);
   ctx.log.debug('failed to sync the mirror pod of a static pod', { why: outcome.error.message });
@@ -170,7 +170,7 @@ export function mirrored(state: ContainersState, outcome: Result<unknown>, ctx: 
 export function mirrorChanged(
   state: ContainersState,
   object: Stored<'Pod'> | undefined,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const uid = object?.metadata?.uid ?? '';
   const pod = state.statics.pods.get(uid);

@@ -68,7 +68,7 @@ export interface Examination {
   readonly nameOf: (peer: PeerId) => string;
   /** Undefined if the Raft membership was not examined. */
   readonly zone?: ZoneExamination | undefined;
-  readonly backup?: BackupTrouble | undefined;
+  readonly backup?: BackupProblem | undefined;
   /** Users' webhooks and other extension servers. */
   readonly servers?: readonly ExtensionServer[];
   /** Zone failures for which another zone has too little capacity. */
@@ -112,7 +112,7 @@ export interface FailoverShortfall {
 }
 
 /** What is wrong with scheduled backups. */
-export interface BackupTrouble {
+export interface BackupProblem {
   /** The age of the last one, if it is too old. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
@@ -142,7 +142,7 @@ export interface ExaminationDependencies {
   readonly clock: Clock;
   readonly view: Pick<ObjectView, 'list' | 'listContaining'>;
   readonly register?: RaftMembership;
-  readonly backup?: () => BackupTrouble | undefined;
+  readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;

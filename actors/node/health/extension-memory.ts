@@ -51,7 +51,7 @@ export const extensionSchema = z.object({
 });
 
 export type ExtensionReport = z.infer<typeof extensionSchema>;
-type Trouble = ExtensionReport['webhooks'][number];
+type WebhookFailure = ExtensionReport['webhooks'][number];
 type Certificate = ExtensionReport['certificates'][number];
 
 export interface ExtensionMemory {
@@ -72,7 +72,7 @@ function keep<T>(known: Map<string, T>, key: string, value: T, limit: number): v
 }
 
 export function createExtensionMemory(clock: Clock): ExtensionMemory {
-  const failures = new Map<string, Trouble & { readonly lastMs: number }>();
+  const failures = new Map<string, WebhookFailure & { readonly lastMs: number }>();
   const certificates = new Map<string, Certificate & { readonly seenMs: number }>();
   const recent = (id: string) => {
     const known = failures.get(id);

@@ -58,7 +58,7 @@ interface ArchiveState extends ArchiveOptions {
   readonly stop: () => void;
 }
 
-type Doing = Context<ArchiveMessage>;
+type ActorContext = Context<ArchiveMessage>;
 
 export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> = {
   start: (options, ctx) => {
@@ -134,7 +134,7 @@ export const archiveActor: Actor<ArchiveMessage, ArchiveState, ArchiveOptions> =
   stopped: ({ stop }) => stop(),
 };
 
-function remember(state: ArchiveState, pod: Stored<'Pod'>, ctx: Doing): ArchiveState {
+function remember(state: ArchiveState, pod: Stored<'Pod'>, ctx: ActorContext): ArchiveState {
   const record = recordOfPod(pod, state.view);
   const text = JSON.stringify(record);
   if (state.known.get(record.uid) === text) return state;
@@ -145,7 +145,7 @@ function remember(state: ArchiveState, pod: Stored<'Pod'>, ctx: Doing): ArchiveS
   return { ...state, known: new Map(state.known).set(record.uid, text) };
 }
 
-function forget({ archive }: ArchiveState, uid: string, ctx: Doing): void {
+function forget({ archive }: ArchiveState, uid: string, ctx: ActorContext): void {
   ctx.run(
     () => archive.forget(uid),
     (outcome) => ({ type: 'written', outcome }),
@@ -157,7 +157,7 @@ function handleWritten(
   state: ArchiveState,
   outcome: Result<void>,
   pod: string | undefined,
-  ctx: Doing,
+  ctx: ActorContext,
 ): ArchiveState {
   if (outcome.ok) return state.isFull ? { ...state, isFull: false } : state;
   if (!state.isFull) {
@@ -172,7 +172,7 @@ function handleWritten(
 function archiveEvent(
   { view, mesh, archive }: ArchiveState,
   event: Stored<'Event'>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const { uid = '', namespace = '', managedFields: _, ...metadata } = event.metadata ?? {};
   if (!archive.isKept || !eventHoldersOf(uid, mesh.members()).includes(mesh.self)) return;
@@ -188,7 +188,7 @@ function archiveEvent(
   );
 }
 
-function checkInbox(state: ArchiveState, ctx: Doing): ArchiveState {
+function checkInbox(state: ArchiveState, ctx: ActorContext): ArchiveState {
   if (!state.archive.isKept) return state;
   if (state.work !== 'none') return { ...state, isDue: true };
   ctx.run(
@@ -198,7 +198,7 @@ function checkInbox(state: ArchiveState, ctx: Doing): ArchiveState {
   return { ...state, work: 'looking', isDue: false };
 }
 
-function handleChecked(state: ArchiveState, waiting: Result<number>, ctx: Doing): ArchiveState {
+function handleChecked(state: ArchiveState, waiting: Result<number>, ctx: ActorContext): ArchiveState {
   const free: ArchiveState = { ...state, work: 'none' };
   const bytes = waiting.ok ? waiting.value : 0;
   if (bytes >= COMPRESS_NOW_BYTES && !state.isStuck) return pack(free, ctx);
@@ -208,12 +208,12 @@ function handleChecked(state: ArchiveState, waiting: Result<number>, ctx: Doing)
 }
 
 /** A running timer is not reset, or a busy peer would postpone compression forever. */
-function compressLater(state: ArchiveState, ctx: Doing): ArchiveState {
+function compressLater(state: ArchiveState, ctx: ActorContext): ArchiveState {
   if (!state.hasTimer) ctx.after('pack', COMPRESS_DELAY_MS, { type: 'pack' });
   return { ...state, hasTimer: true };
 }
 
-function pack(state: ArchiveState, ctx: Doing): ArchiveState {
+function pack(state: ArchiveState, ctx: ActorContext): ArchiveState {
   if (state.work !== 'none') return compressLater(state, ctx);
   const living = [...state.known.keys()];
   ctx.run(
@@ -226,7 +226,7 @@ function pack(state: ArchiveState, ctx: Doing): ArchiveState {
 function handleCompressed(
   state: ArchiveState,
   report: Result<CompressReport>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): ArchiveState {
   const free: ArchiveState = { ...state, work: 'none', isStuck: false };
   const why = report.ok ? report.value.trouble : report.error.message;

@@ -90,7 +90,7 @@ export function createLogSearch(deps: LogSearchDependencies): LogSearch {
       return { parts: found, close: () => void found.return?.().catch(() => undefined) };
     }
     const member = mesh.memberNamed(asked);
-    const why = troubleWith(member);
+    const why = problemWith(member);
     if (member === undefined || why !== undefined) throw new SkeinError('unavailable', why!);
     const stream = await mesh.openStream(member.peer, SEARCH_PROTOCOL, query);
     if (!stream.ok) throw stream.error;
@@ -208,7 +208,7 @@ function createDeadline(clock: Pick<Clock, 'setTimer'>, limitMs: number): Deadli
 }
 
 /** Why a peer cannot be asked. */
-function troubleWith(member: Member | undefined): string | undefined {
+function problemWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
   // A peer publishes its load only once it accepts streams.

@@ -13,7 +13,7 @@ import { decodeAuthority } from '../../zone/pki/certificate-authority.ts';
 import type { Authority } from '../../zone/pki/certificate-authority.ts';
 import { writeCredentials } from '../../zone/pki/file-credentials.ts';
 import type { Credentials } from '../../zone/pki/file-credentials.ts';
-import { founderCredentials, founderRecords } from '../../zone/pki/bootstrap.ts';
+import { bootstrapCredentials, bootstrapRecords } from '../../zone/pki/bootstrap.ts';
 import type { Issuer } from '../../zone/pki/certificate-issuer.ts';
 import { apiAddressOf, FIRST_NETWORK } from '../../objects/routing/zone-network.ts';
 import { openBackup, readLabel, volumeFile } from '../../zone/backup/backup-file.ts';
@@ -61,7 +61,7 @@ export async function restoreZone(
     const founder = { identity, name, zone: label.zone, addresses: request.addresses };
     // If the zone has other ranges, the certificate is renewed as soon as its log is open.
     const apiAddress = apiAddressOf(FIRST_NETWORK);
-    const founded = await founderCredentials(
+    const founded = await bootstrapCredentials(
       founder,
       manifest.cluster,
       authority,
@@ -79,7 +79,7 @@ export async function restoreZone(
         yield* removeStaleState(view, nowMs, (namespace, claim) =>
           existsSync(volumeFile(file, namespace, claim)),
         );
-        yield founderRecords(founder, authority, nowMs);
+        yield bootstrapRecords(founder, authority, nowMs);
         yield secretKeysIn(manifest).map((key) =>
           boxTo(identity.peer, identity.sealing.publicKey, key),
         );

@@ -44,7 +44,7 @@ const spec = z.object({
 
 type Spec = z.infer<typeof spec>;
 
-interface VolumeDataParts {
+interface VolumeDataDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
@@ -52,7 +52,7 @@ interface VolumeDataParts {
   readonly clock: Clock;
 }
 
-export function volumeData({ objects, mesh, work, clock }: VolumeDataParts): ExtraResource {
+export function volumeData({ objects, mesh, work, clock }: VolumeDataDependencies): ExtraResource {
   const fillings = new Map<string, VolumeFilling>();
 
   const fill = async (

@@ -42,7 +42,7 @@ export interface HostDrivers {
   readonly create: (range: string | undefined) => ContainerDriver;
 }
 
-export interface DriversPlace {
+export interface DriverSettings {
   readonly peer: string;
   /** The address of pods that share the machine's network. */
   readonly address: string;
@@ -56,7 +56,7 @@ export interface DriversPlace {
 type Asked = Pick<HostOptions, 'drivers' | 'criSocket' | 'isService' | 'log'>;
 
 /** Throws `unavailable` when an engine is asked for and none answers. */
-export async function hostDrivers(asked: Asked, location: DriversPlace): Promise<HostDrivers> {
+export async function hostDrivers(asked: Asked, location: DriverSettings): Promise<HostDrivers> {
   const { log } = asked;
   const before = await readChoice(location.paths);
   const choice = await choose(asked, before, location);
@@ -96,7 +96,7 @@ export async function hostDrivers(asked: Asked, location: DriversPlace): Promise
   };
 }
 
-async function whyNoEngine({ sockets }: DriversPlace): Promise<string> {
+async function whyNoEngine({ sockets }: DriverSettings): Promise<string> {
   const found = await findEngine(sockets);
   return found.ok
     ? `${found.value.socket} answers now, but the peer keeps the driver that it started with`
@@ -129,7 +129,7 @@ export async function makerOf(
   name: DriverName,
   { socket }: Pick<Choice, 'socket'>,
   log: Logger,
-  { peer, address, paths, logInbox }: DriversPlace,
+  { peer, address, paths, logInbox }: DriverSettings,
 ): Promise<HostDrivers['create']> {
   const own = log.child({ part: 'driver' });
   if (name === 'process') {
@@ -158,7 +158,7 @@ export async function makerOf(
 async function choose(
   asked: Asked,
   before: Choice | undefined,
-  location: DriversPlace,
+  location: DriverSettings,
 ): Promise<Choice> {
   const { drivers, criSocket, log } = asked;
   if (drivers !== undefined && !drivers.includes('cri')) return { drivers, isAsked: true };
@@ -201,7 +201,7 @@ async function choose(
 async function lateEngine(
   before: Choice,
   log: Logger,
-  location: DriversPlace,
+  location: DriverSettings,
 ): Promise<Choice | undefined> {
   const isAwaited = before.awaitsEngine === true;
   const isOfFirstRelease = before.isAsked === undefined && before.drivers.join() === 'process';
@@ -232,7 +232,7 @@ const engineField = ({ socket }: Choice): Readonly<Record<string, string>> =>
 export async function readChoice({
   drivers,
   pods,
-}: DriversPlace['paths']): Promise<Choice | undefined> {
+}: DriverSettings['paths']): Promise<Choice | undefined> {
   try {
     return JSON.parse(await readFile(drivers, 'utf8')) as Choice;
   } catch (error) {

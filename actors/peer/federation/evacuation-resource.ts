@@ -13,7 +13,7 @@ import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-f
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
-export interface EvacuationParts {
+export interface EvacuationDependencies {
   readonly store: Pick<Store, 'view'>;
   readonly objects: Pick<Objects, 'view'>;
   readonly federation: Pick<FederationLinks, 'zones'>;
@@ -28,7 +28,7 @@ export function evacuations({
   objects,
   federation,
   charter,
-}: EvacuationParts): ExtraResource {
+}: EvacuationDependencies): ExtraResource {
   const object = (zone: string, entry: ZoneEntry) => {
     const { view } = objects;
     const capacity = freeCapacity(view, store.view, federation);

@@ -7,7 +7,7 @@ import {
   issueCertificate,
   parseHostPort,
   parseToken,
-  PASS_LIFE_MS,
+  PASS_LIFETIME_MS,
   signEd25519,
   federateZone,
   withoutWildcards,
@@ -17,7 +17,7 @@ import type {
   Identity,
   PeerId,
   FederationGrant,
-  TieRequest,
+  FederationJoinRequest,
   FederationLinks,
 } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, wait } from '../../../runtime/index.ts';
@@ -42,11 +42,11 @@ const LINK_POLL_INTERVAL_MS = 100;
 /** Sent along with the joining zone's entry. Behind NAT, the accepting zone has no other source for its public address. */
 const joinDetails = z.object({ dialled: z.string().max(300).optional() });
 
-type FederationParts = Pick<OpenedParts, 'store' | 'charter' | 'mesh' | 'federation'>;
+type FederationDependencies = Pick<OpenedParts, 'store' | 'charter' | 'mesh' | 'federation'>;
 
 /** Errors: those of a token, conflict (the name is taken), and those of a change of the charter. */
 export async function acceptZone(
-  request: TieRequest,
+  request: FederationJoinRequest,
   { redeemTie }: Pick<JoiningService, 'redeemTie'>,
   { charter, store }: Pick<OpenedParts, 'charter' | 'store'>,
 ): Promise<Result<FederationGrant>> {
@@ -90,7 +90,7 @@ export interface FederationRequest {
  */
 export async function federate(
   { address, token: text, name: wanted }: FederationRequest,
-  { store, charter, mesh, federation }: FederationParts,
+  { store, charter, mesh, federation }: FederationDependencies,
   identity: Identity,
   clock: Clock,
 ): Promise<Result<readonly string[]>> {
@@ -159,7 +159,7 @@ async function waitForLink(
  */
 export async function federateOnStart(
   { options: { tie }, credentials, identity, clock }: Prepared,
-  deps: FederationParts,
+  deps: FederationDependencies,
 ): Promise<void> {
   const others = otherZones(deps.store.view);
   if (tie === undefined || (others.length > 0 && credentials.current().isFederating !== true))
@@ -196,7 +196,7 @@ export function zoneCertificate(
   clock: Clock,
 ): Uint8Array {
   const notBefore = clock.wallMs();
-  const notAfter = notBefore + PASS_LIFE_MS;
+  const notAfter = notBefore + PASS_LIFETIME_MS;
   const claims = { v: 1, cluster, peer, zone, notBefore, notAfter, serial: 'pass' } as const;
   return issueCertificate(claims, (bytes) => signEd25519(membershipSeed, bytes));
 }

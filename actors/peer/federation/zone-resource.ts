@@ -13,7 +13,7 @@ import type { FailoverState } from '../../objects/federation/zone-records.ts';
 import type { FederationRequest } from './federating.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 
-export interface ZoneParts {
+export interface ZoneResourceDependencies {
   readonly store: Pick<Store, 'view'>;
   readonly federation: Pick<FederationLinks, 'zones'>;
   readonly clock: Clock;
@@ -34,7 +34,7 @@ const text = (part: 'spec' | 'status', key: string): ExtraColumn['cell'] => {
   };
 };
 
-export function zones(deps: ZoneParts): ExtraResource {
+export function zones(deps: ZoneResourceDependencies): ExtraResource {
   const list = (): readonly { readonly metadata: { readonly name: string } }[] => {
     const { view } = deps.store;
     const self = ownZone(view) ?? deps.zone;
@@ -72,7 +72,7 @@ export function zones(deps: ZoneParts): ExtraResource {
 }
 
 function zoneObject(
-  { clock, ownStatus }: ZoneParts,
+  { clock, ownStatus }: ZoneResourceDependencies,
   name: string,
   isHere: boolean,
   charter: Charter | undefined,
@@ -126,7 +126,7 @@ function zoneObject(
 }
 
 /** Federates this zone with the zone of another peer. */
-export const zoneTies = ({ federate }: Pick<ZoneParts, 'federate'>): ExtraResource => ({
+export const zoneFederations = ({ federate }: Pick<ZoneResourceDependencies, 'federate'>): ExtraResource => ({
   plural: 'zoneties',
   singular: 'zonetie',
   kind: 'ZoneTie',

@@ -31,7 +31,7 @@ import type { Silence } from '../../zone/health/silences.ts';
 import { deliveriesIn } from '../../zone/health/delivery.ts';
 import { apiVersion, refuse, reply, timeText } from '../resources/extra-replies.ts';
 
-export interface AlertParts {
+export interface AlertDependencies {
   readonly store: Pick<Store, 'status' | 'transact' | 'view'>;
   readonly mesh: Pick<Mesh, 'member' | 'self'>;
   readonly objects: Pick<Objects, 'view'>;
@@ -40,7 +40,7 @@ export interface AlertParts {
   readonly source: () => NotificationSource;
 }
 
-export const alertResources = (deps: AlertParts): ExtraResources => [
+export const alertResources = (deps: AlertDependencies): ExtraResources => [
   alerts(deps),
   silences(deps),
   tests(deps),
@@ -62,7 +62,7 @@ const nameCell = (object: Json): string =>
  * A user who may list alerts in a namespace sees the alerts about its objects. Alerts about machines need the right in
  * all namespaces.
  */
-function alerts({ store, mesh, objects, clock }: AlertParts): ExtraResource {
+function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResource {
   const listed = (
     namespace: string,
   ): readonly { readonly metadata: { readonly name: string } }[] => {
@@ -146,7 +146,7 @@ function alertObject(
   };
 }
 
-function silences({ store, clock }: AlertParts): ExtraResource {
+function silences({ store, clock }: AlertDependencies): ExtraResource {
   const kind = 'AlertSilence';
   const objectOf = (name: string, { untilMs, setAtMs, by, ...spec }: Silence) => ({
     kind,
@@ -226,7 +226,7 @@ function silences({ store, clock }: AlertParts): ExtraResource {
 }
 
 /** Sends a test notification to a receiver from this peer. */
-function tests({ objects, clock, notify, source }: AlertParts): ExtraResource {
+function tests({ objects, clock, notify, source }: AlertDependencies): ExtraResource {
   const kind = 'AlertTest';
   return {
     plural: 'alerttests',

@@ -8,7 +8,7 @@ import type { AlertWork } from '../../zone/health/alert-duties.ts';
 import type { NotificationSource } from '../../zone/health/notification.ts';
 import type { NotifyReceiver } from '../../zone/health/receivers/receiver.ts';
 import { quorumWatchActor } from '../../zone/health/quorum-watch-actor.ts';
-import { examinationParts } from './doctor-dependencies.ts';
+import { examinationDependencies } from './doctor-dependencies.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 import { supervision } from '../supervision.ts';
 
@@ -39,7 +39,7 @@ export const alertWork = (
   readLog,
   source: () => clusterIdentityOf(deps),
   examine: async () => {
-    const examination = await examine(examinationParts(deps, clock));
+    const examination = await examine(examinationDependencies(deps, clock));
     const { silent, dead, nameOf } = examination;
     const absent = [...silent.map(({ peer }) => peer), ...dead].map(nameOf);
     return { findings: diagnose(examination).findings, absent };

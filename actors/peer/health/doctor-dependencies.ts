@@ -6,7 +6,7 @@ import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
 import { parsePeer, peersEnd, peersPrefix } from '../../zone/pki/records.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
-import { backupTroubleOf } from '../../zone/backup/backup-schedule.ts';
+import { backupProblemOf } from '../../zone/backup/backup-schedule.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -26,7 +26,7 @@ interface Examiner {
   readonly federation: Pick<OpenedParts['federation'], 'zones'>;
 }
 
-export const examinationParts = (
+export const examinationDependencies = (
   { system, mesh, store, objects, federation }: Examiner,
   clock: Clock,
 ): ExaminationDependencies => ({
@@ -35,7 +35,7 @@ export const examinationParts = (
   clock,
   view: objects.view,
   register: { status: store.status, members: () => membersIn(store) },
-  backup: () => backupTroubleOf(store.view, clock.wallMs()),
+  backup: () => backupProblemOf(store.view, clock.wallMs()),
   losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
   rollbacks: () => pendingRollbacks(store.view),
   proxy: () => proxyReport(objects.view, store.view),

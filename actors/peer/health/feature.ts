@@ -9,7 +9,7 @@ import { safeModeReason } from '../safe-mode/crash-history.ts';
 import { supervision } from '../supervision.ts';
 import { alertResources } from './alert-resources.ts';
 import { alertWork, clusterIdentityOf, watchQuorum } from './alerts.ts';
-import { examinationParts } from './doctor-dependencies.ts';
+import { examinationDependencies } from './doctor-dependencies.ts';
 import { diagnoses } from './doctor-resource.ts';
 import { surveyNode } from './node-survey.ts';
 import { probes } from './probe/probe-resource.ts';
@@ -34,7 +34,7 @@ export const healthFeature: Feature = {
       notify && alertResources({ ...parts, clock, notify, source: () => clusterIdentityOf(parts) });
     return {
       resources: [
-        diagnoses(examinationParts(parts, clock)),
+        diagnoses(examinationDependencies(parts, clock)),
         probes({ ...parts, clock }),
         ...(alerts ?? []),
       ],

@@ -51,7 +51,7 @@ import { createDiskLoadedBlobs } from '../../node/images/disk-loaded-blobs.ts';
 import { createHttpsRegistries } from '../../node/images/https-registries.ts';
 import { openLoopbackImageServer } from '../../node/images/loopback-image-server.ts';
 import { createNodeDnsSockets } from '../../node/routing/dns/node-dns-sockets.ts';
-import { openMachinePackets } from '../../node/routing/nftables/nftables-support.ts';
+import { openHostNftables } from '../../node/routing/nftables/nftables-support.ts';
 import { openServiceRange } from '../../node/routing/ip-service-range.ts';
 import { createLanAddressAnnouncer } from '../../node/routing/networks/lan-address-announcer.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
@@ -190,7 +190,7 @@ export function machinePorts({
         machineAddress: address,
         clusterNetwork: {
           openServiceRange,
-          openPackets: openMachinePackets,
+          openPackets: openHostNftables,
           networksInUse,
           announcer,
           sockets: createNodeDnsSockets(),

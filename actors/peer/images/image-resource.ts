@@ -14,7 +14,7 @@ interface Shown {
   readonly peers: string[];
 }
 
-export interface ImagesParts {
+export interface ImageResourceDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'openStream'>;
   /** Undefined at a witness. */
   readonly work: Pick<NodeParts, 'images'> | undefined;
@@ -22,7 +22,7 @@ export interface ImagesParts {
 
 const kind = 'Image';
 
-export function imageResource({ mesh, work }: ImagesParts): ExtraResource {
+export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraResource {
   const ask = (peer: string): Promise<Result<ImageList>> | undefined => {
     if (peer !== mesh.self) return requestImageList(mesh, peer);
     return work?.images?.list();

@@ -25,7 +25,7 @@ import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 const kind = 'LoadedImage';
 
 const digest = z.string().refine(isDigest, 'must be a digest: sha256:…');
-const wish = z.union([
+const loadRequest = z.union([
   z.strictObject({
     piece: z.strictObject({
       digest,
@@ -37,7 +37,7 @@ const wish = z.union([
   z.strictObject({ image: z.string(), digest }),
 ]);
 
-export interface LoadedImagesParts {
+export interface LoadedImagesDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly mesh: Pick<Mesh, 'members'>;
   /** Undefined at a witness. */
@@ -50,7 +50,7 @@ const nameOf = (image: string): string => {
   return `${last.toLowerCase().replace(/[^a-z0-9.]+/g, '-')}-${hash64(image).slice(0, 8)}`;
 };
 
-export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): ExtraResource {
+export function loadedImagesResource({ store, mesh, work }: LoadedImagesDependencies): ExtraResource {
   const { view } = store;
   const objectOf = ({ name, digest: root, blobs }: LoadedImage): object => ({
     kind,
@@ -78,7 +78,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesParts): 
         'some peers may still run an earlier release, which does not support loaded images: finish the upgrade first, see skein upgrade';
       return refuse('invalid', sentence);
     }
-    const asked = wish.safeParse(body['spec']);
+    const asked = loadRequest.safeParse(body['spec']);
     if (!asked.success) {
       return refuse('invalid', 'spec must have either piece, or image and digest');
     }

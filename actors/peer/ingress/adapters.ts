@@ -13,7 +13,7 @@ const INNER_LINKS =
   /^(veth|cni|docker|br-|virbr|flannel|cali|cilium|lxc|kube|nodelocaldns|podman|skein)/;
 /** With the process driver only this machine reaches pods, and the user may lack the right to bind ports 80 and 443. */
 const OWN_PORTS = { 80: 8_080, 443: 8_443 } as const;
-const LIFE_MS = 10 * 365 * 86_400_000;
+const LIFETIME_MS = 10 * 365 * 86_400_000;
 
 export interface HostProxyOptions {
   readonly nodeAddress: string;
@@ -42,7 +42,7 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
       isOpen ? outerAddresses(nodeAddress).filter((one) => !isLent(one)) : [nodeAddress],
     ports: isOpen ? {} : OWN_PORTS,
     makeCertificate: async () => {
-      const made = await createApiAuthority('ingress', validity(clock.wallMs(), LIFE_MS));
+      const made = await createApiAuthority('ingress', validity(clock.wallMs(), LIFETIME_MS));
       return `${made.certificate}${made.key}`;
     },
     clock,

@@ -22,14 +22,14 @@ const NAMESPACES_LIMIT = 1_000;
 const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };
 const SEND_TIMEOUT_MS = 120_000;
 
-export interface LogsParts {
+export interface LogResourceDependencies {
   readonly view: Pick<ObjectView, 'list' | 'getByUid'>;
   readonly logSearch: Pick<LogSearch, 'search' | 'hasReplicasOf'>;
   readonly clock: Pick<Clock, 'wallMs' | 'setTimer'>;
 }
 
 /** Any user may search, and gets what their rights on `pods/log` and `events` allow. */
-export const logResource = (deps: LogsParts): ExtraResource => ({
+export const logResource = (deps: LogResourceDependencies): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',
@@ -39,7 +39,7 @@ export const logResource = (deps: LogsParts): ExtraResource => ({
   handler: searchHandler(deps),
 });
 
-function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['handler'] {
+function searchHandler({ view, logSearch, clock }: LogResourceDependencies): ExtraResource['handler'] {
   const takeSlot = createQuerySlots({ ...SLOTS, clock });
   return async ({ query, may, user }) => {
     const read = readLogQuery(query, clock.wallMs());
@@ -74,7 +74,7 @@ function searchHandler({ view, logSearch, clock }: LogsParts): ExtraResource['ha
 
 /** What the user may read: everything, certain namespaces, or single pods in them. */
 function scopeOf(
-  view: LogsParts['view'],
+  view: LogResourceDependencies['view'],
   { query }: LogQuery,
   may: ExtraRequest['may'],
 ): Result<PeerLogQuery['scope']> {
@@ -108,7 +108,7 @@ function scopeOf(
 function* documents(
   { lines, isCut, unreachable, late, replicas }: FoundLogs,
   { what }: LogQuery['query'],
-  view: LogsParts['view'],
+  view: LogResourceDependencies['view'],
 ): Generator<string> {
   const gone = new Map<string, boolean>();
   const isGone = ({ podUid }: NodeLine): boolean => {

@@ -40,7 +40,7 @@ export interface Measuring {
   readonly close: () => Promise<void>;
 }
 
-export interface MeasuredParts extends OpenedParts {
+export interface MeasuringDependencies extends OpenedParts {
   readonly work: NodeParts | undefined;
   readonly webhooks: ExpositionOptions['webhooks'];
   readonly counters: () => Parameters<Exposition['print']>[0];
@@ -49,7 +49,7 @@ export interface MeasuredParts extends OpenedParts {
 export function startMeasuring(
   options: PeerOptions,
   ports: PeerPorts,
-  deps: MeasuredParts,
+  deps: MeasuringDependencies,
 ): Measuring {
   const { system, mesh, objects, work, counters } = deps;
   const { view } = objects;
@@ -83,7 +83,7 @@ export function startMeasuring(
   };
 }
 
-interface KeptSeries {
+interface StoredSeries {
   readonly collector: Collector;
   readonly engine: ReturnType<typeof createLocalQueryEngine>;
   readonly close: () => Promise<void>;
@@ -96,7 +96,7 @@ function keepSeries(
   { system, mesh, store, objects }: OpenedParts,
   { driver, volumes }: NodeParts,
   printPeer: () => string,
-): KeptSeries | undefined {
+): StoredSeries | undefined {
   const { clock, metrics } = ports;
   const readMachine = ports.machine.createReader(driver);
   const usage = system.spawn(

@@ -21,7 +21,7 @@ const group = 'metrics.k8s.io';
 const version = 'v1beta1';
 const apiVersion = `${group}/${version}`;
 
-export interface MetricsParts {
+export interface MetricsDependencies {
   readonly view: Pick<ObjectView, 'get' | 'list'>;
   readonly usage: UsageCollection;
 }
@@ -68,13 +68,13 @@ const shown = ({ cpuNanoCores, memoryBytes }: NodeUsage['node']): Usage => ({
   memory: bytesQuantity(memoryBytes),
 });
 
-export const metricsResources = (deps: MetricsParts): ExtraResources => [
+export const metricsResources = (deps: MetricsDependencies): ExtraResources => [
   resource(deps, NODES),
   resource(deps, PODS),
 ];
 
 function resource<K extends 'Node' | 'Pod'>(
-  deps: MetricsParts,
+  deps: MetricsDependencies,
   metered: MeteredKind<K>,
 ): ExtraResource {
   const { kind } = metered;
@@ -120,7 +120,7 @@ const notFound = (plural: string, name: string): Result<never> =>
 
 /** Finds the requested objects by name or by selectors. Errors: not-found, invalid. */
 function select<K extends 'Node' | 'Pod'>(
-  view: MetricsParts['view'],
+  view: MetricsDependencies['view'],
   kind: K,
   { namespace, name, query }: ExtraRequest,
 ): Result<readonly Stored<K>[]> {

@@ -53,7 +53,7 @@ export async function keepCertificates({
   await writeKubeconfig(prepared, admission);
   const administrator = keepAdministrator(
     renewal,
-    () => kubeconfigPlace(prepared, admission),
+    () => kubeconfigLocation(prepared, admission),
     () => {
       const record = store.view.get(peerKey(prepared.identity.peer));
       return record === undefined ? 'node' : rightsOf(parsePeer(record.value));
@@ -89,11 +89,11 @@ export async function keepCertificates({
 }
 
 async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Promise<void> {
-  const written = await ensureAdminKubeconfig(kubeconfigPlace(prepared, admission), admission);
+  const written = await ensureAdminKubeconfig(kubeconfigLocation(prepared, admission), admission);
   if (!written.ok) throw written.error;
 }
 
-function kubeconfigPlace(
+function kubeconfigLocation(
   { paths, credentials, api }: Prepared,
   admission: HostAdmission,
 ): KubeconfigLocation {

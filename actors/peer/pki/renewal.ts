@@ -23,7 +23,7 @@ import {
   periodOf,
 } from '../../zone/pki/x509-authority.ts';
 
-export interface RenewalParts {
+export interface RenewalDependencies {
   readonly identity: Identity;
   readonly credentials: StoredCredentials;
   readonly admission: Pick<JoiningService, 'renew' | 'signClient'>;
@@ -35,19 +35,19 @@ export interface RenewalParts {
 }
 
 /** Renews the membership certificate. The next handshake uses the new one. */
-export const keepMembership = (deps: RenewalParts): Renewing =>
+export const keepMembership = (deps: RenewalDependencies): Renewing =>
   keepRenewed(membershipOf(deps), deps);
 
 /** Renews the certificate of the API for these hosts, and calls `replace` so that new connections get the new one. */
 export const keepServing = (
-  deps: RenewalParts,
+  deps: RenewalDependencies,
   hosts: () => readonly string[],
   replace: () => void,
 ): Renewing => keepRenewed(servingOf(deps, hosts, replace), deps);
 
 /** Renews the administrator's certificate. */
 export const keepAdministrator = (
-  deps: RenewalParts,
+  deps: RenewalDependencies,
   location: () => KubeconfigLocation,
   rights: () => MemberRights,
 ): Renewing =>
@@ -66,7 +66,7 @@ function membershipOf({
   admission,
   clock,
   cluster,
-}: RenewalParts): Renewable {
+}: RenewalDependencies): Renewable {
   return {
     what: 'membership',
     period: () => {
@@ -100,7 +100,7 @@ function membershipOf({
 }
 
 function servingOf(
-  { identity, credentials: kept, admission, cluster }: RenewalParts,
+  { identity, credentials: kept, admission, cluster }: RenewalDependencies,
   hosts: () => readonly string[],
   replace: () => void,
 ): Renewable {

@@ -17,7 +17,7 @@ import type { ListedPeer } from './peer-listing.ts';
 import { publishedFacts } from './published-facts.ts';
 
 /** The parts of the peer that the resources need. */
-export interface ResourceParts {
+export interface ResourceDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly store: Pick<Store, 'status' | 'view'>;
   /** Undefined on a witness. */
@@ -35,7 +35,7 @@ export interface ResourcePorts extends TokenPorts, RotationPorts {
   readonly leave: () => Promise<Result<void>>;
 }
 
-export function skeinResources(deps: ResourceParts, ports: ResourcePorts): ExtraResources {
+export function skeinResources(deps: ResourceDependencies, ports: ResourcePorts): ExtraResources {
   return [
     peers(deps, ports),
     peerStatuses(deps, ports),
@@ -60,7 +60,7 @@ const roleCell = (object: Readonly<Record<string, unknown>>): string => {
   return `${field('status', 'role')(object)}${isWitness ? ',witness' : ''}`;
 };
 
-function peers({ mesh, store }: ResourceParts, ports: ResourcePorts): ExtraResource {
+function peers({ mesh, store }: ResourceDependencies, ports: ResourcePorts): ExtraResource {
   const listed = (): readonly ListedPeer[] => listPeers(mesh.members(), recordsIn(store));
   const objectOf = (peer: ListedPeer): unknown => {
     const { leader, voters, learners, witnesses } = store.status();
@@ -133,7 +133,7 @@ function peerObject(
   };
 }
 
-function peerStatuses(deps: ResourceParts, ports: ResourcePorts): ExtraResource {
+function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraResource {
   const { mesh, store, work } = deps;
   return {
     plural: 'peerstatuses',

@@ -10,7 +10,7 @@ import { allocated, allocationKey, readAllocation } from '../../objects/scheduli
 import type { Objects } from '../../objects/objects.ts';
 import { apiVersion, refuse, reply } from '../resources/extra-replies.ts';
 
-interface AllocationParts {
+interface AllocationDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly store: Pick<Store, 'view'>;
 }
@@ -32,7 +32,7 @@ const cellOf =
     (status as Record<string, Record<string, string>>)[part]?.[name] ?? '';
 
 /** One for each node, with the node's name. Binding checks the same record again, so a stale view does no harm. */
-export function allocations({ objects, store }: AllocationParts): ExtraResource {
+export function allocations({ objects, store }: AllocationDependencies): ExtraResource {
   const objectOf = (node: Stored<'Node'>): unknown => {
     const name = node.metadata?.name ?? '';
     const record = store.view.get(allocationKey(name));

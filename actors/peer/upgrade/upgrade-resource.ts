@@ -17,14 +17,14 @@ import { apiVersion, reply } from '../resources/extra-replies.ts';
 
 const BARRIER_MS = 3_500;
 
-export interface UpgradeParts {
+export interface UpgradeDependencies {
   readonly store: Pick<Store, 'view' | 'barrier' | 'transact'>;
   readonly mesh: Pick<Mesh, 'member'>;
   /** The present members. */
   readonly members: () => readonly PeerRecord[];
 }
 
-export function upgrades({ store, mesh, members }: UpgradeParts): ExtraResource {
+export function upgrades({ store, mesh, members }: UpgradeDependencies): ExtraResource {
   const peers = (): readonly UpgradingPeer[] =>
     members().map(({ peer, name }) => {
       const { facts = {}, status } = mesh.member(peer) ?? {};

@@ -98,7 +98,7 @@ export function waitMs(
 }
 
 /** A problem with scheduled backups that users must know about. */
-export interface BackupTrouble {
+export interface BackupProblem {
   /** Set when the last backup is older than it may be. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
@@ -108,7 +108,7 @@ export interface BackupTrouble {
 const GRACE_MS = 3_600_000;
 
 /** Undefined while all is well, or nothing is scheduled. */
-export function backupTroubleOf(view: Records, nowMs: number): BackupTrouble | undefined {
+export function backupProblemOf(view: Records, nowMs: number): BackupProblem | undefined {
   const schedule = scheduleIn(view);
   if (schedule === undefined) return undefined;
   const report = reportIn(view);

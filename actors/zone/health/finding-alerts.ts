@@ -88,7 +88,7 @@ const titleOf = (sentence: string, peers: readonly string[]): string =>
     ? sentence
     : sentence.slice(0, 1).toUpperCase() + sentence.slice(1);
 
-function troubleOf(findings: readonly Finding[]): AlertProblem {
+function problemOf(findings: readonly Finding[]): AlertProblem {
   const { check, peers, about, sentence, remedy } = findings[0]!;
   const rule = check.replaceAll(' ', '-');
   const more = findings.slice(1).map((one) => one.sentence);
@@ -115,14 +115,14 @@ export function seenAfter(
   const faults = new Map<string, Finding[]>();
   for (const finding of findings) {
     if (finding.severity !== 'fault' || CHECKS_WITHOUT_ALERTS.has(finding.check)) continue;
-    const id = idOf(troubleOf([finding]));
+    const id = idOf(problemOf([finding]));
     faults.set(id, [...(faults.get(id) ?? []), finding]);
   }
   const next = new Map<string, ObservedFault>();
   for (const [id, found] of faults) {
     const { sinceMs = nowMs } = before.get(id) ?? {};
     const afterMs = AFTER_MS[found[0]!.check] ?? USUAL_MS;
-    next.set(id, { problem: troubleOf(found), sinceMs, afterMs, misses: 0 });
+    next.set(id, { problem: problemOf(found), sinceMs, afterMs, misses: 0 });
   }
   for (const [id, seen] of before) {
     if (next.has(id)) continue;

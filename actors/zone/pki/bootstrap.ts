@@ -21,7 +21,7 @@ import { clusterKey, nameKey, peerKey, sealedAuthorityKey } from './records.ts';
 import type { ClusterRecord, PeerRecord } from './records.ts';
 import { apiKeyOf, createRequest } from './x509-authority.ts';
 
-export interface Founder {
+export interface BootstrapPeer {
   readonly identity: Identity;
   readonly name: string;
   readonly zone: string;
@@ -33,7 +33,7 @@ export interface Founder {
  * store has it.
  */
 export async function foundCluster(
-  founder: Founder,
+  founder: BootstrapPeer,
   { services, pods }: Ranges,
   issuer: Issuer,
   clock: Clock,
@@ -44,13 +44,13 @@ export async function foundCluster(
   const ranges = { services: [...services], pods: [...pods] };
   const record = { name: cluster, ...shown };
   const apiAddress = apiAddressOf({ ...FIRST_NETWORK, ...ranges });
-  const credentials = await founderCredentials(founder, record, keys, issuer, apiAddress);
+  const credentials = await bootstrapCredentials(founder, record, keys, issuer, apiAddress);
   return { ...credentials, founding: base64(encodeAuthority(keys)), ranges };
 }
 
 /** The credentials that the first peer of a zone signs for itself. Rejects with invalid. */
-export async function founderCredentials(
-  founder: Founder,
+export async function bootstrapCredentials(
+  founder: BootstrapPeer,
   { name: cluster, membershipKey, apiAuthority }: ClusterRecord,
   keys: AuthorityKeys,
   issuer: Issuer,
@@ -97,7 +97,7 @@ const firstNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lea
  * tried again.
  */
 export async function writeFounding(
-  founder: Founder,
+  founder: BootstrapPeer,
   credentials: Credentials,
   authority: Authority,
   ports: {
@@ -126,7 +126,7 @@ export async function writeFounding(
       success: [
         put(clusterKey, JSON.stringify(cluster)),
         put(networkKey, JSON.stringify({ ...FIRST_NETWORK, ...credentials.ranges })),
-        ...founderRecords(founder, authority, clock.wallMs()),
+        ...bootstrapRecords(founder, authority, clock.wallMs()),
       ],
     },
     { type: 'leader' },
@@ -135,8 +135,8 @@ export async function writeFounding(
 }
 
 /** The founder as a member, and the authority encrypted for it. */
-export function founderRecords(
-  founder: Founder,
+export function bootstrapRecords(
+  founder: BootstrapPeer,
   authority: Authority,
   nowMs: number,
 ): readonly Operation[] {

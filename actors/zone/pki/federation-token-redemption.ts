@@ -2,7 +2,7 @@
 // transaction or a refusal. Pure.
 
 import type { KeyValue, Transaction } from '../../../consensus/index.ts';
-import type { TieRequest } from '../../../mesh/index.ts';
+import type { FederationJoinRequest } from '../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
@@ -10,7 +10,7 @@ import { tokenKey } from './records.ts';
 import type { TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
 
-export type FederationProofCheck = (publicKey: Uint8Array, request: TieRequest) => boolean;
+export type FederationProofCheck = (publicKey: Uint8Array, request: FederationJoinRequest) => boolean;
 
 /** The new zone's data for the charter. */
 export interface NewZone {
@@ -26,7 +26,7 @@ export interface FederationDecision {
 
 /** Errors: unauthorized, forbidden (the token is for machines), invalid (the entry). */
 export function decideFederation(
-  request: TieRequest,
+  request: FederationJoinRequest,
   found: KeyValue | undefined,
   checkProof: FederationProofCheck,
   nowMs: number,

@@ -7,7 +7,7 @@ import type {
   JoinRequest,
   Renewal,
   RenewalRequest,
-  TieRequest,
+  FederationJoinRequest,
 } from '../../../mesh/index.ts';
 import { question } from '../../../runtime/index.ts';
 import type { ActorRef, Protocol, Result } from '../../../runtime/index.ts';
@@ -29,7 +29,7 @@ export type JoiningMessage =
     }
   | {
       readonly type: 'redeem-tie';
-      readonly request: TieRequest;
+      readonly request: FederationJoinRequest;
       readonly replyTo: ActorRef<Answer<NewZone>>;
     }
   | {

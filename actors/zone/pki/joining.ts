@@ -11,7 +11,7 @@ import type {
   PeerId,
   Renewal,
   RenewalRequest,
-  TieRequest,
+  FederationJoinRequest,
 } from '../../../mesh/index.ts';
 import type { ActorRef, ActorSystem, Clock, Result } from '../../../runtime/index.ts';
 import { createTurns, failed, formatAddress, ok, SkeinError } from '../../../runtime/index.ts';
@@ -69,7 +69,7 @@ export interface JoiningOptions {
 
 export interface JoiningService extends Omit<MembershipAuthority, 'redeemTie'> {
   /** Checks and counts the use of a token for a new zone. Errors: those of `decideFederation`, unavailable. */
-  readonly redeemTie: (request: TieRequest) => Promise<Result<NewZone>>;
+  readonly redeemTie: (request: FederationJoinRequest) => Promise<Result<NewZone>>;
   /** The encryption keys for Secrets, from a peer that stores them. Errors: unavailable. */
   readonly secretKeys: () => Promise<Result<readonly SecretKey[]>>;
   /** Signs a bearer token for the API. Errors: unavailable, forbidden. */
@@ -126,7 +126,7 @@ export function createJoiningService(options: JoiningOptions): JoiningService {
     return failed(new SkeinError('overloaded', 'too many peers are joining at once: try again'));
   };
 
-  const redeemFederationHere = async (request: TieRequest): Promise<Result<NewZone>> => {
+  const redeemFederationHere = async (request: FederationJoinRequest): Promise<Result<NewZone>> => {
     const current = await store.barrier(FORWARD_TIMEOUT_MS);
     if (!current.ok) return current;
     for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {

@@ -7,10 +7,10 @@ import type { PublicAuthority } from './records.ts';
 import { createApiAuthority, periodOf, prolongApiAuthority, validity } from './x509-authority.ts';
 
 /** Ten years. */
-const LIFE_MS = 3_650 * 86_400_000;
+const LIFETIME_MS = 3_650 * 86_400_000;
 
 /** The authority's certificate is renewed when this much time is left, since users keep copies of it in kubeconfigs. */
-const LEFT_WHEN_PROLONGED_MS = LIFE_MS / 5;
+const LEFT_WHEN_PROLONGED_MS = LIFETIME_MS / 5;
 
 export interface NewAuthority {
   readonly keys: AuthorityKeys;
@@ -24,7 +24,7 @@ export async function createAuthority(
   generation = 0,
 ): Promise<NewAuthority> {
   const signing = generateSigningKey();
-  const api = await createApiAuthority(cluster, validity(nowMs, LIFE_MS), generation);
+  const api = await createApiAuthority(cluster, validity(nowMs, LIFETIME_MS), generation);
   return {
     keys: { membershipSeed: signing.seed, api },
     shown: { membershipKey: base64(signing.publicKey), apiAuthority: api.certificate },
@@ -44,6 +44,6 @@ export const isAgeing = (certificate: string, nowMs: number): boolean =>
  */
 export async function prolongAuthority(keys: AuthorityKeys, nowMs: number): Promise<AuthorityKeys> {
   const { notBeforeMs } = periodOf(keys.api.certificate);
-  const { notAfterMs } = validity(nowMs, LIFE_MS);
+  const { notAfterMs } = validity(nowMs, LIFETIME_MS);
   return { ...keys, api: await prolongApiAuthority(keys.api, { notBeforeMs, notAfterMs }) };
 }

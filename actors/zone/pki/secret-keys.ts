@@ -11,7 +11,7 @@ import { base64 } from './base64.ts';
 import { parsePeer, peerKey, peersEnd, peersPrefix, rightsOf } from './records.ts';
 import type { PeerRecord } from './records.ts';
 
-const KEY_LIFE_MS = 90 * 86_400_000;
+const KEY_LIFETIME_MS = 90 * 86_400_000;
 
 /** Names the key that encrypts new writes. */
 export interface NewestKey {
@@ -68,7 +68,7 @@ export const lastEndIn = (view: Records): number =>
   membersIn(view).reduce((last, { endedAtMs = 0 }) => Math.max(last, endedAtMs), 0);
 
 export const isKeyDue = (view: Records, { madeAtMs }: NewestKey, nowMs: number): boolean =>
-  nowMs - madeAtMs > KEY_LIFE_MS || lastEndIn(view) > madeAtMs;
+  nowMs - madeAtMs > KEY_LIFETIME_MS || lastEndIn(view) > madeAtMs;
 
 /** A key, encrypted for the peer with this sealing key. */
 export const boxTo = (peer: PeerId, to: Uint8Array, { id, key }: SecretKey): Operation => ({

@@ -10,13 +10,13 @@ import {
   RESOURCE_CHECK_TYPE,
   resourceCheckOf,
 } from '../../../actors/cel/library/authorizer.ts';
-import type { AccessQuestion } from '../../../actors/cel/library/authorizer.ts';
+import type { AccessRequest } from '../../../actors/cel/library/authorizer.ts';
 import { KUBERNETES_MUTATIONS } from '../../../actors/cel/library/kubernetes.ts';
 import { checkObjectNames, mutationType } from '../../../actors/cel/library/mutations.ts';
 import type { Value } from '../../../actors/cel/values.ts';
 
-const asked: AccessQuestion[] = [];
-const ask = (question: AccessQuestion) => {
+const asked: AccessRequest[] = [];
+const ask = (question: AccessRequest) => {
   asked.push(question);
   return { allowed: question.verb === 'get', reason: 'rules' };
 };

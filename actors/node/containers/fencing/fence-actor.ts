@@ -56,7 +56,7 @@ interface FenceState {
   }[];
 }
 
-type Doing = Context<FenceMessage>;
+type ActorContext = Context<FenceMessage>;
 
 const RETRY_MS = 250;
 /** The usual renewals resume when this much is left of an extension. */
@@ -112,7 +112,7 @@ export const fenceActor: Actor<FenceMessage, FenceState, FenceArgs> = {
 };
 
 /** Lifts the deadlines of local writers, and requests or renews the lease while another writer needs it. */
-function reconcile(state: FenceState, ctx: Doing): FenceState {
+function reconcile(state: FenceState, ctx: ActorContext): FenceState {
   if (state.isRetired) return state;
   ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
   const { args, held } = state;
@@ -167,7 +167,7 @@ async function requestLease(
 }
 
 /** The starts that continue to wait; the others are refused with the reason. */
-function withoutTimedOut({ waiting }: FenceState, ctx: Doing): FenceState['waiting'] {
+function withoutTimedOut({ waiting }: FenceState, ctx: ActorContext): FenceState['waiting'] {
   const sinceMs = ctx.clock.monotonicMs() - START_TIMEOUT_MS;
   const sentence =
     'the pod is a single writer, and the zone has not confirmed that this node may run it: that needs a quorum';
@@ -177,7 +177,7 @@ function withoutTimedOut({ waiting }: FenceState, ctx: Doing): FenceState['waiti
   return waiting.filter((each) => each.sinceMs > sinceMs);
 }
 
-function handleLeaseResult(state: FenceState, outcome: Result<HeldLease>, ctx: Doing): FenceState {
+function handleLeaseResult(state: FenceState, outcome: Result<HeldLease>, ctx: ActorContext): FenceState {
   if (state.isRetired) return state;
   if (!outcome.ok) {
     ctx.after('look', RETRY_MS, { type: 'look' });
@@ -229,7 +229,7 @@ function isLocalWriter(args: FenceArgs, uid: string): boolean {
 }
 
 /** Proceeds with the starts for which the zone has confirmed enough. */
-function admitStarts(state: FenceState, ctx: Doing): FenceState {
+function admitStarts(state: FenceState, ctx: ActorContext): FenceState {
   const { args, held, hasCaughtUp, isRetired } = state;
   const waiting = state.waiting.filter(({ uid, settle }) => {
     const isLocal = isLocalWriter(args, uid);

@@ -21,7 +21,7 @@ import type {
 import { claimName, KEEPER_CONFIG, KEEPER_SOCKET } from './pod-files.ts';
 import { identityOf, isAlive } from './process-identity.ts';
 import { claimRecord, readRecord, readRecordIfWhole } from './record-file.ts';
-import { outliveStrayErrors, logToStandardError } from './stray-errors.ts';
+import { logUncaughtErrors, logToStandardError } from './stray-errors.ts';
 
 /** A keeper without containers and requests ends after this time; the next start creates another. */
 const IDLE_TIMEOUT_MS = 60_000;
@@ -68,7 +68,7 @@ server.on('error', (error) => {
   if (!server.listening) throw error;
 });
 server.listen(KEEPER_SOCKET, () => {
-  outliveStrayErrors(logToStandardError);
+  logUncaughtErrors(logToStandardError);
   // The starting process waits for this byte. If it has died meanwhile, the keeper continues.
   try {
     writeSync(1, 'r');

@@ -18,8 +18,8 @@ export async function runStopHook(
     if (hook.type === 'exec') return exec(hook.command);
     if (hook.type === 'sleep') return new Promise(() => undefined);
     // Loaded only now, since the HTTP modules would add to the memory of every keeper.
-    const { lookByHttp } = await import('../pod/http-probe.ts');
-    return lookByHttp({ ...hook, timeoutMs: limitMs, isHook: true }, aborting.signal);
+    const { probeByHttp } = await import('../pod/http-probe.ts');
+    return probeByHttp({ ...hook, timeoutMs: limitMs, isHook: true }, aborting.signal);
   };
   await new Promise<unknown>((resolve) => {
     setTimeout(resolve, limitMs);

@@ -8,7 +8,7 @@
 import { writeSync } from 'node:fs';
 
 /** This includes rejected promises that nobody handles. `tell` must not throw. */
-export function outliveStrayErrors(report: (error: Error) => void): void {
+export function logUncaughtErrors(report: (error: Error) => void): void {
   process.on('uncaughtException', (error) => {
     report(error);
     if (error.name === 'BrokenInvariant') process.exit(1);

@@ -36,7 +36,7 @@ interface NodeStatusState extends NodeStatusOptions {
   readonly stop: () => void;
 }
 
-type Doing = Context<NodeStatusMessage>;
+type ActorContext = Context<NodeStatusMessage>;
 
 export const nodeStatusActor: Actor<NodeStatusMessage, NodeStatusState, NodeStatusOptions> = {
   start: (options, ctx) => {
@@ -98,7 +98,7 @@ async function queryEngine(
 }
 
 /** Only one write at a time, each based on the newest revision of the Node. */
-function writeStatus(state: NodeStatusState, ctx: Doing): NodeStatusState {
+function writeStatus(state: NodeStatusState, ctx: ActorContext): NodeStatusState {
   const { objects, name, report, isWriting } = state;
   const node = objects.view.get('Node', '', name);
   if (isWriting || node === undefined) return state;

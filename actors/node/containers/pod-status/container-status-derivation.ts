@@ -7,14 +7,14 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerExit } from '../driver/container-driver.ts';
 import { waitToRestart } from '../pod/container-steps.ts';
 import { isReady, isSetUp, isStarted, specOf } from '../pod/pod-state.ts';
-import type { ContainerLife, PodLife } from '../pod/pod-state.ts';
+import type { ContainerLifecycle, PodLifecycle } from '../pod/pod-state.ts';
 import { hasSucceeded, isRestarted } from '../pod/restart-rules.ts';
 
 /** `driver` is the prefix of the containerID: `process://…`. */
 export function containerStatus(
   pod: Stored<'Pod'>,
-  life: PodLife,
-  container: ContainerLife,
+  life: PodLifecycle,
+  container: ContainerLifecycle,
   driver: string,
   nowMs: number,
 ): ContainerStatus {
@@ -40,7 +40,7 @@ export function containerStatus(
 /** The resources and volumes that it was given. */
 function partsOf(
   pod: Stored<'Pod'>,
-  { name, role }: ContainerLife,
+  { name, role }: ContainerLifecycle,
 ): Pick<ContainerStatus, 'allocatedResources' | 'resources' | 'volumeMounts'> {
   const { resources, volumeMounts = [] } = specOf(pod, name) ?? {};
   const requests = resources?.requests;
@@ -65,8 +65,8 @@ function partsOf(
 
 function isBackingOff(
   pod: Stored<'Pod'>,
-  life: PodLife,
-  container: ContainerLife,
+  life: PodLifecycle,
+  container: ContainerLifecycle,
   nowMs: number,
 ): boolean {
   const { run } = container;
@@ -74,14 +74,14 @@ function isBackingOff(
   return isRestarted(pod, container, run.exit.exitCode) && waitToRestart(container, nowMs) > 0;
 }
 
-function backOff(pod: Stored<'Pod'>, { name, backoffMs }: ContainerLife): ContainerState {
+function backOff(pod: Stored<'Pod'>, { name, backoffMs }: ContainerLifecycle): ContainerState {
   const { metadata } = pod;
   const which = `${metadata?.name}_${metadata?.namespace}(${metadata?.uid})`;
   const message = `back-off ${backoffMs / 1_000}s restarting failed container=${name} pod=${which}`;
   return { waiting: { reason: 'CrashLoopBackOff', message } };
 }
 
-function stateOf(life: PodLife, container: ContainerLife, driver: string): ContainerState {
+function stateOf(life: PodLifecycle, container: ContainerLifecycle, driver: string): ContainerState {
   const { run, refusal } = container;
   switch (run.type) {
     case 'running':
@@ -107,8 +107,8 @@ function stateOf(life: PodLife, container: ContainerLife, driver: string): Conta
 
 /** For a pod with init containers, Kubernetes shows PodInitializing for all waiting containers. */
 function waitingFor(
-  { containers, sandbox }: PodLife,
-  { role }: ContainerLife,
+  { containers, sandbox }: PodLifecycle,
+  { role }: ContainerLifecycle,
 ): NonNullable<ContainerState['waiting']> {
   const isSettingUp = role !== 'ephemeral' && containers.some(isSetUp);
   return {

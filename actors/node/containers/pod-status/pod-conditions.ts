@@ -5,7 +5,7 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isInitialized, isReady, isSetUp, isStarted, servingContainers } from '../pod/pod-state.ts';
-import type { ContainerLife, PodLife } from '../pod/pod-state.ts';
+import type { ContainerLifecycle, PodLifecycle } from '../pod/pod-state.ts';
 import type { PodPhase } from './pod-phase.ts';
 import { EVICTED } from '../pressure/eviction-message.ts';
 import { hasSucceeded } from '../pod/restart-rules.ts';
@@ -16,7 +16,7 @@ export const WILDCARD_CONDITION = 'skein.dev/WildcardListener';
 /** Conditions of others stay unchanged. */
 export function conditionsOf(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   phase: PodPhase,
   wildcardPorts: readonly number[],
   nowMs: number,
@@ -48,10 +48,10 @@ const DISRUPTED: ConditionState = {
   message: 'the node was under resource pressure, or the pod exceeded its limits',
 };
 
-const names = (containers: readonly ContainerLife[]): string =>
+const names = (containers: readonly ContainerLifecycle[]): string =>
   `[${containers.map(({ name }) => name).join(' ')}]`;
 
-function containersReadyState(life: PodLife, phase: PodPhase): ConditionState {
+function containersReadyState(life: PodLifecycle, phase: PodPhase): ConditionState {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
   if (phase === 'Failed') return { status: 'False', reason: 'PodFailed' };
   const unready = servingContainers(life).filter((container) => !isReady(container));
@@ -60,7 +60,7 @@ function containersReadyState(life: PodLife, phase: PodPhase): ConditionState {
   return { status: 'False', reason: 'ContainersNotReady', message };
 }
 
-function initializedState(life: PodLife, phase: PodPhase): ConditionState {
+function initializedState(life: PodLifecycle, phase: PodPhase): ConditionState {
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
   if (isInitialized(life)) return TRUE;
   const incomplete = life.containers.filter(

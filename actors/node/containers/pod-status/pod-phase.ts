@@ -4,13 +4,13 @@ import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { isAtRest, isInitialized } from '../pod/pod-state.ts';
-import type { ContainerLife, PodLife } from '../pod/pod-state.ts';
+import type { ContainerLifecycle, PodLifecycle } from '../pod/pod-state.ts';
 import { hasSucceeded } from '../pod/restart-rules.ts';
 
 export type PodPhase = NonNullable<PodStatus['phase']>;
 
 /** Succeeded and Failed are set only when nothing of the pod runs any more, and never change again. */
-export function phaseOf(pod: Stored<'Pod'>, life: PodLife): PodPhase {
+export function phaseOf(pod: Stored<'Pod'>, life: PodLifecycle): PodPhase {
   if (isPodTerminal(pod)) return pod.status!.phase!;
   const { ending, containers } = life;
   const mains = containers.filter(({ role }) => role === 'main');
@@ -22,7 +22,7 @@ export function phaseOf(pod: Stored<'Pod'>, life: PodLife): PodPhase {
 }
 
 /** Whether any instance of it has run, with its postStart hook. */
-function hasBegun({ run, attempt, last }: ContainerLife): boolean {
+function hasBegun({ run, attempt, last }: ContainerLifecycle): boolean {
   const isBeginning =
     run.type === 'starting' || (run.type === 'running' && run.hook?.kind === 'postStart');
   return last !== undefined || attempt > 0 || (attempt === 0 && !isBeginning);

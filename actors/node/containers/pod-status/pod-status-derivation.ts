@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { containerStatus } from './container-status-derivation.ts';
 import { conditionsOf } from './pod-conditions.ts';
 import { addressesOf } from '../driver/container-driver.ts';
-import type { ContainerRole, PodLife } from '../pod/pod-state.ts';
+import type { ContainerRole, PodLifecycle } from '../pod/pod-state.ts';
 import { phaseOf } from './pod-phase.ts';
 
 /** What the status needs besides the pod's state. */
@@ -22,7 +22,7 @@ export interface StatusContext {
 /** Fields that this peer does not manage are copied from `pod.status`. */
 export function derivePodStatus(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   { hostIP, driver, wildcardPorts, nowMs }: StatusContext,
 ): PodStatus {
   const phase = phaseOf(pod, life);
@@ -56,7 +56,7 @@ export function derivePodStatus(
 /** A pod in the machine's network has the machine's address. */
 function addressesIn(
   { spec, status }: Stored<'Pod'>,
-  { sandbox }: PodLife,
+  { sandbox }: PodLifecycle,
   hostIP: string,
 ): readonly string[] {
   const own =

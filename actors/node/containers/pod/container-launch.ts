@@ -12,10 +12,10 @@ import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
 import { managedMounts } from '../manifest/managed-mounts.ts';
 import { specOf } from './pod-state.ts';
-import type { PodLife } from './pod-state.ts';
+import type { PodLifecycle } from './pod-state.ts';
 
 type Start = Extract<ContainerAction, { type: 'start' }>;
-type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly lifecycle: PodLife };
+type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly lifecycle: PodLifecycle };
 
 export async function launchContainer(state: Launching, action: Start): Promise<PodEvent> {
   const { driver } = state;

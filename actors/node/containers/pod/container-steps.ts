@@ -6,7 +6,7 @@ import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { VolumeImages, WantedImage } from '../manifest/container-images.ts';
 import { stopped, waiting } from './pod-events.ts';
 import { awaitedImage, graceMsOf, isStarted, specOf } from './pod-state.ts';
-import type { ContainerLife, HookKind, RunningContainer, StopOrder } from './pod-state.ts';
+import type { ContainerLifecycle, HookKind, RunningContainer, StopOrder } from './pod-state.ts';
 import { markProbing } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
 import { backoffAfterRestart, waitAfterEnd } from './restart-backoff.ts';
@@ -45,17 +45,17 @@ export type ContainerAction =
   | { readonly type: 'tell'; readonly name: string; readonly reason: string; readonly why: string };
 
 export interface Step {
-  readonly container: ContainerLife;
+  readonly container: ContainerLifecycle;
   readonly actions: readonly ContainerAction[];
   /** Decide again after this time even if nothing happens; undefined when that is not needed. */
   readonly wakeInMs?: number | undefined;
 }
 
-export const keep = (container: ContainerLife): Step => ({ container, actions: [] });
+export const keep = (container: ContainerLifecycle): Step => ({ container, actions: [] });
 
 export function stepContainer(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   hasImages: boolean,
   nowMs: number,
 ): Step {
@@ -99,17 +99,17 @@ export function stepContainer(
 }
 
 /** The time until an ended container may be restarted; 0 for now. */
-export function waitToRestart({ run, backoffMs }: ContainerLife, nowMs: number): number {
+export function waitToRestart({ run, backoffMs }: ContainerLifecycle, nowMs: number): number {
   if (run.type !== 'exited') return 0;
   const { startedAtMs, finishedAtMs } = run.exit;
   const waitMs = waitAfterEnd(backoffMs, finishedAtMs - startedAtMs);
   return Math.max(0, Math.min(run.endedAtMs + waitMs - nowMs, waitMs));
 }
 
-function begin(pod: Stored<'Pod'>, container: ContainerLife, hasImages: boolean): Step {
+function begin(pod: Stored<'Pod'>, container: ContainerLifecycle, hasImages: boolean): Step {
   const { run, last } = container;
   const isRestart = run.type === 'exited';
-  const next: ContainerLife = {
+  const next: ContainerLifecycle = {
     ...container,
     last: isRestart ? { id: run.id, exit: run.exit } : last,
     volumeImages: undefined,
@@ -121,7 +121,7 @@ function begin(pod: Stored<'Pod'>, container: ContainerLife, hasImages: boolean)
   return { ...step, actions: [...step.actions, ...removal] };
 }
 
-function find(pod: Stored<'Pod'>, container: ContainerLife): Step {
+function find(pod: Stored<'Pod'>, container: ContainerLifecycle): Step {
   const { name } = container;
   return {
     container: { ...container, run: { type: 'finding', image: specOf(pod, name)?.image ?? '' } },
@@ -129,7 +129,7 @@ function find(pod: Stored<'Pod'>, container: ContainerLife): Step {
   };
 }
 
-function start(container: ContainerLife, image: HeldImage | undefined): Step {
+function start(container: ContainerLifecycle, image: HeldImage | undefined): Step {
   const { name, volumeImages = new Map() } = container;
   const attempt = container.attempt + 1;
   return {
@@ -143,7 +143,7 @@ const PULL_PROBLEM_MS = 2_000;
 
 function stepRefused(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   hasImages: boolean,
   nowMs: number,
 ): Step {
@@ -167,7 +167,7 @@ function stepRefused(
 
 function stepRunning(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   run: RunningContainer,
   nowMs: number,
 ): Step {
@@ -199,7 +199,7 @@ function stepRunning(
 const SETTLE_MS = 1_000;
 
 /** Waits before a container with an old image is replaced. Undefined when it has waited long enough. */
-function settle(container: ContainerLife, run: RunningContainer, nowMs: number): Step | undefined {
+function settle(container: ContainerLifecycle, run: RunningContainer, nowMs: number): Step | undefined {
   const oldSinceMs = run.oldSinceMs ?? nowMs;
   const leftMs = Math.min(oldSinceMs + SETTLE_MS - nowMs, SETTLE_MS);
   if (leftMs <= 0) return undefined;
@@ -213,7 +213,7 @@ function settle(container: ContainerLife, run: RunningContainer, nowMs: number):
 /** Whether the manifest now names another image, or something else that needs a new instance. Init containers are excluded, because they end by themselves. */
 function isOutdated(
   pod: Stored<'Pod'>,
-  { name, role }: ContainerLife,
+  { name, role }: ContainerLifecycle,
   { image, isOutdated: isKnown }: RunningContainer,
 ): boolean {
   if (isKnown === true) return true;
@@ -224,7 +224,7 @@ function isOutdated(
 /** Stops one container while the pod continues. */
 function stopAlone(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   order: Pick<StopOrder, 'graceMs' | 'isReplaced'>,
   why: string,
   nowMs: number,
@@ -239,7 +239,7 @@ function stopAlone(
 const MIN_GRACE_MS = 2_000;
 
 /** The next step for a container that must stop: its preStop hook, then the signal, once its turn has come. */
-export function stepStopping(container: ContainerLife, nowMs: number, isTurn = true): Step {
+export function stepStopping(container: ContainerLifecycle, nowMs: number, isTurn = true): Step {
   const { run, name } = container;
   if (run.type !== 'running' || run.stop === undefined) return keep(container);
   const { stop, hook, id } = run;
@@ -255,7 +255,7 @@ export function stepStopping(container: ContainerLife, nowMs: number, isTurn = t
   };
 }
 
-function runHook(container: ContainerLife, run: RunningContainer, limitMs?: number): Step {
+function runHook(container: ContainerLifecycle, run: RunningContainer, limitMs?: number): Step {
   const { id, hook } = run;
   if (hook === undefined) return keep(container);
   const { kind } = hook;
@@ -266,14 +266,14 @@ function runHook(container: ContainerLife, run: RunningContainer, limitMs?: numb
 }
 
 /** While its pod ends, a container continues to serve as long as its readiness probe succeeds. */
-export function stepEndingProbes(container: ContainerLife, nowMs: number): Step {
+export function stepEndingProbes(container: ContainerLifecycle, nowMs: number): Step {
   const { run } = container;
   if (run.type !== 'running' || !isStarted(container)) return keep(container);
   return stepProbes(container, run.id, nowMs, ['readiness']);
 }
 
 function stepProbes(
-  container: ContainerLife,
+  container: ContainerLifecycle,
   id: string,
   nowMs: number,
   kinds: readonly ProbeKind[] = isStarted(container) ? ['readiness', 'liveness'] : ['startup'],

@@ -5,7 +5,7 @@ import type { WantedImage } from '../manifest/container-images.ts';
 import type { ContainerAction } from './container-steps.ts';
 import { pullProblem } from './image-policy.ts';
 import { awaitedImage } from './pod-state.ts';
-import type { ContainerLife, PodLife } from './pod-state.ts';
+import type { ContainerLifecycle, PodLifecycle } from './pod-state.ts';
 import type { PodEvent } from './pod-events.ts';
 import { isRestarted } from './restart-rules.ts';
 
@@ -34,7 +34,7 @@ const warning = (reason: string, message: string, container: string): PodEventMe
 /** The Events for a pod's event; `life` is the state before it. */
 export function messagesOfEvent(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   event: PodEvent,
 ): readonly PodEventMessage[] {
   switch (event.type) {
@@ -109,7 +109,7 @@ export function messagesOfSecrets(missing: readonly string[]): readonly PodEvent
   return [warning('FailedToRetrieveImagePullSecret', message, '')];
 }
 
-const wantedBy = (pod: Stored<'Pod'>, { containers }: PodLife, name: string): WantedImage =>
+const wantedBy = (pod: Stored<'Pod'>, { containers }: PodLifecycle, name: string): WantedImage =>
   awaitedImage(pod, containers.find((container) => container.name === name) ?? { name });
 
 function messagesOfImage(
@@ -138,7 +138,7 @@ function messagesOfRefusal(
 
 function messagesOfStatus(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   { status }: Extract<PodEvent, { type: 'container-changed' }>,
 ): readonly PodEventMessage[] {
   const { name, attempt, exit } = status;
@@ -159,8 +159,8 @@ function messagesOfStatus(
 /** An exit is reported only when a back-off follows; the first restart happens at once. */
 function messagesOfExit(
   pod: Stored<'Pod'>,
-  life: PodLife,
-  container: ContainerLife,
+  life: PodLifecycle,
+  container: ContainerLifecycle,
   exitCode: number,
 ): readonly PodEventMessage[] {
   const { name, backoffMs, run } = container;

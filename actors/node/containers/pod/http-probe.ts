@@ -15,7 +15,7 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** How much of an answer's body is quoted in messages. */
 const QUOTE_BYTES = 1_024;
 
-export async function lookByHttp(target: HttpTarget, signal: AbortSignal): Promise<ProbeOutcome> {
+export async function probeByHttp(target: HttpTarget, signal: AbortSignal): Promise<ProbeOutcome> {
   try {
     return await follow(target, signal);
   } catch (error) {

@@ -6,14 +6,14 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
 import { specOf } from './pod-state.ts';
-import type { PodLife } from './pod-state.ts';
+import type { PodLifecycle } from './pod-state.ts';
 import { problemOf } from './probe-result.ts';
 import { handlerTarget } from './prober.ts';
 import type { Prober } from './prober.ts';
 
 interface Hooked {
   readonly pod: Stored<'Pod'>;
-  readonly lifecycle: PodLife;
+  readonly lifecycle: PodLifecycle;
   readonly prober: Prober;
 }
 

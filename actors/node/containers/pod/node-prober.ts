@@ -5,7 +5,7 @@ import { abortWithin, unreachable } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import { runCommand } from '../driver/run-command.ts';
 import { checkGrpcHealth } from './grpc-health.ts';
-import { lookByHttp } from './http-probe.ts';
+import { probeByHttp } from './http-probe.ts';
 import { bracketed } from './prober.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import type { Prober, ProbeTarget } from './prober.ts';
@@ -38,7 +38,7 @@ function runProbe(
 ): Promise<ProbeOutcome> {
   switch (target.type) {
     case 'http':
-      return lookByHttp(target, signal);
+      return probeByHttp(target, signal);
     case 'tcp':
       return probeByTcp(target, signal);
     case 'exec':

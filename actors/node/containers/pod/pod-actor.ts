@@ -7,12 +7,12 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { launchContainer } from './container-launch.ts';
 import { podConfigOf } from '../manifest/container-plan.ts';
 import { runHook } from './lifecycle-hook.ts';
-import { beginLife } from './pod-adoption.ts';
+import { initialLifecycle } from './pod-adoption.ts';
 import { afterEvent } from './pod-events.ts';
 import type { PodEvent } from './pod-events.ts';
 import { findImage, pullImage } from './pod-images.ts';
 import { graceMsOf, specOf } from './pod-state.ts';
-import type { PodLife } from './pod-state.ts';
+import type { PodLifecycle } from './pod-state.ts';
 import { decide } from './pod-lifecycle.ts';
 import type { PodAction } from './pod-lifecycle.ts';
 import { messagesOfAction, messagesOfEvent, messagesOfSecrets } from './event-messages.ts';
@@ -39,20 +39,20 @@ export interface PodState extends PodArgs {
   readonly uid: string;
   /** The difference between the wall clock and the monotonic clock at the start of this actor. */
   readonly offsetMs: number;
-  readonly lifecycle: PodLife;
+  readonly lifecycle: PodLifecycle;
 }
 
 /** After a failure of the driver, the request is repeated after this time. */
 const RETRY_MS = 1_000;
 
-type Doing = Context<PodMessage>;
+type ActorContext = Context<PodMessage>;
 
 export const podActor: Actor<PodMessage, PodState, PodArgs> = {
   start: (args, ctx) => {
     const uid = args.pod.metadata?.uid ?? '';
     const nowMs = ctx.clock.wallMs();
     const offsetMs = nowMs - ctx.clock.monotonicMs();
-    const begun = beginLife(args.pod, args.found, args.driver.images !== undefined, nowMs);
+    const begun = initialLifecycle(args.pod, args.found, args.driver.images !== undefined, nowMs);
     const { refusal, isEnding } = args;
     const end: PodEvent = { type: 'end', graceMs: graceMsOf(args.pod), failure: refusal };
     const lifecycle =
@@ -87,10 +87,10 @@ export const podActor: Actor<PodMessage, PodState, PodArgs> = {
  * The time for all of the actor's decisions. It does not jump, since a changed wall clock must not stop probes or end
  * a back-off.
  */
-const steadyMs = ({ offsetMs }: PodState, { clock }: Doing): number =>
+const steadyMs = ({ offsetMs }: PodState, { clock }: ActorContext): number =>
   offsetMs + clock.monotonicMs();
 
-function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
+function happen(state: PodState, event: PodEvent, ctx: ActorContext): PodState {
   const { pod, lifecycle, files } = state;
   const withMessage = withTerminationMessage(pod, event, files);
   if (withMessage !== undefined) {
@@ -107,7 +107,7 @@ function happen(state: PodState, event: PodEvent, ctx: Doing): PodState {
 }
 
 /** Carries out decisions until there is nothing more to do for now. */
-function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
+function proceed(state: PodState, life: PodLifecycle, ctx: ActorContext): PodState {
   const { pod, parent, uid } = state;
   const decision = decide(pod, life, steadyMs(state, ctx));
   const next = { ...state, lifecycle: decision.lifecycle };
@@ -119,7 +119,7 @@ function proceed(state: PodState, life: PodLife, ctx: Doing): PodState {
   return next;
 }
 
-function perform(state: PodState, action: PodAction, ctx: Doing): void {
+function perform(state: PodState, action: PodAction, ctx: ActorContext): void {
   const { driver, uid, pod } = state;
   if (action.type !== 'run-sandbox' && action.type !== 'stop-sandbox') {
     for (const eventMessage of messagesOfAction(action)) reportEvents(state, eventMessage);
@@ -168,7 +168,7 @@ function perform(state: PodState, action: PodAction, ctx: Doing): void {
 
 /** Runs an effect that returns the resulting event; `broken` makes one if it throws. */
 function answer(
-  ctx: Doing,
+  ctx: ActorContext,
   effect: (signal: AbortSignal) => Promise<PodEvent>,
   broken: (message: string) => PodEvent,
 ): void {
@@ -179,7 +179,7 @@ function answer(
 
 /** Sends a request to the driver. `next` follows when it succeeds, and `retry` a moment after a failure. */
 function ask(
-  ctx: Doing,
+  ctx: ActorContext,
   what: string,
   effect: () => Promise<Result<unknown>>,
   { next, retry }: { readonly next?: PodEvent; readonly retry?: PodEvent },
@@ -236,7 +236,7 @@ async function runSandbox({
     : sandboxFailed(made.error.message);
 }
 
-function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: Doing): void {
+function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: ActorContext): void {
   const { pod, lifecycle, prober } = state;
   const { name, kind, id } = action;
   const spec = specOf(pod, name);

@@ -6,7 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import { podSecurityOf } from '../manifest/container-security.ts';
 import { containersOf, isSetUp, newContainer } from './pod-state.ts';
-import type { ContainerLife, ContainerRun, PodLife, RoledContainer } from './pod-state.ts';
+import type { ContainerLifecycle, ContainerRun, PodLifecycle, RoledContainer } from './pod-state.ts';
 import { beginProbe } from './probe-state.ts';
 import type { ProbeKind, ProbeState } from './probe-state.ts';
 import { isRestarted, KILLED } from './restart-rules.ts';
@@ -17,12 +17,12 @@ export interface FoundPod {
   readonly containers: readonly ContainerStatus[];
 }
 
-export function beginLife(
+export function initialLifecycle(
   pod: Stored<'Pod'>,
   found: FoundPod,
   hasImages: boolean,
   nowMs: number,
-): PodLife {
+): PodLifecycle {
   const { sandbox } = found;
   const containers = containersOf(pod).map((one) => {
     const instances = found.containers.filter(({ name }) => name === one.spec.name);
@@ -34,7 +34,7 @@ export function beginLife(
   if (sandbox.state === 'lost' || (hasImages && isTooWeak(pod, sandbox))) {
     return { ...base, sandbox: { type: 'lost', sandbox }, containers };
   }
-  const isOfBefore = ({ run }: ContainerLife): boolean =>
+  const isOfBefore = ({ run }: ContainerLifecycle): boolean =>
     run.type === 'exited' && run.exit.finishedAtMs < sandbox.createdAtMs;
   const now = containers.map((one) => (isOfBefore(one) ? renewed(pod, one) : one));
   return {
@@ -53,7 +53,7 @@ const isTooWeak = (pod: Stored<'Pod'>, { config }: PodSandbox): boolean =>
  * The state of a container after its pod got a new sandbox: init containers run again, and others if their policy
  * allows it.
  */
-export function renewed(pod: Stored<'Pod'>, container: ContainerLife): ContainerLife {
+export function renewed(pod: Stored<'Pod'>, container: ContainerLifecycle): ContainerLifecycle {
   const { run, role } = container;
   if (run.type !== 'exited') return container;
   const isAgain = role === 'init' || isRestarted(pod, container, run.exit.exitCode);
@@ -61,7 +61,7 @@ export function renewed(pod: Stored<'Pod'>, container: ContainerLife): Container
 }
 
 /** A container that ended together with its sandbox has not finished its work, whatever its exit code was. */
-export function interrupted(pod: Stored<'Pod'>, container: ContainerLife): ContainerLife {
+export function interrupted(pod: Stored<'Pod'>, container: ContainerLifecycle): ContainerLifecycle {
   const { run } = container;
   if (run.type !== 'exited' || !isRestarted(pod, container, KILLED)) return container;
   return { ...container, run: { ...run, isPast: true } };
@@ -71,8 +71,8 @@ export function interrupted(pod: Stored<'Pod'>, container: ContainerLife): Conta
  * Each init container starts only after the ones before it. So these were done, even if their exits have been deleted
  * since.
  */
-function initializedOf(containers: readonly ContainerLife[]): number {
-  const hasBegun = ({ run }: ContainerLife): boolean =>
+function initializedOf(containers: readonly ContainerLifecycle[]): number {
+  const hasBegun = ({ run }: ContainerLifecycle): boolean =>
     run.type === 'running' || (run.type === 'exited' && run.isPast !== true);
   const setUp = containers.filter(isSetUp);
   if (containers.some((one) => one.role === 'main' && hasBegun(one))) return setUp.length;
@@ -84,7 +84,7 @@ function foundContainer(
   one: RoledContainer,
   instances: readonly ContainerStatus[],
   nowMs: number,
-): ContainerLife {
+): ContainerLifecycle {
   const shown = shownStatus(pod, one.spec.name);
   const begun = instances.filter(({ state }) => state !== 'created');
   const newest = begun.at(-1);
@@ -109,7 +109,7 @@ function foundContainer(
   };
 }
 
-const lastOf = ({ id, exit }: ContainerStatus): ContainerLife['last'] =>
+const lastOf = ({ id, exit }: ContainerStatus): ContainerLifecycle['last'] =>
   exit === undefined ? undefined : { id, exit };
 
 /** A termination message is read only once, and then kept in the pod's status. */
@@ -145,7 +145,7 @@ function adoptedProbes(
   { startedAtMs }: ContainerStatus,
   shown: ShownStatus | undefined,
   nowMs: number,
-): ContainerLife['probes'] {
+): ContainerLifecycle['probes'] {
   const probes = beginProbes(spec, Math.min(startedAtMs, nowMs), nowMs);
   const pass = (state: ProbeState | undefined): ProbeState | undefined =>
     state === undefined ? undefined : { ...state, verdict: 'success' };
@@ -161,7 +161,7 @@ export function beginProbes(
   spec: Container,
   startedAtMs: number,
   nowMs: number,
-): ContainerLife['probes'] {
+): ContainerLifecycle['probes'] {
   const begin = (probe: Container['livenessProbe']): ProbeState | undefined => {
     if (probe === undefined) return undefined;
     const state = beginProbe(probe, startedAtMs);
@@ -176,10 +176,10 @@ export function beginProbes(
 
 function dropAbsent(
   probes: Readonly<Record<ProbeKind, ProbeState | undefined>>,
-): ContainerLife['probes'] {
+): ContainerLifecycle['probes'] {
   return Object.fromEntries(
     Object.entries(probes).filter(([, state]) => state !== undefined),
-  ) as ContainerLife['probes'];
+  ) as ContainerLifecycle['probes'];
 }
 
 /** The state of the present instance according to the driver; `endedAtMs` is when it ended, if it did. */

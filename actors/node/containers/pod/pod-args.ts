@@ -5,7 +5,7 @@ import type { FoundPod } from './pod-adoption.ts';
 import type { PodEventMessage } from './event-messages.ts';
 import type { Prober } from './prober.ts';
 import type { StartQueue } from './start-queue.ts';
-import type { Ending, PodLife } from './pod-state.ts';
+import type { Ending, PodLifecycle } from './pod-state.ts';
 import type { ContainerDriver } from '../driver/container-driver.ts';
 import type { PodDevices } from '../devices/pod-devices.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
@@ -16,7 +16,7 @@ import type { PodNode } from '../manifest/container-plan.ts';
 
 /** The messages from a pod's actor to the containers actor. */
 export type PodReport =
-  | { readonly type: 'life-changed'; readonly uid: string; readonly lifecycle: PodLife }
+  | { readonly type: 'life-changed'; readonly uid: string; readonly lifecycle: PodLifecycle }
   | { readonly type: 'pod-news'; readonly uid: string; readonly event: PodEventMessage };
 
 export interface PodArgs {

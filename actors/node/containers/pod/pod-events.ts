@@ -7,7 +7,7 @@ import { imagePullBackOff, isPullProblem, pullProblem, shownImageId } from './im
 import type { HeldImage, PulledImage } from '../../../objects/images/image-store.ts';
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
 import { awaitedImage, graceMsOf, specOf } from './pod-state.ts';
-import type { ContainerLife, Ending, HookKind, PodLife, StopOrder } from './pod-state.ts';
+import type { ContainerLifecycle, Ending, HookKind, PodLifecycle, StopOrder } from './pod-state.ts';
 import { afterProbe } from './probe-state.ts';
 import type { ProbeKind } from './probe-state.ts';
 import type { ProbeOutcome } from './probe-result.ts';
@@ -86,10 +86,10 @@ export type PodEvent =
 
 export function afterEvent(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   event: PodEvent,
   nowMs: number,
-): PodLife {
+): PodLifecycle {
   switch (event.type) {
     case 'sandbox-ready': {
       const sandbox = { type: 'ready', sandbox: event.sandbox } as const;
@@ -155,10 +155,10 @@ type Answer = Extract<
 /** Handles the answer to a request for one container; answers to outdated requests are ignored. */
 function afterAnswer(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   event: Answer,
   nowMs: number,
-): ContainerLife {
+): ContainerLifecycle {
   const { run } = container;
   const spec = specOf(pod, event.name);
   // The manifest has named another image since this one was requested.
@@ -195,7 +195,7 @@ function afterAnswer(
 }
 
 /** Refused requests are repeated at once; if they fail again, the back-off continues as before. */
-function retryAtOnce(life: PodLife, nowMs: number): PodLife {
+function retryAtOnce(life: PodLifecycle, nowMs: number): PodLifecycle {
   const { sandbox } = life;
   return {
     ...life,
@@ -208,7 +208,7 @@ function retryAtOnce(life: PodLife, nowMs: number): PodLife {
   };
 }
 
-function found(pod: Stored<'Pod'>, container: ContainerLife, image: HeldImage): ContainerLife {
+function found(pod: Stored<'Pod'>, container: ContainerLifecycle, image: HeldImage): ContainerLifecycle {
   const { volume } = awaitedImage(pod, container);
   if (volume === undefined) {
     return { ...container, run: { type: 'found', image }, imageId: shownImageId(image) };
@@ -219,10 +219,10 @@ function found(pod: Stored<'Pod'>, container: ContainerLife, image: HeldImage): 
 
 function refused(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   { reason, message }: { readonly reason: string; readonly message: string },
   nowMs: number,
-): ContainerLife {
+): ContainerLifecycle {
   const { run, refusal, attempt, name } = container;
   if (!['finding', 'pulling', 'starting'].includes(run.type)) return container;
   const waitedMs = refusal?.waitMs ?? 0;
@@ -241,7 +241,7 @@ function refused(
 }
 
 /** A failed pull is first shown as an error, and then as a back-off. */
-export function waiting(container: ContainerLife): ContainerLife {
+export function waiting(container: ContainerLifecycle): ContainerLifecycle {
   const { refusal } = container;
   if (refusal === undefined) return container;
   return { ...container, refusal: { ...refusal, ...imagePullBackOff(refusal) } };
@@ -249,10 +249,10 @@ export function waiting(container: ContainerLife): ContainerLife {
 
 function afterHook(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   event: Extract<PodEvent, { type: 'hook-ended' }>,
   nowMs: number,
-): ContainerLife {
+): ContainerLifecycle {
   const { run, name } = container;
   if (run.type !== 'running' || run.id !== event.id || run.hook?.kind !== event.kind) {
     return container;
@@ -268,9 +268,9 @@ function afterHook(
 /** Stops a container: first its preStop hook, then the signal. */
 export function stopped(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   order: Omit<StopOrder, 'isAsked'>,
-): ContainerLife {
+): ContainerLifecycle {
   const { run, name } = container;
   if (run.type !== 'running') return container;
   const stop: StopOrder = { ...order, isAsked: false };
@@ -282,7 +282,7 @@ export function stopped(
   return { ...container, run: { ...run, stop, hook } };
 }
 
-function askedAgain(container: ContainerLife, id: string): ContainerLife {
+function askedAgain(container: ContainerLifecycle, id: string): ContainerLifecycle {
   const { run } = container;
   if (run.type !== 'running' || run.id !== id || run.stop === undefined) return container;
   return { ...container, run: { ...run, stop: { ...run.stop, isAsked: false } } };
@@ -290,10 +290,10 @@ function askedAgain(container: ContainerLife, id: string): ContainerLife {
 
 function afterStatus(
   pod: Stored<'Pod'>,
-  container: ContainerLife,
+  container: ContainerLifecycle,
   status: ContainerStatus,
   nowMs: number,
-): ContainerLife {
+): ContainerLifecycle {
   const { run } = container;
   // Events about an older or ended instance are ignored.
   if (status.attempt !== container.attempt) return container;
@@ -341,10 +341,10 @@ function sooner(
 }
 
 function changeContainer(
-  life: PodLife,
+  life: PodLifecycle,
   name: string,
-  change: (container: ContainerLife) => ContainerLife,
-): PodLife {
+  change: (container: ContainerLifecycle) => ContainerLifecycle,
+): PodLifecycle {
   return {
     ...life,
     containers: life.containers.map((c) => (c.name === name ? change(c) : c)),

@@ -21,7 +21,7 @@ import {
   newContainer,
   specOf,
 } from './pod-state.ts';
-import type { ContainerLife, Ending, LostSandbox, PodLife, SandboxLife } from './pod-state.ts';
+import type { ContainerLifecycle, Ending, LostSandbox, PodLifecycle, SandboxLifecycle } from './pod-state.ts';
 import { hasRunItsCourse, hasSucceeded, outlivesSandbox } from './restart-rules.ts';
 
 export type PodAction =
@@ -30,16 +30,16 @@ export type PodAction =
   | { readonly type: 'stop-sandbox' };
 
 export interface Decision {
-  readonly lifecycle: PodLife;
+  readonly lifecycle: PodLifecycle;
   readonly actions: readonly PodAction[];
   /** Decide again after this time, even if nothing happens; undefined when that is not needed. */
   readonly wakeInMs: number | undefined;
 }
 
-const rest = (lifecycle: PodLife): Decision => ({ lifecycle, actions: [], wakeInMs: undefined });
+const rest = (lifecycle: PodLifecycle): Decision => ({ lifecycle, actions: [], wakeInMs: undefined });
 
 /** Records what it requests, so that nothing is requested twice. */
-export function decide(pod: Stored<'Pod'>, before: PodLife, nowMs: number): Decision {
+export function decide(pod: Stored<'Pod'>, before: PodLifecycle, nowMs: number): Decision {
   const life = withNewContainers(pod, before);
   const leftMs = activeMsLeft(pod, nowMs);
   const ending = life.ending ?? dueEnding(pod, life, leftMs, nowMs);
@@ -49,7 +49,7 @@ export function decide(pod: Stored<'Pod'>, before: PodLife, nowMs: number): Deci
 }
 
 /** Ephemeral containers may be added while the pod runs. */
-function withNewContainers(pod: Stored<'Pod'>, life: PodLife): PodLife {
+function withNewContainers(pod: Stored<'Pod'>, life: PodLifecycle): PodLifecycle {
   const known = new Set(life.containers.map(({ name }) => name));
   const added = containersOf(pod).filter(
     ({ role, spec }) => role === 'ephemeral' && !known.has(spec.name),
@@ -69,7 +69,7 @@ function activeMsLeft({ spec, status }: Stored<'Pod'>, nowMs: number): number | 
 /** Returns why a pod must end although nobody requested it. */
 function dueEnding(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   activeLeftMs: number | undefined,
   nowMs: number,
 ): Ending | undefined {
@@ -89,7 +89,7 @@ function dueEnding(
 
 function endAll(
   pod: Stored<'Pod'>,
-  life: PodLife,
+  life: PodLifecycle,
   { deadlineMs, graceMs, leftAtMs = 0 }: Pick<Ending, 'deadlineMs' | 'graceMs' | 'leftAtMs'>,
   nowMs: number,
 ): Decision {
@@ -127,12 +127,12 @@ function endAll(
  * A sidecar must not stop before all normal containers, and all sidecars that started after it, have ended. Returns the
  * index of the first sidecar that may stop.
  */
-function firstSidecarToEnd(containers: readonly ContainerLife[]): number {
+function firstSidecarToEnd(containers: readonly ContainerLifecycle[]): number {
   if (containers.some((one) => one.role !== 'sidecar' && !isAtRest(one))) return Infinity;
   return containers.findLastIndex((one) => !isAtRest(one));
 }
 
-function decideLiving(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Decision {
+function decideLiving(pod: Stored<'Pod'>, life: PodLifecycle, nowMs: number): Decision {
   const { sandbox } = life;
   switch (sandbox.type) {
     case 'none':
@@ -159,10 +159,10 @@ function decideLiving(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Decisio
  * First ends everything that still runs in the lost sandbox: a container must never run twice, and an address or a
  * volume must not have two users.
  */
-function decideLost(pod: Stored<'Pod'>, life: PodLife, lost: LostSandbox, nowMs: number): Decision {
+function decideLost(pod: Stored<'Pod'>, life: PodLifecycle, lost: LostSandbox, nowMs: number): Decision {
   const graceMs = graceMsOf(pod);
   const { deadlineMs = nowMs + graceMs } = lost;
-  const noted: PodLife = { ...life, sandbox: { ...lost, deadlineMs } };
+  const noted: PodLifecycle = { ...life, sandbox: { ...lost, deadlineMs } };
   const decision = endAll(pod, noted, { graceMs, deadlineMs }, nowMs);
   if (lost.deadlineMs !== undefined) return decision;
   const why = 'Pod sandbox changed, it will be killed and re-created.';
@@ -170,27 +170,27 @@ function decideLost(pod: Stored<'Pod'>, life: PodLife, lost: LostSandbox, nowMs:
   return { ...decision, actions: [report, ...decision.actions] };
 }
 
-function runSandbox(life: PodLife): Decision {
+function runSandbox(life: PodLifecycle): Decision {
   // A failed sandbox is remembered until the next attempt is answered, because its back-off doubles.
-  const sandbox: SandboxLife =
+  const sandbox: SandboxLifecycle =
     life.sandbox.type === 'failed' ? { ...life.sandbox, isRetrying: true } : { type: 'creating' };
   return { ...rest({ ...life, sandbox }), actions: [{ type: 'run-sandbox' }] };
 }
 
-function stopSandbox(life: PodLife): Decision {
+function stopSandbox(life: PodLifecycle): Decision {
   const { sandbox } = life;
   // The driver was never asked to create the sandbox, so there is nothing to stop.
   if (sandbox.type === 'none' || (sandbox.type === 'failed' && !sandbox.isRetrying)) {
     return rest({ ...life, sandbox: { type: 'stopped' } });
   }
   if (sandbox.type !== 'ready' && sandbox.type !== 'lost') return rest(life);
-  const stopping: PodLife = { ...life, sandbox: { type: 'stopping', sandbox: sandbox.sandbox } };
+  const stopping: PodLifecycle = { ...life, sandbox: { type: 'stopping', sandbox: sandbox.sandbox } };
   return { ...rest(stopping), actions: [{ type: 'stop-sandbox' }] };
 }
 
 /** An init container is done when it has succeeded, and a sidecar as soon as it has started. */
-function countInitialized({ containers, initialized }: PodLife): number {
-  const isDone = (container: ContainerLife): boolean => {
+function countInitialized({ containers, initialized }: PodLifecycle): number {
+  const isDone = (container: ContainerLifecycle): boolean => {
     if (container.role === 'sidecar') return isStarted(container);
     const { run } = container;
     return hasSucceeded(container) && run.type === 'exited' && run.isPast !== true;
@@ -200,7 +200,7 @@ function countInitialized({ containers, initialized }: PodLife): number {
   return next === -1 ? setUp.length : next;
 }
 
-function decideContainers(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Decision {
+function decideContainers(pod: Stored<'Pod'>, life: PodLifecycle, nowMs: number): Decision {
   let mayMainStart = isInitialized(life);
   const steps = life.containers.map((container, i) => {
     const isTurn = container.run.type === 'running' || isTurnToStart(life, i, mayMainStart);
@@ -211,7 +211,7 @@ function decideContainers(pod: Stored<'Pod'>, life: PodLife, nowMs: number): Dec
   return together(life, steps);
 }
 
-function isTurnToStart(life: PodLife, index: number, mayMainStart: boolean): boolean {
+function isTurnToStart(life: PodLifecycle, index: number, mayMainStart: boolean): boolean {
   switch (life.containers[index]!.role) {
     case 'ephemeral':
       return true;
@@ -225,13 +225,13 @@ function isTurnToStart(life: PodLife, index: number, mayMainStart: boolean): boo
 }
 
 /** Later containers wait for a postStart hook. Many pods use it to wait until their proxy is ready. */
-function isHoldingOthers(pod: Stored<'Pod'>, { role, name, run }: ContainerLife): boolean {
+function isHoldingOthers(pod: Stored<'Pod'>, { role, name, run }: ContainerLifecycle): boolean {
   if (role !== 'main' || specOf(pod, name)?.lifecycle?.postStart === undefined) return false;
   if (run.type === 'running') return run.hook?.kind === 'postStart';
   return run.type !== 'refused' && run.type !== 'exited';
 }
 
-function together(life: PodLife, steps: readonly Step[], wakeInMs?: number): Decision {
+function together(life: PodLifecycle, steps: readonly Step[], wakeInMs?: number): Decision {
   return {
     lifecycle: { ...life, containers: steps.map(({ container }) => container) },
     actions: steps.flatMap(({ actions }) => actions),

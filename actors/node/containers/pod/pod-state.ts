@@ -31,7 +31,7 @@ export interface LostSandbox {
   readonly deadlineMs?: number;
 }
 
-export type SandboxLife =
+export type SandboxLifecycle =
   | { readonly type: 'none' }
   | { readonly type: 'creating' }
   | ({ readonly type: 'failed'; readonly message: string } & Retry)
@@ -112,7 +112,7 @@ export type ContainerRun =
       readonly isPast?: boolean;
     };
 
-export interface ContainerLife {
+export interface ContainerLifecycle {
   readonly name: string;
   readonly role: ContainerRole;
   /** The number of the newest instance; -1 before the first. Above 0 it is also the number of restarts. */
@@ -144,10 +144,10 @@ export interface Ending {
   readonly failure?: { readonly reason: string; readonly message: string } | undefined;
 }
 
-export interface PodLife {
-  readonly sandbox: SandboxLife;
+export interface PodLifecycle {
+  readonly sandbox: SandboxLifecycle;
   /** Init containers and sidecars first, ephemeral containers last, each group in the order of the spec. */
-  readonly containers: readonly ContainerLife[];
+  readonly containers: readonly ContainerLifecycle[];
   /** How many init containers and sidecars have finished or started in this sandbox. */
   readonly initialized: number;
   /** Whether the driver uses images, which must be found or pulled before a container is created. */
@@ -193,10 +193,10 @@ export function specOf(pod: Stored<'Pod'>, name: string): Container | undefined 
 /** The image that a container waits for, or will look for next. */
 export const awaitedImage = (
   pod: Stored<'Pod'>,
-  { name, volumeImages = new Map() }: Pick<ContainerLife, 'name' | 'volumeImages'>,
+  { name, volumeImages = new Map() }: Pick<ContainerLifecycle, 'name' | 'volumeImages'>,
 ): WantedImage => nextImageOf(pod, specOf(pod, name), volumeImages);
 
-export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): ContainerLife => ({
+export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): ContainerLifecycle => ({
   name: spec.name,
   role,
   attempt,
@@ -206,23 +206,23 @@ export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): Cont
   probes: {},
 });
 
-export const isSetUp = ({ role }: ContainerLife): boolean => role === 'init' || role === 'sidecar';
+export const isSetUp = ({ role }: ContainerLifecycle): boolean => role === 'init' || role === 'sidecar';
 
 /** Whether the pod's start waits because something was refused. */
-export const isRefused = ({ sandbox, containers }: PodLife): boolean =>
+export const isRefused = ({ sandbox, containers }: PodLifecycle): boolean =>
   sandbox.type === 'failed' || containers.some(({ run }) => run.type === 'refused');
 
 /** Whether nothing of it runs or is about to start by itself. */
-export const isAtRest = ({ run }: ContainerLife): boolean =>
+export const isAtRest = ({ run }: ContainerLifecycle): boolean =>
   run.type !== 'running' && run.type !== 'starting';
 
 /** Whether it runs, its postStart hook has ended, and its startup probe has succeeded. */
-export function isStarted({ run, probes }: ContainerLife): boolean {
+export function isStarted({ run, probes }: ContainerLifecycle): boolean {
   if (run.type !== 'running' || run.hook?.kind === 'postStart') return false;
   return (probes.startup?.verdict ?? 'success') === 'success';
 }
 
-export function isReady(container: ContainerLife): boolean {
+export function isReady(container: ContainerLifecycle): boolean {
   const { run } = container;
   if (!isStarted(container) || (run.type === 'running' && run.stop?.isUnwell === true))
     return false;
@@ -230,15 +230,15 @@ export function isReady(container: ContainerLife): boolean {
 }
 
 /** Whether all init containers have succeeded and all sidecars have started. */
-export const isInitialized = ({ containers, initialized }: PodLife): boolean =>
+export const isInitialized = ({ containers, initialized }: PodLifecycle): boolean =>
   initialized >= containers.filter(isSetUp).length;
 
 /** The containers that must be ready for the pod to be ready. */
-export const servingContainers = ({ containers }: PodLife): readonly ContainerLife[] =>
+export const servingContainers = ({ containers }: PodLifecycle): readonly ContainerLifecycle[] =>
   containers.filter(({ role }) => role === 'main' || role === 'sidecar');
 
 /** Whether its containers are ready and its end was not requested. */
-export function isServing(life: PodLife): boolean {
+export function isServing(life: PodLifecycle): boolean {
   const serving = servingContainers(life);
   return life.ending === undefined && serving.length > 0 && serving.every(isReady);
 }

@@ -4,7 +4,7 @@ import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RestartRule } from '../../../kinds/pod/restart-validation.ts';
 import { isAtRest, isSetUp, specOf } from './pod-state.ts';
-import type { ContainerLife, PodLife } from './pod-state.ts';
+import type { ContainerLifecycle, PodLifecycle } from './pod-state.ts';
 
 /** The exit code of a container that was killed. */
 export const KILLED = 137;
@@ -15,7 +15,7 @@ export const KILLED = 137;
  */
 export function isRestarted(
   pod: Stored<'Pod'>,
-  { name, role }: ContainerLife,
+  { name, role }: ContainerLifecycle,
   exitCode: number,
 ): boolean {
   if (role === 'ephemeral') return false;
@@ -35,18 +35,18 @@ function fits({ action, exitCodes }: RestartRule, exitCode: number): boolean {
 }
 
 /** Whether it has ended and will not restart, unless the pod gets a new sandbox. */
-const isOver = (pod: Stored<'Pod'>, container: ContainerLife): boolean => {
+const isOver = (pod: Stored<'Pod'>, container: ContainerLifecycle): boolean => {
   const { run } = container;
   return (
     run.type === 'exited' && run.isPast !== true && !isRestarted(pod, container, run.exit.exitCode)
   );
 };
 
-export const hasSucceeded = ({ run }: ContainerLife): boolean =>
+export const hasSucceeded = ({ run }: ContainerLifecycle): boolean =>
   run.type === 'exited' && run.exit.exitCode === 0;
 
 /** Whether the pod has finished by itself: no main container will run again, and the others only support these. */
-export function hasRunItsCourse(pod: Stored<'Pod'>, { containers }: PodLife): boolean {
+export function hasRunItsCourse(pod: Stored<'Pod'>, { containers }: PodLifecycle): boolean {
   const mains = containers.filter(({ role }) => role === 'main');
   const hasFailedInit = containers.some((c) => isSetUp(c) && isOver(pod, c) && !hasSucceeded(c));
   return hasFailedInit
@@ -55,7 +55,7 @@ export function hasRunItsCourse(pod: Stored<'Pod'>, { containers }: PodLife): bo
 }
 
 /** Whether a pod that lost its sandbox still has something to do in a new one. */
-export const outlivesSandbox = (pod: Stored<'Pod'>, { containers }: PodLife): boolean =>
+export const outlivesSandbox = (pod: Stored<'Pod'>, { containers }: PodLifecycle): boolean =>
   containers.some(
     (one) =>
       one.role === 'main' &&

@@ -60,7 +60,7 @@ interface PressureState extends PressureOptions {
   readonly leaving: { readonly uid: string; readonly untilMs: number } | undefined;
 }
 
-type Doing = Context<PressureMessage>;
+type ActorContext = Context<PressureMessage>;
 
 export const pressureActor: Actor<PressureMessage, PressureState, PressureOptions> = {
   start: (options, ctx) => {
@@ -105,7 +105,7 @@ export const pressureActor: Actor<PressureMessage, PressureState, PressureOption
 function handleMeasured(
   state: PressureState,
   outcome: Result<MachineState>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): PressureState {
   if (!outcome.ok) {
     ctx.log.warn("failed to measure the machine's free resources", { why: outcome.error.message });
@@ -157,7 +157,7 @@ async function relieve(
   return { ...nothing, victim: await chooseVictim(state, shortage) };
 }
 
-function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doing): PressureState {
+function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: ActorContext): PressureState {
   if (!outcome.ok) {
     ctx.log.warn('failed to reclaim resources', { why: outcome.error.message });
     ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });
@@ -177,7 +177,7 @@ function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: Doin
 }
 
 /** Finds pods that exceed their limits, and removes images before the disk is full. */
-function tidy(state: PressureState, ctx: Doing): void {
+function tidy(state: PressureState, ctx: ActorContext): void {
   const nowMs = ctx.clock.monotonicMs();
   ctx.run(
     async () => {

@@ -8,7 +8,7 @@ import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
 import { answerOf } from '../../../kinds/certificates/pod-certificate-answer.ts';
-import { USUAL_LIFE_SECONDS } from '../../../kinds/certificates/signer-rules.ts';
+import { DEFAULT_LIFETIME_SECONDS } from '../../../kinds/certificates/signer-rules.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
@@ -161,7 +161,7 @@ function requestFor(
     serviceAccountUID: account.metadata?.uid,
     nodeName,
     nodeUID: objects.get('Node', '', nodeName)?.metadata?.uid ?? '',
-    maxExpirationSeconds: source.maxExpirationSeconds ?? USUAL_LIFE_SECONDS,
+    maxExpirationSeconds: source.maxExpirationSeconds ?? DEFAULT_LIFETIME_SECONDS,
     unverifiedUserAnnotations: source.userAnnotations ?? {},
     stubPKCS10Request,
   };

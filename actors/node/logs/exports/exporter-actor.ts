@@ -39,7 +39,7 @@ interface ExporterState extends ExporterOptions {
   readonly stop: () => void;
 }
 
-type Doing = Context<ExporterMessage>;
+type ActorContext = Context<ExporterMessage>;
 
 export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOptions> = {
   start: (options, ctx) => {
@@ -69,7 +69,7 @@ export const exporterActor: Actor<ExporterMessage, ExporterState, ExporterOption
 
 async function send(
   { own, target, node, liveLogs, session: open }: ExporterState,
-  { clock }: Doing,
+  { clock }: ActorContext,
 ): Promise<PollResult> {
   const files = own.files(await liveLogs());
   const session =
@@ -80,7 +80,7 @@ async function send(
 function handlePolled(
   state: ExporterState,
   outcome: Result<PollResult>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): ExporterState {
   if (outcome.ok) {
     const { session, hasMore } = outcome.value;

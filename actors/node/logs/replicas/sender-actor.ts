@@ -68,7 +68,7 @@ interface LogSenderState extends LogSenderOptions {
   readonly stop: () => void;
 }
 
-type Doing = Context<LogSenderMessage>;
+type ActorContext = Context<LogSenderMessage>;
 
 export const logSenderActor: Actor<LogSenderMessage, LogSenderState, LogSenderOptions> = {
   start: (options, ctx) => {
@@ -93,7 +93,7 @@ export const logSenderActor: Actor<LogSenderMessage, LogSenderState, LogSenderOp
   stopped: ({ stop }) => stop(),
 };
 
-function poll(state: LogSenderState, ctx: Doing): LogSenderState {
+function poll(state: LogSenderState, ctx: ActorContext): LogSenderState {
   const { mesh, holder: before } = state;
   const nowMs = ctx.clock.monotonicMs();
   if (before !== undefined && !canHold(mesh.member(before))) {
@@ -142,7 +142,7 @@ async function replicateTo(
 function handlePolled(
   state: LogSenderState,
   outcome: Result<PollResult>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): LogSenderState {
   if (outcome.ok) {
     const { session, hasMore, isEmpty } = outcome.value;

@@ -21,7 +21,7 @@ import { timeAt } from './raw-blocks.ts';
 import { linesAround } from './context-lines.ts';
 
 /** The most text that one peer answers with. */
-const ANSWER_LIMIT_BYTES = 8 * 1024 * 1024;
+const RESPONSE_LIMIT_BYTES = 8 * 1024 * 1024;
 
 /** Neighbouring lines share their context, so only this part of it counts towards that limit. */
 const CONTEXT_OVERLAP = 4;
@@ -47,7 +47,7 @@ export function* searchLogs(task: SearchTask): Generator<FoundLine | ResultEnd> 
   const searching: Searching = {
     task,
     test: lineTest(question),
-    newest: createNewestLines<HeldLine>(question.limit, ANSWER_LIMIT_BYTES),
+    newest: createNewestLines<HeldLine>(question.limit, RESPONSE_LIMIT_BYTES),
     isLate: () => performance.now() > untilMs,
   };
   const records = new Map<string, PodRecord | undefined>();

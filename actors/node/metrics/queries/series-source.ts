@@ -85,7 +85,7 @@ function createReceiver(budget: QueryBudget): Receive {
 }
 
 /** Why a peer cannot be asked. */
-function troubleWith(member: Member | undefined): string | undefined {
+function problemWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
   // Peers of the first release crash on a stream of an unknown protocol.
@@ -113,7 +113,7 @@ export function createSeriesSource(deps: SeriesSourceDependencies): SeriesSource
     receive: Receive,
   ): Promise<SeriesResponse[]> => {
     const member = mesh.memberNamed(asked);
-    const why = troubleWith(member);
+    const why = problemWith(member);
     if (why !== undefined) throw new SkeinError('unavailable', why);
     let stream: Duplex | undefined;
     let isLate = false;

@@ -50,7 +50,7 @@ interface UsageState extends UsageOptions {
   readonly waiting: readonly ActorRef<UsageReport>[];
 }
 
-type Doing = Context<UsageMessage>;
+type ActorContext = Context<UsageMessage>;
 
 export const usageActor: Actor<UsageMessage, UsageState, UsageOptions> = {
   ...receiverChecksOf(usageProtocol),
@@ -72,7 +72,7 @@ export const usageActor: Actor<UsageMessage, UsageState, UsageOptions> = {
   },
 };
 
-function sample(state: UsageState, ctx: Doing): UsageState {
+function sample(state: UsageState, ctx: ActorContext): UsageState {
   if (state.isSampling) return state;
   ctx.run(
     async (): Promise<UsageSample> => {
@@ -89,7 +89,7 @@ function sample(state: UsageState, ctx: Doing): UsageState {
   return { ...state, isSampling: true };
 }
 
-function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doing): UsageState {
+function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: ActorContext): UsageState {
   const { newest, waiting } = state;
   const isFirst = newest === undefined;
   ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_INTERVAL_MS, { type: 'sample' });
@@ -104,7 +104,7 @@ function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: Doi
   return next;
 }
 
-function told(state: UsageState, sample: UsageSample, ctx: Doing): UsageState {
+function told(state: UsageState, sample: UsageSample, ctx: ActorContext): UsageState {
   const { newest, isSampling } = state;
   if (isSampling || (newest !== undefined && sample.atMs - newest.atMs < SECOND_MS)) return state;
   const next = handleSampled(state, ok(sample), ctx);
@@ -112,7 +112,7 @@ function told(state: UsageState, sample: UsageSample, ctx: Doing): UsageState {
   return next;
 }
 
-function handleRequest(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: Doing): UsageState {
+function handleRequest(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: ActorContext): UsageState {
   const { newest, usage, waiting } = state;
   const isFresh = newest !== undefined && ctx.clock.monotonicMs() - newest.atMs < FRESH_MS;
   if (isFresh && usage !== undefined) {
@@ -128,7 +128,7 @@ function handleRequest(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: D
 function answer(
   { newest, usage }: UsageState,
   replyTo: ActorRef<UsageReport>,
-  { clock }: Doing,
+  { clock }: ActorContext,
 ): void {
   if (newest === undefined || usage === undefined) return;
   replyTo.tell({ ...usage, ageMs: clock.monotonicMs() - newest.atMs });

@@ -15,7 +15,7 @@ const LOCK_ADDRESS = { address: '127.0.0.1', port: 7479 } as const;
 const CHECK_TIMEOUT_MS = 20_000;
 const OUTPUT_LIMIT = 300;
 
-export const openMachinePackets: OpenHostNftables = async (choices, log) => {
+export const openHostNftables: OpenHostNftables = async (choices, log) => {
   const checked = await firstSupportedMode(choices);
   if (!checked.ok) return checked;
   const held = await hold();

@@ -24,7 +24,7 @@ import {
 import type { OpenPodNetwork } from './open-pod-network.ts';
 import { otherMachines, podRangesOf } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
-import { reportTrouble } from './pod-network-state.ts';
+import { reportProblem } from './pod-network-state.ts';
 import type {
   Ctx,
   PodNetworkMessage,
@@ -144,7 +144,7 @@ function follow(
 function handleOwnership(state: PodNetworkState, outcome: Result<boolean>, ctx: Ctx): void {
   if (!outcome.ok) {
     state.gate.explain(outcome.error.message);
-    reportTrouble(state, outcome.error.message, ctx);
+    reportProblem(state, outcome.error.message, ctx);
     ctx.after('ask', RETRY_MS, { type: 'ask' });
     return;
   }
@@ -290,7 +290,7 @@ function handleOpened(state: PodNetworkState, outcome: Result<OpenPodNetwork>, c
   state.isOpening = false;
   if (!outcome.ok) {
     if (old === undefined) gate.explain(outcome.error.message);
-    reportTrouble(state, outcome.error.message, ctx);
+    reportProblem(state, outcome.error.message, ctx);
     ctx.after('retry', RETRY_MS, { type: 'changed' });
     return;
   }

@@ -89,7 +89,7 @@ export interface PodNetworkState extends PodNetworkOptions {
 export type Ctx = Context<PodNetworkMessage>;
 
 /** Reports why pods cannot reach all other pods yet. */
-export function reportTrouble(state: PodNetworkState, why: string, ctx: Ctx): void {
+export function reportProblem(state: PodNetworkState, why: string, ctx: Ctx): void {
   if (state.problem !== why)
     ctx.log.warn('the pod network is not fully set up on this machine yet', { why });
   state.problem = why;

@@ -8,7 +8,7 @@ import type { LinkEntries } from './network-links.ts';
 import { expectsMoreMachines, undiscoveredRanges } from './remote-machines.ts';
 import type { KnownMachine } from './remote-machines.ts';
 import { elementChanges } from './pod-elements.ts';
-import { reportTrouble } from './pod-network-state.ts';
+import { reportProblem } from './pod-network-state.ts';
 import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
 import { linkAddress } from './route-plan.ts';
 import { desiredStateOf } from './desired-entries.ts';
@@ -88,7 +88,7 @@ export function handleWritten(state: PodNetworkState, outcome: Result<void>, ctx
     publishPaths(state);
     return;
   }
-  reportTrouble(state, outcome.error.message, ctx);
+  reportProblem(state, outcome.error.message, ctx);
   state.memory.entries = markUnapplied(state.memory.entries);
   ctx.after('retry', RETRY_MS, { type: 'changed' });
 }

@@ -14,7 +14,7 @@ import { deleteFlow, listFlows, staleFlows } from './stale-conntrack.ts';
 
 export interface KernelServices {
   /**
-   * Replaces all frontends of an owner: a Service port or a pod. `frontOf` returns a frontend's open proxy listener.
+   * Replaces all frontends of an owner: a Service port or a pod. `frontendOf` returns a frontend's open proxy listener.
    */
   readonly put: (
     owner: string,

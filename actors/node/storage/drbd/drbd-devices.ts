@@ -44,7 +44,7 @@ import {
   resourceOf,
 } from './drbd-commands.ts';
 import { connectMessage, SEND_PROGRAM } from './drbd-connection.ts';
-import { runLimited } from './limited-program.ts';
+import { runStepCommand } from './step-command.ts';
 
 const STATE = '/proc/drbd';
 const HELPER_PARAMETER = '/sys/module/drbd/parameters/usermode_helper';
@@ -233,7 +233,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     if (Number(size.value) < sizeBytes) {
       return failed(new SkeinError('unavailable', `${device} has not grown yet`));
     }
-    return runLimited('resize2fs', [device], FORMAT_TIMEOUT_MS);
+    return runStepCommand('resize2fs', [device], FORMAT_TIMEOUT_MS);
   };
 
   const connect = async (
@@ -250,7 +250,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     );
     if (!marked.ok) return marked;
     const message = connectMessage(replica, address, step);
-    const connected = await runLimited('perl', ['-e', SEND_PROGRAM], CONNECT_TIMEOUT_MS, message);
+    const connected = await runStepCommand('perl', ['-e', SEND_PROGRAM], CONNECT_TIMEOUT_MS, message);
     if (connected.ok) connections.set(replica.number, step.to);
     return connected;
   };
@@ -295,7 +295,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
           () => down(replica),
         );
       case 'format':
-        return runLimited(
+        return runStepCommand(
           'mkfs.ext4',
           ['-q', '-F', '-m', '0', '-E', 'nodiscard', device],
           FORMAT_TIMEOUT_MS,
@@ -305,7 +305,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
           () => run('mkdir', '-p', mount),
           async () => {
             const args = ['-t', 'ext4', '-o', 'errors=remount-ro', device, mount];
-            const done = await runLimited('mount', args, FORMAT_TIMEOUT_MS);
+            const done = await runStepCommand('mount', args, FORMAT_TIMEOUT_MS);
             // The command may have timed out before the kernel finished.
             return (await isMounted(replica.volume)) ? ok(undefined) : done;
           },

@@ -7,13 +7,13 @@ import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
-import { runLimited } from './limited-program.ts';
+import { runStepCommand } from './step-command.ts';
 
 /** The timeout for one command. A step runs a few of them. */
 const COMMAND_TIMEOUT_MS = 12_000;
 
 export const run = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
-  runLimited(program, args, COMMAND_TIMEOUT_MS);
+  runStepCommand(program, args, COMMAND_TIMEOUT_MS);
 
 /** Stops at the first that fails. */
 export async function inOrder(

@@ -77,7 +77,7 @@ interface State {
   readonly stop: () => void;
 }
 
-type Doing = Context<ReplicasMessage>;
+type ActorContext = Context<ReplicasMessage>;
 
 /** The poll interval while a pod uses or waits for a volume. Its writes can be suspended unnoticed for this long. */
 const BUSY_POLL_INTERVAL_MS = 250;
@@ -209,7 +209,7 @@ function refuseAll({ works, missing }: State): void {
   }
 }
 
-function observe(state: State, ctx: Doing): void {
+function observe(state: State, ctx: ActorContext): void {
   if (state.isLooking || state.missing !== undefined) return;
   state.isLooking = true;
   const { store, devices } = state.args;
@@ -225,7 +225,7 @@ function observe(state: State, ctx: Doing): void {
   );
 }
 
-function handleObserved(state: State, seen: Result<Seen>, ctx: Doing): void {
+function handleObserved(state: State, seen: Result<Seen>, ctx: ActorContext): void {
   if (!seen.ok) {
     ctx.log.warn('failed to read the state of the local volume replicas', {
       why: seen.error.message,
@@ -261,7 +261,7 @@ function advance(
   { args, leaving }: State,
   found: FoundReplica,
   work: ReplicaWork,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const { replica, read, observed } = found;
   const { volume } = replica;
@@ -290,7 +290,7 @@ function advance(
 function done(
   state: State,
   { volume, step, outcome }: Extract<ReplicasMessage, { type: 'done' }>,
-  ctx: Doing,
+  ctx: ActorContext,
 ): void {
   const work = workOn(state, volume);
   work.isBusy = false;

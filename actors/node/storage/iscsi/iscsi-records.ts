@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { IscsiDisk } from './iscsi-disk.ts';
-import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
+import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 
 const RECORD_TIMEOUT_MS = 10_000;
 /** Where distributions keep the records. */
@@ -14,7 +14,7 @@ const DATABASES = ['/etc/iscsi/nodes', '/var/lib/iscsi/nodes'];
 const NOTHING_FOUND = 21;
 
 const iscsiadm = (...args: readonly string[]): Promise<Result<string>> =>
-  runWithin(RECORD_TIMEOUT_MS, 'iscsiadm', args);
+  runSystemTool(RECORD_TIMEOUT_MS, 'iscsiadm', args);
 
 export const doneIfGone = (done: Result<unknown>): Result<unknown> =>
   !done.ok && done.error.details['exitCode'] === NOTHING_FOUND ? ok(undefined) : done;

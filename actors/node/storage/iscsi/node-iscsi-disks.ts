@@ -16,14 +16,14 @@ import {
 } from './iscsi-records.ts';
 import { multipathOf, sessionsOf } from './iscsi-sessions.ts';
 import type { Session } from './iscsi-sessions.ts';
-import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
+import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 import { refusalOf } from '../../containers/volumes/disk/volume-programs.ts';
 
 const LOGIN_TIMEOUT_MS = 25_000;
 const DEVICE_TIMEOUT_MS = 15_000;
 
 const within = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
-  runWithin(DEVICE_TIMEOUT_MS, program, args);
+  runSystemTool(DEVICE_TIMEOUT_MS, program, args);
 
 const devicesOf = (sessions: readonly Session[]): readonly string[] =>
   sessions.flatMap(({ devices }) => devices);
@@ -76,7 +76,7 @@ async function logIn(disk: IscsiDisk, log: Logger): Promise<Result<unknown>> {
   const errors = await Promise.all(
     disk.portals.map(async (portal) => {
       const args = [...recordArguments(disk), `--portal=${portal}`, '--login'];
-      const done = await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', args);
+      const done = await runSystemTool(LOGIN_TIMEOUT_MS, 'iscsiadm', args);
       return done.ok ? [] : [`${portal}: ${reasonIn(done.error.message)}`];
     }),
   );
@@ -134,7 +134,7 @@ async function disconnect(
   const ended = await Promise.all(
     sessions().map(async ({ number }) => {
       const args = ['--mode=session', `--sid=${number}`, '--logout'];
-      return doneIfGone(await runWithin(LOGIN_TIMEOUT_MS, 'iscsiadm', args));
+      return doneIfGone(await runSystemTool(LOGIN_TIMEOUT_MS, 'iscsiadm', args));
     }),
   );
   if (sessions().length > 0) {

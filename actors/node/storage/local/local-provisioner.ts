@@ -46,7 +46,7 @@ interface State extends LocalProvisionerArgs {
   readonly stopWatching: () => void;
 }
 
-type Doing = Context<LocalProvisionerMessage>;
+type ActorContext = Context<LocalProvisionerMessage>;
 
 const COMPONENT = 'skein.dev/local';
 /** A failed step, or a directory that a pod still uses, is tried again after this time. */
@@ -116,7 +116,7 @@ function stepFor({ objects, nodeName }: State, key: Key): LocalStep | undefined 
   return claim && stepForClaim(view, claim, nodeName);
 }
 
-function work(state: State, ctx: Doing): void {
+function work(state: State, ctx: ActorContext): void {
   for (const key of state.waiting) {
     if (state.isBusy) return;
     state.waiting.delete(key);

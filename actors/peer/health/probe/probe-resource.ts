@@ -18,7 +18,7 @@ const NODES_LIMIT = 10;
 
 const specSchema = z.object({ node: z.string().optional() }).default({});
 
-export interface ProbeResourceParts {
+export interface ProbeResourceDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed' | 'openStream'>;
   readonly objects: { readonly view: Pick<ObjectView, 'list'> };
   /** Undefined at a witness. */
@@ -26,7 +26,7 @@ export interface ProbeResourceParts {
   readonly clock: Clock;
 }
 
-export function probes(deps: ProbeResourceParts): ExtraResource {
+export function probes(deps: ProbeResourceDependencies): ExtraResource {
   const { mesh, objects, work, clock } = deps;
   /** A node that cannot be probed fails only if the request names it. */
   const probe = async (member: Member, isNamed: boolean): Promise<ProbeResult> => {

@@ -127,7 +127,7 @@ export function gatewayStatus(
         ? { reason: 'Invalid', message: 'none of its listeners can be served' }
         : machines.length === 0
           ? { reason: 'AddressNotAssigned', message: unanswered(closedNodes(nodes)) }
-          : (addressTrouble(gateway, values, conflicts) ?? { message: conflicts }),
+          : (addressProblem(gateway, values, conflicts) ?? { message: conflicts }),
   });
   return {
     addresses,
@@ -174,7 +174,7 @@ function acceptance(
 }
 
 /** Why a Gateway does not get the addresses that it requests, or gets none at all. */
-function addressTrouble({ spec }: Gateway, values: readonly string[], conflicts: string): Verdict {
+function addressProblem({ spec }: Gateway, values: readonly string[], conflicts: string): Verdict {
   const missing = (spec.addresses ?? []).flatMap(({ value }) =>
     value === undefined || values.includes(value) ? [] : [value],
   );

@@ -9,8 +9,8 @@ import { createApiAuthority, issueClient, periodOf, validity } from '../x509-aut
 import type { KeyedCertificate } from '../x509-authority.ts';
 
 /** Ten years for the authority, which servers learn when they start, and one for the certificate. */
-const AUTHORITY_LIFE_MS = 3_650 * 86_400_000;
-const CLIENT_LIFE_MS = 365 * 86_400_000;
+const AUTHORITY_LIFETIME_MS = 3_650 * 86_400_000;
+const CLIENT_LIFETIME_MS = 365 * 86_400_000;
 
 const isAgeing = (certificate: string, lifetimeMs: number, nowMs: number): boolean =>
   periodOf(certificate).notAfterMs - nowMs < lifetimeMs / 3;
@@ -21,7 +21,7 @@ const textOf = ({ data }: Secret, field: string): string =>
 function authorityIn(secret: Secret | undefined, nowMs: number): KeyedCertificate | undefined {
   if (secret === undefined) return undefined;
   const authority = { certificate: textOf(secret, 'ca.crt'), key: textOf(secret, 'ca.key') };
-  return isAgeing(authority.certificate, AUTHORITY_LIFE_MS, nowMs) ? undefined : authority;
+  return isAgeing(authority.certificate, AUTHORITY_LIFETIME_MS, nowMs) ? undefined : authority;
 }
 
 /** The data of the Secret; undefined if the data of `old` is still valid. */
@@ -30,13 +30,13 @@ export async function frontProxyKeys(
   nowMs: number,
 ): Promise<Record<string, string> | undefined> {
   const existing = authorityIn(old, nowMs);
-  if (existing !== undefined && !isAgeing(textOf(old!, 'tls.crt'), CLIENT_LIFE_MS, nowMs)) {
+  if (existing !== undefined && !isAgeing(textOf(old!, 'tls.crt'), CLIENT_LIFETIME_MS, nowMs)) {
     return undefined;
   }
   const authority =
-    existing ?? (await createApiAuthority('front-proxy', validity(nowMs, AUTHORITY_LIFE_MS)));
+    existing ?? (await createApiAuthority('front-proxy', validity(nowMs, AUTHORITY_LIFETIME_MS)));
   const subject = { user: FRONT_PROXY.user, groups: [] };
-  const client = await issueClient(authority, subject, validity(nowMs, CLIENT_LIFE_MS));
+  const client = await issueClient(authority, subject, validity(nowMs, CLIENT_LIFETIME_MS));
   const texts = {
     'ca.crt': authority.certificate,
     'ca.key': authority.key,

@@ -35,11 +35,11 @@ export interface SilenceArguments {
 
 export type SilenceMessage =
   | { readonly type: 'check' }
-  | { readonly type: 'probed'; readonly node: SilentNode; readonly responds: boolean }
-  | { readonly type: 'written'; readonly node: SilentNode };
+  | { readonly type: 'probed'; readonly node: UnreachableNode; readonly responds: boolean }
+  | { readonly type: 'written'; readonly node: UnreachableNode };
 
 /** Times are monotonic. */
-interface SilentNode {
+interface UnreachableNode {
   /** Undefined while its peer is only suspected. */
   lostAtMs: number | undefined;
   kernelResponds: boolean | undefined;
@@ -51,7 +51,7 @@ interface SilentNode {
 
 interface SilenceState {
   readonly args: SilenceArguments;
-  nodes: ReadonlyMap<string, SilentNode>;
+  nodes: ReadonlyMap<string, UnreachableNode>;
   /** When the pods of a node were last released for deletion. */
   releasedAtMs: number;
   readonly unsubscribe: () => void;
@@ -96,7 +96,7 @@ export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments>
   stopped: (state) => state.unsubscribe(),
 };
 
-function recordProbe(node: SilentNode, responds: boolean, ctx: SilenceContext): void {
+function recordProbe(node: UnreachableNode, responds: boolean, ctx: SilenceContext): void {
   const before = node.kernelResponds;
   node.failedProbes = responds ? 0 : node.failedProbes + 1;
   node.kernelResponds = responds || (before === true && node.failedProbes < FAILED_PROBES_LIMIT);
@@ -108,7 +108,7 @@ function check(state: SilenceState, ctx: SilenceContext): void {
   const { store, objects, mesh } = state.args;
   const { role, staleMs } = store.status();
   const known = state.nodes;
-  const nodes = new Map<string, SilentNode>();
+  const nodes = new Map<string, UnreachableNode>();
   state.nodes = nodes;
   if (role !== 'leader') return;
   if (staleMs > STALE_LIMIT_MS) return ctx.after('check', PROBE_INTERVAL_MS, { type: 'check' });
@@ -117,7 +117,7 @@ function check(state: SilenceState, ctx: SilenceContext): void {
     const name = node.metadata?.name ?? '';
     const member = mesh.memberNamed(name);
     if (member?.status === 'alive' || (member === undefined && !isLost(node))) continue;
-    const unreachable = known.get(name) ?? newSilentNode(node);
+    const unreachable = known.get(name) ?? newUnreachableNode(node);
     nodes.set(name, unreachable);
     if (!speaks(store.view, 'eviction-policy')) continue;
     if (checkNode(state, node, unreachable, member, ctx)) isWaiting = true;
@@ -126,7 +126,7 @@ function check(state: SilenceState, ctx: SilenceContext): void {
   ctx.after('check', isWaiting ? PROBE_INTERVAL_MS : IDLE_INTERVAL_MS, { type: 'check' });
 }
 
-const newSilentNode = (node: Stored<'Node'>): SilentNode => ({
+const newUnreachableNode = (node: Stored<'Node'>): UnreachableNode => ({
   lostAtMs: undefined,
   kernelResponds: silenceOf(node).kernelResponds,
   failedProbes: 0,
@@ -138,7 +138,7 @@ const newSilentNode = (node: Stored<'Node'>): SilentNode => ({
 function checkNode(
   state: SilenceState,
   node: Stored<'Node'>,
-  unreachable: SilentNode,
+  unreachable: UnreachableNode,
   member: Member | undefined,
   ctx: SilenceContext,
 ): boolean {
@@ -170,7 +170,7 @@ function checkNode(
 
 function probe(
   { args }: SilenceState,
-  node: SilentNode,
+  node: UnreachableNode,
   member: Member | undefined,
   ctx: SilenceContext,
 ): void {
@@ -184,7 +184,7 @@ function probe(
 function write(
   { args }: SilenceState,
   node: Stored<'Node'>,
-  unreachable: SilentNode,
+  unreachable: UnreachableNode,
   silence: Silence,
   ctx: SilenceContext,
 ): void {

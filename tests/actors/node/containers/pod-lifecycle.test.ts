@@ -8,12 +8,12 @@ import type {
   PodSandbox,
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
-import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
+import { initialLifecycle } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import type { ProbeOutcome } from '../../../../actors/node/containers/pod/probe-result.ts';
 import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import { isAtRest, isInitialized } from '../../../../actors/node/containers/pod/pod-state.ts';
-import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.ts';
+import type { PodLifecycle } from '../../../../actors/node/containers/pod/pod-state.ts';
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import { phaseOf } from '../../../../actors/node/containers/pod-status/pod-phase.ts';
@@ -73,10 +73,10 @@ function live(
   pod: Pod,
   { hasImages }: Shape,
   choices: readonly number[],
-): { lives: PodLife[]; counts: Map<string, number> } {
+): { lives: PodLifecycle[]; counts: Map<string, number> } {
   let nowMs = 1_000_000;
-  let life = beginLife(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
-  const lives: PodLife[] = [];
+  let life = initialLifecycle(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
+  const lives: PodLifecycle[] = [];
   const open: PodAction[] = [];
   const running = new Map<string, ContainerStatus>();
   const ended: ContainerStatus[] = [];
@@ -194,7 +194,7 @@ function live(
       sandbox: isSandboxReady ? sandbox : isSandboxLost ? lostSandbox : undefined,
       containers: [...ended, ...running.values()].sort((a, b) => a.attempt - b.attempt),
     };
-    life = beginLife(stored, found, hasImages, nowMs);
+    life = initialLifecycle(stored, found, hasImages, nowMs);
     for (const { name, attempt } of life.containers) {
       const { run, attempt: last } = before.get(name)!;
       const isUnsure = run.type === 'starting' && attempt === last - 1;
@@ -289,7 +289,7 @@ describe('the lifecycle of a pod', () => {
 
   it('terminates on request: once every call has returned, nothing runs and the sandbox is stopped', () => {
     const pod = podOf({ policy: 'Always', hasProbes: false, hasHooks: false, hasImages: false });
-    let life = beginLife(pod, { sandbox, containers: [] }, false, 0);
+    let life = initialLifecycle(pod, { sandbox, containers: [] }, false, 0);
     life = afterEvent(pod, life, { type: 'end', graceMs: 5 }, 0);
     const decision = decide(pod, life, 0);
     assert.deepEqual(decision.actions, [{ type: 'stop-sandbox' }]);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { PodSandbox } from '../../../../actors/node/containers/driver/container-driver.ts';
-import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
+import { initialLifecycle } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { scriptedPod } from './scripted-pod.ts';
@@ -285,7 +285,7 @@ describe('a pod that an earlier release left in its engine', () => {
   it('gets a new sandbox if it is privileged, since no privileged container could start in the old one', () => {
     const found = { sandbox, containers: [] };
     const sandboxOf = (container: Container): string =>
-      beginLife(podOf(container), found, true, 0).sandbox.type;
+      initialLifecycle(podOf(container), found, true, 0).sandbox.type;
     assert.equal(sandboxOf(named('main', { securityContext: { privileged: true } })), 'lost');
     assert.equal(sandboxOf(named('main')), 'ready');
   });
@@ -296,7 +296,7 @@ describe('a pod that an earlier release left in its engine', () => {
     const shown = { name: 'main', ready: true, restartCount: 0, containerID: 'cri://c' };
     const ofBefore = { ...shown, image: 'busybox:1', imageID: 'sha256:1' };
     const pod = { ...podOf(named('main')), status: { containerStatuses: [ofBefore] } };
-    const life = beginLife(pod, found, true, 0);
+    const life = initialLifecycle(pod, found, true, 0);
     const stops = (): boolean => {
       const { lifecycle: later } = decide(pod, life, 1);
       return decide(pod, later, 1_001).actions.some(({ type }) => type === 'stop');

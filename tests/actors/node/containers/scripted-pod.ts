@@ -6,11 +6,11 @@ import type {
   PodSandbox,
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { HeldImage } from '../../../../actors/objects/images/image-store.ts';
-import { beginLife } from '../../../../actors/node/containers/pod/pod-adoption.ts';
+import { initialLifecycle } from '../../../../actors/node/containers/pod/pod-adoption.ts';
 import { afterEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import type { PodEvent } from '../../../../actors/node/containers/pod/pod-events.ts';
 import { specOf } from '../../../../actors/node/containers/pod/pod-state.ts';
-import type { PodLife } from '../../../../actors/node/containers/pod/pod-state.ts';
+import type { PodLifecycle } from '../../../../actors/node/containers/pod/pod-state.ts';
 import { decide } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import type { PodAction } from '../../../../actors/node/containers/pod/pod-lifecycle.ts';
 import {
@@ -37,7 +37,7 @@ export interface Script {
 
 export interface ScriptedPod {
   readonly pod: () => Pod;
-  readonly life: () => PodLife;
+  readonly life: () => PodLifecycle;
   /** Reasons and messages of its Events, oldest first. */
   readonly news: () => readonly string[];
   /** What was asked of the driver, in short words. */
@@ -78,7 +78,7 @@ export function scriptedPod(
   const news: string[] = [];
   const asked: string[] = [];
   const events: PodEvent[] = [];
-  let life = beginLife(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
+  let life = initialLifecycle(pod, { sandbox: undefined, containers: [] }, hasImages, nowMs);
 
   const say = (said: ReturnType<typeof messagesOfEvent>): void =>
     void news.push(...said.map(({ reason, message }) => `${reason}: ${message}`));

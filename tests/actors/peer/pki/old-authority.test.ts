@@ -13,7 +13,7 @@ import type { HostedPeer } from '../../../../actors/index.ts';
 import { dataPaths } from '../../../../actors/peer/host/host-data.ts';
 import { encodeAuthority } from '../../../../actors/zone/pki/certificate-authority.ts';
 import { writeCredentials } from '../../../../actors/zone/pki/file-credentials.ts';
-import { founderCredentials } from '../../../../actors/zone/pki/bootstrap.ts';
+import { bootstrapCredentials } from '../../../../actors/zone/pki/bootstrap.ts';
 import { createIssuer } from '../../../../actors/zone/pki/certificate-issuer.ts';
 import { createAuthority } from '../../../../actors/zone/pki/new-authority.ts';
 import { createApiAuthority } from '../../../../actors/zone/pki/x509-authority.ts';
@@ -38,7 +38,7 @@ async function foundIn1973(dataDirectory: string): Promise<void> {
   const api = await createApiAuthority('old', period);
   const authority = { ...keys, api };
   const founder = { identity: await loadIdentity(places.identity), name: 'ada', zone: 'home' };
-  const credentials = await founderCredentials(
+  const credentials = await bootstrapCredentials(
     { ...founder, addresses: ['127.0.0.1:1'] },
     { name: 'old', ...shown, apiAuthority: api.certificate },
     authority,

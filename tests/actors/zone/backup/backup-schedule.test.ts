@@ -6,7 +6,7 @@ import {
   outdated,
   reportKey,
   scheduleKey,
-  backupTroubleOf,
+  backupProblemOf,
   waitMs,
 } from '../../../../actors/zone/backup/backup-schedule.ts';
 
@@ -43,7 +43,7 @@ describe('the schedule of backups', () => {
         const value = values[key];
         return value === undefined ? undefined : ({ value: JSON.stringify(value) } as never);
       };
-      return backupTroubleOf({ get }, nowMs);
+      return backupProblemOf({ get }, nowMs);
     };
     assert.equal(told(undefined, at('05T00:10')), undefined);
     assert.deepEqual(told(undefined, at('06T02:00')), { lateHours: 26 });

@@ -10,7 +10,7 @@ import { sinceBootMs } from '../../keeper/deadline.ts';
 import { identityOf } from '../../keeper/process-identity.ts';
 import { writeRecord } from '../../keeper/record-file.ts';
 import { startStandby } from '../../keeper/standby.ts';
-import { outliveStrayErrors, logToStandardError } from '../../keeper/stray-errors.ts';
+import { logUncaughtErrors, logToStandardError } from '../../keeper/stray-errors.ts';
 import { stopGracefully } from './engine-stop.ts';
 import { CLAIM, fencedPods, readFencedPod, stopsAtMs, writeFired } from './fence-files.ts';
 import type { FencedPod } from './fence-files.ts';
@@ -109,7 +109,7 @@ function end(): void {
 const claim = (): void => writeRecord(CLAIM, identityOf(process.pid));
 
 claim();
-outliveStrayErrors(logToStandardError);
+logUncaughtErrors(logToStandardError);
 const standby = startStandby({ script: 'exec "$@"', words: [] });
 watch(directory, checkDeadlines).on('error', () => undefined);
 checkDeadlines();

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
-import { runWithin } from './limited-program.ts';
+import { runSystemTool } from './system-tool.ts';
 
 const PROBE_TIMEOUT_MS = 10_000;
 const FORMAT_TIMEOUT_MS = 45_000;
@@ -43,13 +43,13 @@ export async function fileSystemOn(
       `the disk is empty and cannot be formatted as fsType ${forEmpty}: use one of ${known}`,
     );
   }
-  const made = await runWithin(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...args, device]);
+  const made = await runSystemTool(FORMAT_TIMEOUT_MS, `mkfs.${forEmpty}`, [...args, device]);
   return made.ok ? ok(forEmpty) : made;
 }
 
 /** Undefined if blkid finds nothing. Any other signature than a file system, such as a partition table, is an error. */
 async function signatureOf(path: string): Promise<Result<string | undefined>> {
-  const output = await runWithin(PROBE_TIMEOUT_MS, 'blkid', [
+  const output = await runSystemTool(PROBE_TIMEOUT_MS, 'blkid', [
     '--probe',
     '--output',
     'export',
@@ -70,7 +70,7 @@ async function signatureAtStart(device: string): Promise<Result<string | undefin
   try {
     const start = join(directory, 'start');
     const args = [`if=${device}`, `of=${start}`, 'bs=1M', 'count=4', 'status=none'];
-    const read = await runWithin(PROBE_TIMEOUT_MS, 'dd', args);
+    const read = await runSystemTool(PROBE_TIMEOUT_MS, 'dd', args);
     return read.ok ? await signatureOf(start) : read;
   } finally {
     await rm(directory, { recursive: true, force: true });

@@ -8,7 +8,7 @@ import { packageProgram, SkeinError } from '../../../../../runtime/index.ts';
 import { foreignMountOf } from './remote-mount.ts';
 import { doFileTask } from './file-task.ts';
 import type { FileTask } from './file-task.ts';
-import { runWithin } from './limited-program.ts';
+import { runSystemTool } from './system-tool.ts';
 
 const PROGRAM = 'dist/program/distant-files.js';
 
@@ -25,7 +25,7 @@ export type FileWorker = (task: FileTask) => Promise<string>;
 export function createFileWorker(
   home: string,
   timeoutMs: number,
-  run: typeof runWithin = runWithin,
+  run: typeof runSystemTool = runSystemTool,
 ): FileWorker {
   /** How many abandoned helper processes are still blocked at each mount; some cannot be killed while they wait. */
   const left = new Map<string, number>();

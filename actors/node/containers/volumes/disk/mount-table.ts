@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { runProgram, unwrap } from '../../../../../runtime/index.ts';
-import { runWithin } from './limited-program.ts';
+import { runSystemTool } from './system-tool.ts';
 
 /** Whether mounting may work; in a container without the right to mount it still fails. */
 export const mayMount = (): boolean => process.platform === 'linux' && process.getuid?.() === 0;
@@ -78,7 +78,7 @@ const UNMOUNT_TIMEOUT_MS = 20_000;
 export async function unmountBelow(path: string): Promise<void> {
   for (const target of await mountsBelow(path)) {
     const args = ['--no-canonicalize', '--lazy', target];
-    const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', args);
+    const done = await runSystemTool(UNMOUNT_TIMEOUT_MS, 'umount', args);
     if (!done.ok) throw done.error;
   }
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import type { VolumeMounts } from '../volume-mounts.ts';
-import { runWithin } from './limited-program.ts';
+import { runSystemTool } from './system-tool.ts';
 import { mountsBelow } from './mount-table.ts';
 import { makeTraversableDirectory } from './pod-directories.ts';
 import { refusalOf } from './volume-programs.ts';
@@ -38,7 +38,7 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
         source,
         path,
       ];
-      const mounted = await runWithin(MOUNT_TIMEOUT_MS, 'mount', args);
+      const mounted = await runSystemTool(MOUNT_TIMEOUT_MS, 'mount', args);
       return mounted.ok ? ok(path) : mounted;
     },
     unmount: async (id) => {
@@ -60,8 +60,8 @@ export const createNodeVolumeMounts = (directory: string, log: Logger): VolumeMo
 };
 
 async function unmount(path: string, log: Logger): Promise<Result<unknown>> {
-  const done = await runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', path]);
+  const done = await runSystemTool(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', path]);
   if (done.ok) return done;
   log.warn('failed to unmount a volume; trying a lazy unmount', { path, why: done.error.message });
-  return runWithin(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', '--lazy', path]);
+  return runSystemTool(UNMOUNT_TIMEOUT_MS, 'umount', ['--no-canonicalize', '--lazy', path]);
 }

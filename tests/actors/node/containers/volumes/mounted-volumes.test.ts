@@ -15,7 +15,7 @@ import { stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createFileWorker } from '../../../../../actors/node/containers/volumes/disk/file-worker.ts';
-import { runWithin } from '../../../../../actors/node/containers/volumes/disk/limited-program.ts';
+import { runSystemTool } from '../../../../../actors/node/containers/volumes/disk/system-tool.ts';
 import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 import { createNodeVolumeDisk } from '../../../../../actors/node/containers/volumes/disk/node-volume-disk.ts';
 import { createNodeVolumeMounts } from '../../../../../actors/node/containers/volumes/disk/node-volume-mounts.ts';
@@ -89,7 +89,7 @@ describe('volume mounts', () => {
   it('find their programs although the peer has no PATH', async () => {
     const path = process.env['PATH'];
     delete process.env['PATH'];
-    const done = runWithin(HANG_MS, 'sh', ['-c', 'echo "$PATH"']);
+    const done = runSystemTool(HANG_MS, 'sh', ['-c', 'echo "$PATH"']);
     process.env['PATH'] = path;
     assert.match(valueOf(await done), /^\/.*:\/usr\/bin:/);
   });

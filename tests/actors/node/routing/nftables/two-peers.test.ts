@@ -7,10 +7,10 @@ import { ownNetworkOrSkip } from '../../../../own-network.ts';
 
 /** In a network of its own, where no peer of this machine is. */
 const OPEN_TWICE = `
-const { openMachinePackets } = await import(process.argv[1]);
+const { openHostNftables } = await import(process.argv[1]);
 const choices = new Map([['numbers', 'table ip a {}']]);
 const log = { debug() {}, info() {}, warn() {}, error() {}, child: () => log };
-const open = () => openMachinePackets(choices, log);
+const open = () => openHostNftables(choices, log);
 const end = ({ program, shell }) => { program.close(); shell.close(); };
 const [first, second] = [await open(), await open()];
 first.value.release();

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loopOf, removeFile, run } from '../../../../../actors/node/storage/drbd/replica-files.ts';
 import { FENCE_PROGRAM } from '../../../../../actors/node/storage/drbd/drbd-commands.ts';
-import { runLimited } from '../../../../../actors/node/storage/drbd/limited-program.ts';
+import { runStepCommand } from '../../../../../actors/node/storage/drbd/step-command.ts';
 import { HANG_MS } from '../../../../timeouts.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { needsMounts } from '../../containers/volumes/disk-harness.ts';
@@ -15,7 +15,7 @@ import { needsMounts } from '../../containers/volumes/disk-harness.ts';
 describe('helper programs for volume replicas', () => {
   it('that hang or fail block nothing, and are reported with their last output', async () => {
     const why = async (limitMs: number, ...words: readonly [string, ...string[]]) => {
-      const done = await runLimited(words[0], words.slice(1), limitMs);
+      const done = await runStepCommand(words[0], words.slice(1), limitMs);
       return done.ok ? done.value : done.error.message;
     };
     assert.equal(await why(1, 'sleep', '600'), 'sleep 600: sleep timed out after 0.001 s');

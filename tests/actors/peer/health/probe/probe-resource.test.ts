@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ExtraRequest } from '../../../../../actors/api/extra-resources.ts';
 import { probes } from '../../../../../actors/peer/health/probe/probe-resource.ts';
-import type { ProbeResourceParts } from '../../../../../actors/peer/health/probe/probe-resource.ts';
+import type { ProbeResourceDependencies } from '../../../../../actors/peer/health/probe/probe-resource.ts';
 
 const MEMBERS = [
   { peer: 'a', status: 'alive', facts: { name: 'own', protocol: 4 } },
@@ -19,7 +19,7 @@ const { handler } = probes({
   objects: { view: { list: () => MEMBERS.map(({ facts }) => ({ metadata: facts })) } },
   work: { probe: { run: () => Promise.resolve({ node: 'own', atMs: 0, steps: [] }) } },
   clock: { wallMs: () => 0 },
-} as unknown as ProbeResourceParts);
+} as unknown as ProbeResourceDependencies);
 
 const MACHINE = { name: 'system:node:own', groups: ['system:nodes'] };
 const ADMINISTRATOR = { name: 'admin', groups: ['system:masters'] };

@@ -7,7 +7,7 @@ import type { ProgramOptions, Result } from '../../../../../runtime/index.ts';
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin:/usr/bin:/bin';
 
 /** Like `runProgram`. By default the timeout restarts whenever the program prints something. */
-export const runWithin = (
+export const runSystemTool = (
   timeoutMs: number,
   program: string,
   args: readonly string[],

@@ -2,16 +2,16 @@
 
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { runWithin } from '../../containers/volumes/disk/limited-program.ts';
+import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
 
 /** Errors: timeout, unavailable. `input` goes to standard input, for secrets. */
-export async function runLimited(
+export async function runStepCommand(
   program: string,
   args: readonly string[],
   timeoutMs: number,
   input?: Buffer,
 ): Promise<Result<string>> {
-  const result = await runWithin(timeoutMs, program, args, { input, isIdleTimeout: false });
+  const result = await runSystemTool(timeoutMs, program, args, { input, isIdleTimeout: false });
   if (result.ok) return result;
   const { code, message } = result.error;
   const why = `${program.split('/').at(-1)} ${args[0]}: ${message}`;
