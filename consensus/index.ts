@@ -25,8 +25,9 @@ export {
   LEVELS,
   NEWEST_LEVEL,
   raiseLevel,
-  speaks,
+  hasLevelFeature,
 } from './store/format-levels.ts';
+export type { LevelFeature } from './store/format-levels.ts';
 export { readValues } from './store/state-values.ts';
 export { prefixEnd } from './store/store.ts';
 export type {

@@ -13,6 +13,7 @@ export type { ErrorCode, Result } from './errors.ts';
 export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';
+export { isObject, mergePatch, ownField, setOwnField } from './json.ts';
 export { extendMsgpack, packr, pack, unpack } from './msgpack.ts';
 export type { LogFields, Logger, LogLevel } from './log.ts';
 export { packageProgram, packageText } from './package-files.ts';

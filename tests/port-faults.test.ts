@@ -40,16 +40,15 @@ import { containerConfig, podConfig, valueOf } from './actors/node/containers/dr
 import { makeProcessHarness } from './actors/node/containers/process-driver-harness.ts';
 import { adapters } from './adapter-list.ts';
 import { somePorts } from './some-ports.ts';
+import { until } from './until.ts';
 
 const run = promisify(execFile);
 const HOST = '127.0.0.1';
 
 type Faults = Readonly<Record<string, (directory: string) => Promise<void>>>;
 
-const untilThere = async (holds: () => boolean): Promise<void> => {
-  // Another process makes the condition true. If that never happens, the test times out.
-  while (!holds()) await new Promise((look) => setTimeout(look, 5));
-};
+const untilThere = (holds: () => boolean): Promise<void> =>
+  until('another process has acted', holds);
 
 /** The output of a script run in an isolated network namespace. Undefined if none can be created. */
 async function printedWithoutNetwork(script: string): Promise<string | undefined> {

@@ -1,11 +1,10 @@
 // Content negotiation: encodes responses, including errors, as the client asks. Falls back to JSON.
 
-import { isLargeForYaml, writeYaml, yamlPieces } from '../../runtime/index.ts';
+import { isLargeForYaml, isObject, writeYaml, yamlPieces } from '../../runtime/index.ts';
 import { encodeObject } from './protobuf/frames.ts';
 import { CONTENT_TYPES, encodingOf } from './request/accept.ts';
 import type { ApiResponse } from './request/api-request.ts';
 import { bodyOf } from './request/api-request.ts';
-import { isObject } from './request/body.ts';
 
 /** Long protobuf lists are already encoded, since their items are cached. */
 export function inAskedForm(accept: string | undefined, response: ApiResponse): ApiResponse {

@@ -1,5 +1,6 @@
 // Routes requests for resources outside the kind table to their handlers.
 
+import { isObject } from '../../runtime/index.ts';
 import type { UserAction } from '../objects/store/write-origin.ts';
 import type { ApiOptions } from './options.ts';
 import type { ExtraColumn, ExtraResource, ExtraResources, ExtraVerb } from './extra-resources.ts';
@@ -8,7 +9,7 @@ import { formOf, requireAccepted } from './request/accept.ts';
 import type { ApiRequest, ApiResponse, User } from './request/api-request.ts';
 import { json } from './request/api-request.ts';
 import type { JsonObject } from './request/json-object.ts';
-import { decodeObject, isObject } from './request/body.ts';
+import { decodeObject } from './request/body.ts';
 import type { ResourceRoute } from './request/route.ts';
 import { fromSkeinError, methodNotAllowed, noSuchPath, StatusError } from './status.ts';
 

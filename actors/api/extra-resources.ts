@@ -1,6 +1,7 @@
 // The interface for resources outside the kind table, such as peers, tokens and usage.
 
 import type { Readable } from 'node:stream';
+import type { z } from 'zod';
 import type { Result } from '../../runtime/index.ts';
 import { SKEIN_GROUP } from '../kinds/skein/placement.ts';
 import type { Behalf, UserAction } from '../objects/store/write-origin.ts';
@@ -63,6 +64,10 @@ export interface ExtraResource {
   readonly plural: string;
   readonly singular: string;
   readonly kind: string;
+  /** What it is for, in Markdown. docs/reference/api.md is generated from this and from `spec`. */
+  readonly description?: string;
+  /** The schema of `spec` in a create. */
+  readonly spec?: z.ZodType;
   readonly shortNames?: readonly string[];
   readonly verbs: readonly ExtraVerb[];
   /** Left out of discovery, because it has no objects. Default: false. */

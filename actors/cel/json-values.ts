@@ -1,5 +1,6 @@
 // Reads plain JSON as CEL values, lazily: objects and lists only get a wrapper that knows their type.
 
+import { isObject } from '../../runtime/index.ts';
 import { ExpressionError } from './expression-error.ts';
 import { escapedName } from './field-names.ts';
 import { parseDuration, parseTimestamp } from './times.ts';
@@ -106,9 +107,6 @@ export class JsonObject extends MapValue {
   }
 }
 
-const isRecord = (json: unknown): json is Json =>
-  typeof json === 'object' && json !== null && !Array.isArray(json);
-
 /** Whether this is a value of an expression already, such as the result of another one. */
 const isValue = (json: unknown): json is Value =>
   json instanceof List ||
@@ -183,10 +181,10 @@ export function readJson(json: unknown, type: ValueType): Value {
       if (Array.isArray(json)) return new JsonList(json, type);
       break;
     case 'map':
-      if (isRecord(json) && !isValue(json)) return new JsonMap(json, type);
+      if (isObject(json) && !isValue(json)) return new JsonMap(json, type);
       break;
     case 'object':
-      if (isRecord(json) && !isValue(json)) return new JsonObject(json, type);
+      if (isObject(json) && !isValue(json)) return new JsonObject(json, type);
       break;
     case 'timestamp':
       if (typeof json === 'string') {

@@ -1,7 +1,6 @@
 // The paths of an object's desired and current replica counts, for the scale subresource.
 
-import { setOwnField } from './schema/own-field.ts';
-import { isObject } from '../values/json-object.ts';
+import { isObject, setOwnField } from '../../runtime/index.ts';
 
 type Path = readonly string[];
 

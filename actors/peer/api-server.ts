@@ -1,6 +1,6 @@
 // Creates the API server of a peer.
 
-import { speaks } from '../../consensus/index.ts';
+import { hasLevelFeature } from '../../consensus/index.ts';
 import { createApiHandler } from '../api/api-server.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ExtraResources } from '../api/extra-resources.ts';
@@ -25,7 +25,7 @@ export function createPeerApi(
     hasEnded: ports.api.hasEnded,
     canOpenSecrets: () => secretKeys?.isReady() ?? true,
     accountTokens: ports.api.accountTokens,
-    mayLeaderBeOlder: () => !speaks(store.view, 'status-metadata'),
+    mayLeaderBeOlder: () => !hasLevelFeature(store.view, 'status-metadata'),
     extras: [...ports.api.extras(parts), ...resources],
     memoryBytes: ports.zoneLog.memory?.bytes,
     audit: ports.api.audit,

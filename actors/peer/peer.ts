@@ -3,6 +3,7 @@
 //   start: mesh -> Raft log -> write guard -> node -> features, in the order of features.ts -> duties -> API server
 //   stop:  features are warned -> leadership is transferred -> actors -> features, in reverse -> mesh -> Raft log
 
+import type { ExtraResources } from '../api/extra-resources.ts';
 import { failed } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
 import type { ApiCounters } from '../api/options.ts';
@@ -36,6 +37,8 @@ import { createPeerWriteGuard } from './write-guard.ts';
 export interface Peer extends PeerParts {
   readonly gateway: ApiHandler;
   readonly streams: PodStreams;
+  /** The API resources of the features. */
+  readonly resources: ExtraResources;
   /**
    * Resolves once the zone has this peer's Node, or has admitted a witness. Resolves with false if the peer ended
    * before.
@@ -132,7 +135,7 @@ async function compose(
     await stopPeer(running, openedNode, features, endPods);
     await zone.close();
   };
-  return { ...parts, gateway, streams, registered, stop };
+  return { ...parts, gateway, streams, resources, registered, stop };
 }
 
 /** Starts one actor for each duty, which runs the duty while this peer holds its lock. */

@@ -1,6 +1,6 @@
 // Reads manifests: splits texts into documents, and lists into objects.
 
-import { readYaml } from '../../runtime/index.ts';
+import { isObject, readYaml } from '../../runtime/index.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { textsOf } from './manifest-text.ts';
@@ -20,9 +20,6 @@ export interface Manifest {
 
 const OBJECTS_LIMIT = 10_000;
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 function textField(value: unknown, field: string, source: string): string {
   if (typeof value === 'string' && value !== '') return value;
   const found =
@@ -32,7 +29,7 @@ function textField(value: unknown, field: string, source: string): string {
 
 /** Returns the object, or the objects of a List. Refuses objects without kind, version or name. */
 export function manifestsOf(value: unknown, source: string): readonly Manifest[] {
-  if (!isRecord(value)) {
+  if (!isObject(value)) {
     const found = Array.isArray(value) ? 'a list' : JSON.stringify(value);
     throw refused(
       `${source}: a manifest must be an object with apiVersion and kind, not ${found}.`,
@@ -45,7 +42,7 @@ export function manifestsOf(value: unknown, source: string): readonly Manifest[]
     return items.flatMap((item, index) => manifestsOf(item, `${source}, item ${index + 1}`));
   }
   const metadata = value['metadata'];
-  if (!isRecord(metadata))
+  if (!isObject(metadata))
     throw refused(`${source}: ${kind} has no metadata; give it metadata.name.`);
   const isGenerated = metadata['name'] === undefined && Boolean(metadata['generateName']);
   const name = isGenerated ? '' : textField(metadata['name'], 'metadata.name', source);

@@ -1,5 +1,6 @@
 // `skein run NAME --image IMAGE`: creates a pod from a few flags. With -i, it also attaches to the pod's process.
 
+import { mergePatch } from '../../runtime/index.ts';
 import { attachPod } from '../streams/attachment.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { namespaceFlag } from '../shell/command.ts';
@@ -16,7 +17,6 @@ import type { Fields } from '../create/maker.ts';
 import { writeFlags, writeOptionsOf } from '../objects/write-options.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
-import { mergePatched } from '../objects/merge-patch.ts';
 import { pathOf } from '../client/resources.ts';
 import { structureOf } from '../shell/structure-text.ts';
 import type { ApiObject } from '../client/watch.ts';
@@ -76,7 +76,7 @@ function podOf(args: Arguments, name: string): ApiObject {
   };
   const overrides = args.text('overrides');
   if (overrides === undefined) return pod;
-  return mergePatched(pod, structureOf(overrides, '--overrides', NAME)) as ApiObject;
+  return mergePatch(pod, structureOf(overrides, '--overrides', NAME)) as ApiObject;
 }
 
 /** The Service that --expose creates. */

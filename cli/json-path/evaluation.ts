@@ -1,17 +1,13 @@
 // Evaluates a JSONPath template on an object, and formats the result as kubectl does.
 
+import { isObject } from '../../runtime/index.ts';
 import type { Operator, Path, Piece, Step, Test } from './template.ts';
 import { TemplateError } from './template.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The elements of a list, or the values of an object in the order of their keys. */
 function membersOf(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value as unknown[];
-  if (!isFields(value)) return [];
+  if (!isObject(value)) return [];
   return Object.keys(value)
     .sort()
     .map((key) => value[key]);
@@ -74,7 +70,7 @@ function take(step: Step, values: readonly unknown[]): readonly unknown[] {
       return [step.value];
     case 'field':
       return values.flatMap((value) =>
-        isFields(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [],
+        isObject(value) && Object.hasOwn(value, step.name) ? [value[step.name]] : [],
       );
     case 'all':
       return values.flatMap(membersOf);
@@ -103,7 +99,7 @@ export const evaluatePath = (path: Path, value: unknown): readonly unknown[] =>
 
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
-  if (!isFields(value)) return value;
+  if (!isObject(value)) return value;
   const keys = Object.keys(value).sort();
   return Object.fromEntries(keys.map((key) => [key, sorted(value[key])]));
 }

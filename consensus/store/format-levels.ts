@@ -8,7 +8,7 @@
 // read on, with a sentence.
 //
 // To store something in a new way, add it to the newest level here, if that was not released yet. Keep reading and
-// writing the old way, and write the new one where `speaks(view, 'its-name')`.
+// writing the old way, and write the new one where `hasLevelFeature(view, 'its-name')`.
 
 import type { StoreView, Transaction } from './store.ts';
 
@@ -80,7 +80,7 @@ const levels = new Map<string, number>(
 export const levelWith = (novelty: LevelFeature): number => levels.get(novelty)!;
 
 /** Whether every peer of the zone supports this feature, now and from now on. */
-export const speaks = (view: Records, novelty: LevelFeature): boolean =>
+export const hasLevelFeature = (view: Records, novelty: LevelFeature): boolean =>
   levelOf(view) >= levelWith(novelty);
 
 /** Raises the zone's level, unless it was changed meanwhile. The first release can apply this, too. */

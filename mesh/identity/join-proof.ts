@@ -28,7 +28,10 @@ export const proveFederation = (
   fields: SignedFederationFields,
 ): Uint8Array => signEd25519(tokenKey(secret).seed, federationProofBytes(transcript, fields));
 
-export const isFederationProven = (publicKey: Uint8Array, request: FederationJoinRequest): boolean =>
+export const isFederationProven = (
+  publicKey: Uint8Array,
+  request: FederationJoinRequest,
+): boolean =>
   verifyEd25519(publicKey, federationProofBytes(request.transcript, request), request.proof);
 
 /** Checks that the joiner holds the token of this public key, and signed exactly this request in this handshake. */

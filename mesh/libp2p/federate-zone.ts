@@ -11,7 +11,9 @@ import type { TokenHandshakeOptions } from './token-handshake.ts';
 const RESPONSE_LIMIT_BYTES = 512 * 1024;
 
 export interface FederateZoneOptions
-  extends Omit<TokenHandshakeOptions, 'limitBytes'>, Pick<FederationJoinRequest, 'name' | 'entry'> {}
+  extends
+    Omit<TokenHandshakeOptions, 'limitBytes'>,
+    Pick<FederationJoinRequest, 'name' | 'entry'> {}
 
 /** Also returns the cluster that answered. Errors: those of `joinCluster`, and conflict when another zone has this name. */
 export const federateZone = (

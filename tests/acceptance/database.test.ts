@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { releasedArchive } from '../e2e/released-build.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { shell } from './shell.ts';
 import { useSite } from './site-fixture.ts';
 import { followTutorial } from './tutorial-run.ts';
+import { eventually } from '../until.ts';
 
 const MACHINES = ['m1', 'm2', 'm3'];
 const BACKUP = 'cluster.backup cluster.backup.volumes passphrase';

@@ -2,9 +2,9 @@
 // containerd has the CRI plugin disabled. The tests build on each other.
 
 import assert from 'node:assert/strict';
-import { eventually } from '../e2e/small-zone.ts';
 import type { Machine } from './machine.ts';
 import { useSite } from './site-fixture.ts';
+import { eventually } from '../until.ts';
 
 const UNPACK = 'mkdir release; tar -xzf skein-*.tar.gz --strip-components=1 -C release';
 const INSTALL = 'release/skein install';

@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { eventually } from '../e2e/small-zone.ts';
+import { eventually } from '../until.ts';
 
 const hierarchies = (): readonly string[] =>
   [...readFileSync('/proc/mounts', 'utf8').matchAll(/^\S+ (\/sys\/fs\/cgroup\S*) cgroup2? /gm)].map(

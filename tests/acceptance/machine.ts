@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
-import { eventually } from '../e2e/small-zone.ts';
 import { createCgroup, removeCgroup } from './machine-cgroup.ts';
 import { shell, tryShell } from './shell.ts';
 import type { CommandResult } from './shell.ts';
+import { eventually } from '../until.ts';
 
 const BOOT = resolve('tests/acceptance/boot.sh');
 const NAMESPACES = ['--mount', '--pid', '--uts', '--ipc', '--net', '--cgroup'];

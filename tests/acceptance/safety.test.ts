@@ -1,11 +1,11 @@
 // docs/concepts/safety.md on installed machines: the short form of `npm run torture -- --containers`, and a shutdown.
 
 import assert from 'node:assert/strict';
-import { eventually } from '../e2e/small-zone.ts';
 import { inflict } from '../torture/containers/peer-faults.ts';
 import { instancesOf, machineOf, MACHINES, openShop } from '../torture/containers/shop.ts';
 import type { Shop } from '../torture/containers/shop.ts';
 import { useSite } from './site-fixture.ts';
+import { eventually } from '../until.ts';
 
 describe('a shop in containers', function () {
   const site = useSite(this, MACHINES);

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { eventually } from '../e2e/small-zone.ts';
 import type { CommandResult } from './shell.ts';
 import { ACME_DIRECTORY } from './site.ts';
 import type { Site } from './site.ts';
 import { compareOutput, stepsOf } from './tutorial-page.ts';
+import { eventually } from '../until.ts';
 
 /** Read-only commands. A user repeats them until they show what the page shows. */
 const READ_ONLY = /^curl |^skein (get|why|logs) |^skein (zones|upgrade|doctor)$|'select /;

@@ -13,8 +13,8 @@ import { isPodActive, isPodReady } from '../../actors/kinds/pod/pod-status.ts';
 import { startSite } from '../acceptance/site.ts';
 import type { Site } from '../acceptance/site.ts';
 import { currentArchive } from '../e2e/released-build.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { installCluster, MACHINES, workload } from '../torture/containers/shop.ts';
+import { eventually } from '../until.ts';
 
 const { values: options } = parseArgs({ options: { cuts: { type: 'string', default: '3' } } });
 const cuts = Number(options.cuts);

@@ -3,8 +3,9 @@
 // node dist/tests/bench/writers.bench.js [kills]
 
 import { isReady, nodeOf, untilPods } from '../e2e/cluster.ts';
-import { createSmallZone, eventually } from '../e2e/small-zone.ts';
+import { createSmallZone } from '../e2e/small-zone.ts';
 import { createWriterBook } from '../e2e/writer-journal.ts';
+import { eventually } from '../until.ts';
 
 const kills = Number(process.argv[2] ?? 5);
 const names = ['ada', 'bob', 'cyd'] as const;

@@ -24,6 +24,7 @@ import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import type { MemoryStore } from '../actors/objects/memory-store.ts';
 import { runAs, startApiServer } from './api-server.ts';
 import type { ApiServer, Person, Ran } from './api-server.ts';
+import { until } from '../until.ts';
 
 const PASSPHRASE = 'a passphrase for tests';
 const authority = { membershipSeed: Buffer.alloc(32, 1), api: { certificate: 'c', key: 'k' } };
@@ -174,7 +175,7 @@ describe('backups from the command line', () => {
     const stalled = [await ask(), await ask()];
     await assert.rejects(ask(), /this peer is already sending 2 backups: try again later/);
     // Both wait for their readers, who have not taken a byte.
-    while (unread.size < 2) await delay(10);
+    await until('both backups wait for their readers', () => unread.size >= 2);
     for (const fire of unread) fire();
     isEndless = false;
     for (const answer of stalled) {

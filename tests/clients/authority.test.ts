@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run, skein, temporaryDirectory } from '../e2e/cluster.ts';
-import { createSmallZone, eventually } from '../e2e/small-zone.ts';
+import { createSmallZone } from '../e2e/small-zone.ts';
 import { clientsOrSkip } from './clients.ts';
+import { eventually } from '../until.ts';
 
 describe('kubectl, while the authority of the cluster is replaced', function () {
   this.timeout(600_000);

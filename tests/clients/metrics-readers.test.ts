@@ -10,9 +10,9 @@ import { dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { temporaryDirectory } from '../e2e/cluster.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { prometheusOrSkip } from './clients.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';
+import { eventually } from '../until.ts';
 
 const HOUR_SECONDS = 3_600;
 const MACHINES = 'count(max_over_time(node_load1[1h]))';

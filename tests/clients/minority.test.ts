@@ -7,10 +7,10 @@ import type { ApiException } from '@kubernetes/client-node';
 import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
 import { run } from '../e2e/cluster.ts';
 import type { Ran } from '../e2e/cluster.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { clientsOrSkip } from './clients.ts';
 import type { ClientRelease } from './clients.ts';
 import { accessWords, configAt, useSharedCluster } from './shared-cluster.ts';
+import { eventually } from '../until.ts';
 
 describe('without a quorum', function () {
   const shared = useSharedCluster();

@@ -8,10 +8,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CoreV1Api } from '@kubernetes/client-node';
 import { temporaryDirectory } from '../e2e/cluster.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { somePorts } from '../some-ports.ts';
 import { prometheusOrSkip } from './clients.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';
+import { eventually } from '../until.ts';
 
 const EXAMPLE = resolve('examples/prometheus');
 

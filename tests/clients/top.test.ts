@@ -6,9 +6,9 @@ import { describe, it } from 'mocha';
 import { quantityUnits } from '../../actors/values/quantity.ts';
 import type { Client } from '../../cli/client/client.ts';
 import { run, temporaryDirectory } from '../e2e/cluster.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { clientsOrSkip } from './clients.ts';
 import { accessWords, useSharedCluster } from './shared-cluster.ts';
+import { eventually } from '../until.ts';
 
 const container = (name: string) => ({ name, image: 'none', command: ['sleep', '1000'] });
 

@@ -5,10 +5,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Ran } from '../e2e/cluster.ts';
 import { run, temporaryDirectory } from '../e2e/cluster.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import { clientsOrSkip } from './clients.ts';
 import type { ClientRelease } from './clients.ts';
 import { accessWords, useSharedCluster } from './shared-cluster.ts';
+import { eventually } from '../until.ts';
 
 const web = (command: string): string => `apiVersion: apps/v1
 kind: Deployment

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { machinesOrSkip, startMachine, startMachines, tracesIn } from './machine.ts';
 import type { Machine } from './machine.ts';
+import { until } from '../until.ts';
 
 const run = promisify(execFile);
 
@@ -40,7 +40,7 @@ describe('machines for tests', function () {
       const isLeft = (): boolean =>
         tracesIn(machine.directory).some((line) => /^process \d+: sleep 1000$/.test(line));
       // The runtime's process becomes the program a moment after its start was reported.
-      while (!isLeft()) await delay(10);
+      await until('the process has started', () => isLeft());
     } finally {
       await machine.close();
     }

@@ -5,8 +5,8 @@ import { createCriClient } from '../../actors/node/containers/cri/cri-client.ts'
 import type { CriClient } from '../../actors/node/containers/cri/cri-client.ts';
 import { killContained } from '../../actors/node/containers/cri/fence/pod-processes.ts';
 import { LABEL } from '../../actors/node/containers/cri/sandbox-config.ts';
-import { eventually } from '../e2e/small-zone.ts';
 import type { Machine } from './machine.ts';
+import { eventually } from '../until.ts';
 
 async function withSandboxes(
   { socket }: Machine,

@@ -4,7 +4,8 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:https';
 import type { SmallZone } from './small-zone.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const HOME = '/namespaces/default';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';

@@ -6,7 +6,8 @@ import { commandLines, commandOf, manifests } from '../documented.ts';
 import type { CommandLine } from '../documented.ts';
 import { EXAMPLE, PODS_PATH, run, skein, startCluster, threeReady, untilPods } from './cluster.ts';
 import type { Cluster, PeerName, Ran } from './cluster.ts';
-import { eventually, insist } from './small-zone.ts';
+import { insist } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 /** Commands that remove a peer, or whose output depends on the machine, have their own tests. */
 const OF_THEIR_OWN = ['leave', 'peers remove', 'doctor'];

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
-import { eventually } from './small-zone.ts';
 import type { Spoken } from './spoken-program.ts';
 import { startSkein } from './spoken-program.ts';
+import { eventually } from '../until.ts';
 
 const startFlight = (directory: string, words: readonly string[]): Spoken =>
   startSkein(directory, ['first-flight', ...words]);

@@ -17,8 +17,9 @@ import {
   untilPods,
 } from './cluster.ts';
 import { HANG_MS } from '../timeouts.ts';
-import { eventually, untilWritten } from './small-zone.ts';
+import { untilWritten } from './small-zone.ts';
 import { pressSteadily } from './steady-requests.ts';
+import { eventually } from '../until.ts';
 
 const never = new AbortController().signal;
 const check = { timeoutMs: HANG_MS, interrupted: never };

@@ -14,7 +14,7 @@ import { testImages } from '../containerd/test-images.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const PORT = 5001;
 const PRIVATE_PORT = 5002;

@@ -11,7 +11,7 @@ import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const HOST = 'shop.example.org';
 const ROUTED = 'routed.example.org';

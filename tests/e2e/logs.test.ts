@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createSmallZone, eventually, insist } from './small-zone.ts';
+import { createSmallZone, insist } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const DEPLOYMENT = `
 apiVersion: apps/v1

@@ -15,8 +15,8 @@ import { killSandbox } from '../containerd/sandbox-loss.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
 import { pressSteadily } from './steady-requests.ts';
+import { eventually } from '../until.ts';
 
 const REPLICAS = 6;
 const NODE_PORT = 30_080;

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { PEER, useQueryPeer } from './query-peer.ts';
-import { eventually, insist } from './small-zone.ts';
+import { insist } from './small-zone.ts';
 import { setTimeout as delay } from 'node:timers/promises';
+import { eventually } from '../until.ts';
 
 const MIB = 1024 * 1024;
 

@@ -1,7 +1,8 @@
 // A pod's metrics are scraped by the peer that runs it, and can be queried at any other peer.
 
 import assert from 'node:assert/strict';
-import { createSmallZone, eventually, insist } from './small-zone.ts';
+import { createSmallZone, insist } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const POD = JSON.stringify({
   apiVersion: 'v1',

@@ -9,7 +9,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const run = promisify(execFile);
 

@@ -5,7 +5,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const manifest = (image: (name: 'busybox:1' | 'node:1' | 'web:1') => string): string => `
 apiVersion: v1

@@ -11,7 +11,7 @@ import {
   times,
 } from './small-heap-peer.ts';
 import type { Answer, SmallHeapPeer } from './small-heap-peer.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 interface Limit {
   readonly limit: number;

@@ -7,7 +7,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 /** Sends the client's address, and then echoes what it receives. */
 const WEB = `

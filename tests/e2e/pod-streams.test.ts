@@ -13,12 +13,13 @@ import { Attach, Exec, KubeConfig, PortForward } from '@kubernetes/client-node';
 import type { V1PodStatus, V1Status } from '@kubernetes/client-node';
 import { untilFirstWords } from '../first-words.ts';
 import { somePorts } from '../some-ports.ts';
-import { eventually, insist } from './small-zone.ts';
+import { insist } from './small-zone.ts';
 import type { ClientRelease } from '../clients/clients.ts';
 import { clientsOrSkip } from '../clients/clients.ts';
 import type { Cluster, Ran } from './cluster.ts';
 import { run, startCluster, temporaryDirectory, untilPods } from './cluster.ts';
 import { needsLinux } from '../skip-because.ts';
+import { eventually } from '../until.ts';
 
 /** These pods stay if their busy peer is declared dead, because no controller would recreate them. */
 const MANIFEST = `

@@ -5,7 +5,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { run } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 describe('the probe of the doctor', function () {
   let zone: MachineZone;

@@ -14,9 +14,9 @@ import { skipBecause } from '../skip-because.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually } from './small-zone.ts';
 import { CUSTOMER, notesIn } from './steady-customers.ts';
 import type { Note } from './steady-customers.ts';
+import { eventually } from '../until.ts';
 
 const HOST = 'web.example.org';
 const [CLUSTER_ADDRESS, POOL, NODE_PORT] = ['10.96.0.50', '10.90.0.200', 30_080];

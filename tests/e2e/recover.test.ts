@@ -9,8 +9,9 @@ import { startChild } from '../../cli/demo/child-peer.ts';
 import type { Ran } from './cluster.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
 import { PROGRAM } from '../program.ts';
+import { eventually } from '../until.ts';
 
 const NAMES = ['red', 'green', 'blue'] as const;
 type Name = (typeof NAMES)[number];

@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { skein } from './cluster.ts';
-import { createSmallZone, eventually, untilWritten } from './small-zone.ts';
+import { createSmallZone, untilWritten } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 /**
  * Renewal happens after two thirds of this. It is short enough to wait for, and its last third is longer than any

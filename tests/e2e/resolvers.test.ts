@@ -12,7 +12,7 @@ import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
 import { ASK_ALL, makeResolvers } from './resolvers.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const run = promisify(execFile);
 const OUTSIDE = fileURLToPath(new URL('outside-names-process.js', import.meta.url));

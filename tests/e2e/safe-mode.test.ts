@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
-import { createSmallZone, eventually, insist } from './small-zone.ts';
+import { createSmallZone, insist } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 /** A planted bug: the Deployment controller exhausts the heap when it hashes a template with this word. */
 const BUG = `

@@ -6,8 +6,8 @@ import { getPriority } from 'node:os';
 import { UNIT_FILE } from '../../cli/service/systemd.ts';
 import { skipBecause } from '../skip-because.ts';
 import { run } from './cluster.ts';
-import { eventually } from './small-zone.ts';
 import { startSkein } from './spoken-program.ts';
+import { eventually } from '../until.ts';
 
 const DATA = '/var/lib/skein';
 const BACKUP = `${DATA}.backup`;

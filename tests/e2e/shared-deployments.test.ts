@@ -8,8 +8,9 @@ import { clientsOrSkip } from '../clients/clients.ts';
 import type { Clients } from '../clients/clients.ts';
 import { run, temporaryDirectory } from './cluster.ts';
 import type { Ran } from './cluster.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const DEPLOYMENT = `apiVersion: apps/v1
 kind: Deployment

@@ -10,7 +10,7 @@ import { run, temporaryDirectory } from './cluster.ts';
 import { currentArchive } from './released-build.ts';
 import type { Spoken } from './spoken-program.ts';
 import { startSpoken } from './spoken-program.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 /** Runs its arguments where /usr/bin has all that this machine has there, but for `node`. */
 const WITHOUT_NODE = `

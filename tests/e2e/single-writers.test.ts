@@ -2,9 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { nodeOf, isReady, untilPods } from './cluster.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
 import { createWriterBook } from './writer-journal.ts';
+import { eventually } from '../until.ts';
 
 const names = ['ada', 'bob', 'cyd'];
 

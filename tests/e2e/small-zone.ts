@@ -16,6 +16,7 @@ import { somePorts } from '../some-ports.ts';
 import { createNamespace, run, temporaryDirectory, untilLed } from './cluster.ts';
 import { PROGRAM } from '../program.ts';
 import type { Ran } from './cluster.ts';
+import { eventually } from '../until.ts';
 
 /** The polling interval. */
 const PACE_MS = 25;
@@ -192,28 +193,6 @@ export function createSmallZone(
       remove();
     },
   };
-}
-
-/** Polls until the condition holds, also after errors. On timeout, fails with the last result. */
-export async function eventually<T>(
-  look: () => Promise<T>,
-  holds: (seen: T) => boolean,
-): Promise<T> {
-  const untilMs = performance.now() + HANG_MS;
-  for (;;) {
-    let last: string;
-    try {
-      const seen = await look();
-      if (holds(seen)) return seen;
-      last = JSON.stringify(seen);
-    } catch (error) {
-      // A failed assertion inside the poll fails at once, without a retry.
-      if (error instanceof assert.AssertionError) throw error;
-      last = String(error);
-    }
-    if (performance.now() > untilMs) assert.fail(`not so after ${HANG_MS} ms: ${last}`);
-    await delay(PACE_MS);
-  }
 }
 
 /**

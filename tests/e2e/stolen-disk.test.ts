@@ -9,7 +9,8 @@ import type { Store } from '../../consensus/index.ts';
 import { loadIdentity } from '../../mesh/index.ts';
 import { createRingLogger, createSystemClock, createSystemRandom } from '../../runtime/index.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const SECRET = 'the-combination-is-1-2-3-4-5';
 

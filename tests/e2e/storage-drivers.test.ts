@@ -15,8 +15,9 @@ import { startDriver } from '../storage-driver/driver-server.ts';
 import type { RunningDriver } from '../storage-driver/driver-server.ts';
 import { startSidecars } from '../storage-driver/sidecars.ts';
 import type { Sidecars } from '../storage-driver/sidecars.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const DRIVER = 'test.skein.dev';
 const CORE = '/api/v1/namespaces/default';

@@ -14,8 +14,9 @@ import { PROGRAM } from '../program.ts';
 import { isReady, PODS_PATH } from './cluster.ts';
 import type { ReleasedVersion } from './released-build.ts';
 import { releasedProgram } from './released-build.ts';
-import { createSmallZone, eventually, insist } from './small-zone.ts';
+import { createSmallZone, insist } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const NAMES = ['ada', 'bob', 'eve'] as const;
 /** Between an answer and the next request. */

@@ -7,7 +7,8 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { temporaryDirectory } from './cluster.ts';
 import { startMachineZone } from './machine-zone.ts';
 import type { MachineZone } from './machine-zone.ts';
-import { eventually, insist } from './small-zone.ts';
+import { insist } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 const TAINTED = JSON.stringify({ spec: { taints: [{ key: 'busy', effect: 'NoSchedule' }] } });
 

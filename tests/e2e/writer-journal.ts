@@ -7,7 +7,7 @@ import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { sinceBootMs } from '../../actors/node/containers/keeper/deadline.ts';
 import { temporaryDirectory } from './cluster.ts';
 import type { SmallZone } from './small-zone.ts';
-import { eventually } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 interface Line {
   readonly node: string;

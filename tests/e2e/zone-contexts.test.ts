@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { clientsOrSkip } from '../clients/clients.ts';
 import { run, temporaryDirectory } from './cluster.ts';
 import type { Ran } from './cluster.ts';
-import { createSmallZone, eventually } from './small-zone.ts';
+import { createSmallZone } from './small-zone.ts';
 import type { SmallZone } from './small-zone.ts';
+import { eventually } from '../until.ts';
 
 describe('two zones at one address', function () {
   let peers: SmallZone;

@@ -1,5 +1,6 @@
 // Serves APIServices: those that users created are stored, and the local ones are computed.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { APIService } from '../../kinds/apiregistration/api-service-fields.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject, namesOf, presentationOf } from '../exchange.ts';
@@ -8,7 +9,7 @@ import { localApiServices } from './local-api-services.ts';
 import { selectionOf } from '../reads/selection.ts';
 import { listShape } from '../reads/shapes.ts';
 import type { ApiRequest, ApiResponse } from '../request/api-request.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { alreadyExists, methodNotAllowed } from '../status.ts';
 
 /** `catalog` is what this API serves, and `answer` handles the request as for any other kind. */

@@ -1,6 +1,6 @@
 // Parses the discovery responses of an extension API server. Pure.
 
-import { isObject } from '../request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ServedResource, ServedSubresource } from '../discovery/catalog.ts';
 

@@ -1,9 +1,10 @@
 // Makes events of `audit.k8s.io/v1` from requests and answers. Pure.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { Attributes } from '../authorization/attributes.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import type { ApiRequest, ApiResponse, User } from '../request/api-request.ts';
-import { decodeValue, isObject, mediaTypeOf } from '../request/body.ts';
+import { decodeValue, mediaTypeOf } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { AuditEntry } from './audit-log.ts';
 import { AUDIT_VERSION } from './audit-policy.ts';

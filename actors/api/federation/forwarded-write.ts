@@ -4,6 +4,7 @@
 //                         --done--> mirrored back here --> the mirrored object
 //                                         '--not in time--> the home zone's response, with a warning
 
+import { isObject } from '../../../runtime/index.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { requestFromZone } from '../../../mesh/index.ts';
@@ -18,7 +19,6 @@ import { warningHeader } from '../reads/revisions.ts';
 import { lookUp } from '../reads/get.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import { json, refusal } from '../request/api-request.ts';
-import { isObject } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { Status } from '../status.ts';

@@ -1,8 +1,8 @@
 // Translates the resourceVersion and uid in a remote user's request, who knows the object only by the mirror in their
 // own zone.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
-import { isObject } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 interface IdentifierPair {

@@ -1,5 +1,6 @@
 // Decides which writes belong to another zone: those of objects in a shared namespace with a remote home zone.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { Compare } from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
@@ -10,7 +11,7 @@ import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { originOf } from '../../objects/federation/mirror-origins.ts';
 import type { Exchange } from '../exchange.ts';
 import type { ApiOptions } from '../options.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import type { ResourceRoute, Route, Verb } from '../request/route.ts';
 import { StatusError, unavailable } from '../status.ts';
 import type { RemoteOrigin } from './remote-identifiers.ts';

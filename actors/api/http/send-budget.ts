@@ -34,8 +34,10 @@ function availableMemory(): number {
   return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
 }
 
-const within = (bytes: number, { least, most }: typeof RESPONSE_BYTES | typeof WATCH_BYTES): number =>
-  Math.min(most, Math.max(least, bytes));
+const within = (
+  bytes: number,
+  { least, most }: typeof RESPONSE_BYTES | typeof WATCH_BYTES,
+): number => Math.min(most, Math.max(least, bytes));
 
 export function createSendBudget(memoryBytes = availableMemory()): SendBudget {
   const forResponses = memoryBytes * RESPONSES_FRACTION;

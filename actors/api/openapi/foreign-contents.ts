@@ -1,6 +1,6 @@
 // Takes from the OpenAPI v2 document of another API server what belongs to one group and version. Pure.
 
-import { isObject } from '../request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 export interface ForeignPart {

@@ -2,7 +2,7 @@
 // Only what this server's documents hold is written.
 
 import { Writer } from 'protobufjs/minimal.js';
-import { isObject } from '../request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 const DELIMITED = 2;

@@ -1,13 +1,13 @@
 // Parses a PATCH body by its content type into a function that changes an object.
 
+import { isObject, mergePatch } from '../../../runtime/index.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId } from '../../kinds/kinds.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeValue, isObject, mediaTypeOf } from '../request/body.ts';
+import { decodeValue, mediaTypeOf } from '../request/body.ts';
 import { badRequest, unprocessable, unsupportedMediaType } from '../status.ts';
 import { jsonPatch } from './json-patch.ts';
-import { mergePatch } from './merge-patch.ts';
 import type { PatchSchema } from './patch-schema.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { checkShape, PATCHED_DEPTH_LIMIT, SHAPE_LIMITS } from '../request/body-shape.ts';

@@ -1,7 +1,7 @@
 // The rules of PATCH, for webhooks and policies that change objects.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { ChangeRules } from '../../admission/change-rules.ts';
-import { isObject } from '../request/body.ts';
 import type { FieldType } from './apply/field-type.ts';
 import { fieldTypeOf, isListForm, isObjectForm, LEAF_TYPE, typeFor } from './apply/field-type.ts';
 import { mergeWanted } from './apply/merge.ts';

@@ -2,7 +2,7 @@
 
 import fastJsonPatch from 'fast-json-patch';
 import type { Operation } from 'fast-json-patch';
-import { isObject } from '../request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import { badRequest, tooLarge, unprocessable } from '../status.ts';
 import { checkShape, PATCHED_DEPTH_LIMIT, UNLIMITED } from '../request/body-shape.ts';
 import { createSpend } from './patch-work.ts';

@@ -1,7 +1,7 @@
 // Strategic merge patch: lists of objects merge by key, with directives to delete, replace, order and retain.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { isObject } from '../request/body.ts';
 import { badRequest } from '../status.ts';
 import type { Identity } from './list-order.ts';
 import { orderElements } from './list-order.ts';

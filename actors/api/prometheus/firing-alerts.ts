@@ -1,11 +1,11 @@
 // The firing alerts, in the format of Prometheus' API. They are the alerts of `skein alerts`; there are no others.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { Authorizer } from '../authorization/attributes.ts';
 import type { ExtraRequest, ExtraResources } from '../extra-resources.ts';
 import { extraGroupVersion } from '../extra-resources.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { User } from '../request/api-request.ts';
-import { isObject } from '../request/body.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 const PLURAL = 'alerts';

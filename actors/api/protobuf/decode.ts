@@ -3,7 +3,7 @@
 //   "k8s\0" Unknown { typeMeta { apiVersion kind }  raw: the object's own message  contentEncoding  contentType }
 
 import { Reader } from 'protobufjs/minimal.js';
-import { setOwnField } from '../../kinds/schema/own-field.ts';
+import { setOwnField } from '../../../runtime/index.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { checkJsonText, tooManyValues } from '../request/body-shape.ts';
 import type { Shape } from '../request/body-shape.ts';

@@ -1,6 +1,6 @@
 // Decodes a request body into a plain object.
 
-import { decodeText, readJson, readYamlContent } from '../../../runtime/index.ts';
+import { decodeText, isObject, readJson, readYamlContent } from '../../../runtime/index.ts';
 import type { JsonObject } from './json-object.ts';
 import { decodeProtobuf } from '../protobuf/decode.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
@@ -13,10 +13,6 @@ export const BODY_LIMIT_BYTES = 3 * 1024 * 1024;
 
 /** The most values that the aliases of a YAML body may stand for. */
 export const ALIASED_VALUES_LIMIT = 20_000;
-
-/** True for a JSON object, but not for null or an array. */
-export const isObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** The media type of a Content-Type header, without parameters. */
 export const mediaTypeOf = (header: string | undefined): string =>

@@ -1,7 +1,7 @@
 // Reads the fields of a review's body, with refusals in Kubernetes' words.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { isObject } from '../request/body.ts';
 import { badRequest } from '../status.ts';
 
 const wrongType = (path: string, wanted: string, found: unknown) =>

@@ -1,5 +1,6 @@
 // The subresource pods/binding: lets a user's own scheduler assign a pod to a node, within the node's free resources.
 
+import { isObject } from '../../../runtime/index.ts';
 import { allocationKey, bindTransaction } from '../../objects/scheduling/allocation.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -8,7 +9,7 @@ import { answer, namesOf } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { conflict, invalid, notFound } from '../status.ts';
 import { admitOther } from './admission-step.ts';
 import { dryRunOf } from './change.ts';

@@ -1,8 +1,8 @@
 // POST of a new object.
 
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
-import { speaks } from '../../../consensus/index.ts';
-import { SkeinError } from '../../../runtime/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
+import { isObject, SkeinError } from '../../../runtime/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { isCustom } from '../../kinds/kinds.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
@@ -16,7 +16,7 @@ import { answerObject, namesOf } from '../exchange.ts';
 import { lookUp } from '../reads/get.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import {
   alreadyExists,
   badRequest,
@@ -111,7 +111,7 @@ function checkIsKnown(exchange: Exchange, object: KubernetesObject): void {
   if (isEnding === true) {
     throw methodNotAllowed('create not allowed while custom resource definition is terminating');
   }
-  if (since === undefined || speaks(gateway.store.view, since)) return;
+  if (since === undefined || hasLevelFeature(gateway.store.view, since)) return;
   const why =
     `not all peers of this zone support ${definition.names.plural} yet: ` +
     'upgrade them, then run `skein upgrade finish`';

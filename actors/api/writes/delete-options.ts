@@ -1,8 +1,9 @@
 // Parses DeleteOptions from the query and the body.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { isDryRun, wholeNumber } from '../request/parameters.ts';
 import { badRequest, invalidOptions } from '../status.ts';
 import type { DeleteOptions, PropagationPolicy } from './deletion.ts';

@@ -1,6 +1,7 @@
 // The subresource pods/eviction: a delete that a disruption budget may refuse. The same transaction counts the budget down.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { isObject } from '../../../runtime/index.ts';
 import { disrupted } from '../../kinds/pod/disruption.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { checkBudget } from '../../objects/replication/disruption-budget.ts';
@@ -10,7 +11,7 @@ import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import type { Exchange } from '../exchange.ts';
 import { answer } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { admitOther } from './admission-step.ts';
 import { remove } from './delete.ts';

@@ -2,7 +2,7 @@
 
 import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
-import { randomUuid } from '../../../runtime/index.ts';
+import { isObject, randomUuid } from '../../../runtime/index.ts';
 import { prepareMutated } from '../../admission/changed-object.ts';
 import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { PartName, StatusSubresource } from '../../kinds/kind-definition.ts';
@@ -23,7 +23,6 @@ import { claimWarnings } from '../../objects/federation/claim-zones.ts';
 import type { Exchange } from '../exchange.ts';
 import { addWarnings, namesOf } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { isObject } from '../request/body.ts';
 import { copyWarnings } from '../patch/apply/last-applied.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { checkOnlyDefault } from './default-class.ts';

@@ -2,6 +2,7 @@
 
 import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { ReplicationController } from 'kubernetes-types/core/v1.d.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { NamedKind } from '../../kinds/kind-definition.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { fieldAt, textAt, USUAL_SCALE, withFieldAt } from '../../kinds/scale-paths.ts';
@@ -20,7 +21,7 @@ import { checkAppliedKind, readAppliedBody } from '../patch/apply/applied-body.t
 import { readNewest } from '../reads/get.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { badRequest, invalid } from '../status.ts';
 import { applied } from './apply.ts';
 import type { AdmissionView } from './change.ts';

@@ -1,19 +1,12 @@
 // Refuses fields that a body contains twice, or warns about them, as the request asks. Parsers silently keep the last.
 
-import { repeatedKeys } from '../../../runtime/index.ts';
+import { isObject, repeatedKeys } from '../../../runtime/index.ts';
 import type { KindId } from '../../kinds/kinds.ts';
 import { readObject, unknownField } from '../../kinds/object-reading.ts';
 import type { Exchange } from '../exchange.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { isApplyPatch } from '../patch/apply-patch.ts';
-import {
-  decodeObject,
-  isObject,
-  isYaml,
-  mediaTypeOf,
-  repeatedYamlKeys,
-  textOf,
-} from '../request/body.ts';
+import { decodeObject, isYaml, mediaTypeOf, repeatedYamlKeys, textOf } from '../request/body.ts';
 import { duplicateField, duplicateFields, strictFaults } from '../request/duplicate-fields.ts';
 import { fieldValidation } from '../request/parameters.ts';
 import { roundedNumbers } from '../request/rounded-numbers.ts';

@@ -1,12 +1,13 @@
 // PUT of an object, of its status, or of a namespace's finalizers.
 
+import { isObject } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { inOwnTerms, meantUid, meantVersion } from '../federation/remote-identifiers.ts';
 import type { Exchange } from '../exchange.ts';
 import { answerObject, namesOf } from '../exchange.ts';
 import type { ApiResponse } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { decodeObject, isObject } from '../request/body.ts';
+import { decodeObject } from '../request/body.ts';
 import { badRequest, conflict, invalid } from '../status.ts';
 import { change } from './change.ts';
 import { tracked } from './managed-fields.ts';

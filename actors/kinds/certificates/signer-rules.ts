@@ -13,7 +13,9 @@ export const DEFAULT_LIFETIME_SECONDS = 24 * 3_600;
 
 /** Of a pod's certificate. Signers under Kubernetes' own domain give a day at most. */
 export const longestLifetimeSeconds = (signer: string): number =>
-  /^([^/]*\.)?kubernetes\.io\//.test(signer) ? DEFAULT_LIFETIME_SECONDS : 91 * DEFAULT_LIFETIME_SECONDS;
+  /^([^/]*\.)?kubernetes\.io\//.test(signer)
+    ? DEFAULT_LIFETIME_SECONDS
+    : 91 * DEFAULT_LIFETIME_SECONDS;
 
 export function validateSignerName(name: string, path: string): Errors {
   if (name === '') return [required(path)];

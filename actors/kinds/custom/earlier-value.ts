@@ -1,10 +1,10 @@
 // Correlates a value with its state before an update, by the schema: fields by name, items of a keyed list by their
 // keys.
 
+import { isObject } from '../../../runtime/index.ts';
 import { sameJson } from '../values/canonical-json.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { schemaOfField } from './structural-schema.ts';
-import { isObject } from '../../values/json-object.ts';
 
 export interface Earlier {
   readonly value: unknown;

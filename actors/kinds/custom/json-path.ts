@@ -1,8 +1,11 @@
 // Paths of printer columns, in the part of JSONPath that Kubernetes has for them:
 //
 //   .spec.size   .metadata.annotations['a.b']   .items[0]   .items[*].name   .conditions[?(@.type=="Ready")].status
+//
+// These paths come from users and run inside the peer. The CLI's evaluator is therefore not used: its `..` and unions
+// can take exponential time.
 
-import { isObject } from '../../values/json-object.ts';
+import { isObject } from '../../../runtime/index.ts';
 
 type Step = (value: unknown) => readonly unknown[];
 

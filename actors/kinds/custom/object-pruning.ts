@@ -1,14 +1,13 @@
 // Pruning: copies the fields of an object that its schema knows, and reports the unknown ones.
 
+import { isObject, setOwnField } from '../../../runtime/index.ts';
 import { wrongType } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { setOwnField } from '../schema/own-field.ts';
 import { checkAgainstSchema } from '../schema/schema-validation.ts';
 import type { SchemaVerdict } from '../schema/schema-validation.ts';
 import { isResource, schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { cloneJson } from '../values/canonical-json.ts';
-import { isObject } from '../../values/json-object.ts';
 
 interface Walk {
   readonly unknownFields: string[];

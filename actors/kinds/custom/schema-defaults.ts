@@ -1,6 +1,6 @@
 // Defaulting: fills in a schema's defaults for missing fields, at any depth.
 
-import { setOwnField } from '../schema/own-field.ts';
+import { setOwnField } from '../../../runtime/index.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { schemaOfField } from './structural-schema.ts';
 

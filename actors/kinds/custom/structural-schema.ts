@@ -1,9 +1,8 @@
 // The structural schema of a custom kind, by which its objects are read and validated.
 
 import type { ValidationRule } from 'kubernetes-types/apiextensions/v1.d.ts';
+import { isObject, setOwnField } from '../../../runtime/index.ts';
 import type { ValueSchema } from '../../cel/schema-type.ts';
-import { setOwnField } from '../schema/own-field.ts';
-import { isObject } from '../../values/json-object.ts';
 
 /** A schema without its descriptions: they are half of most definitions, and only OpenAPI documents need them. */
 export interface StructuralSchema extends ValueSchema {

@@ -1,11 +1,11 @@
 // Lists of type set and map: no item, and no keys of an item, may be there twice.
 
+import { isObject } from '../../../runtime/index.ts';
 import { duplicate, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
 import { canonicalJson } from '../values/canonical-json.ts';
 import { schemaOfField } from './structural-schema.ts';
 import type { StructuralSchema } from './structural-schema.ts';
-import { isObject } from '../../values/json-object.ts';
 
 /** The index of the second of equal values; a third is not reported. */
 function repeated(values: readonly unknown[]): readonly number[] {

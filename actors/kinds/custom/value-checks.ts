@@ -1,5 +1,6 @@
 // Validates values against an OpenAPI schema, with Kubernetes' error messages.
 
+import { isObject } from '../../../runtime/index.ts';
 import { sameJson } from '../values/canonical-json.ts';
 import { lengthOf } from '../../cel/characters.ts';
 import { userPattern } from '../../values/user-pattern.ts';
@@ -9,7 +10,6 @@ import { earlierField, earlierItems, isUnchanged } from './earlier-value.ts';
 import type { Earlier } from './earlier-value.ts';
 import type { StructuralSchema } from './structural-schema.ts';
 import { fitsFormat, isKnownFormat } from './text-formats.ts';
-import { isObject } from '../../values/json-object.ts';
 
 /** Errors about the whole value, such as those of `oneOf`, name their path only in their message. */
 const NO_PATH = '<nil>';

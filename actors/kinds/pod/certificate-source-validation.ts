@@ -75,7 +75,8 @@ function validateLifetime(
   path: string,
 ): Errors {
   const longest = longestLifetimeSeconds(signerName);
-  if (seconds === undefined || (seconds >= SHORTEST_LIFETIME_SECONDS && seconds <= longest)) return [];
+  if (seconds === undefined || (seconds >= SHORTEST_LIFETIME_SECONDS && seconds <= longest))
+    return [];
   const bound = seconds > longest ? `<= ${longest}` : `>= ${SHORTEST_LIFETIME_SECONDS}`;
   return [invalid(path, seconds, `if provided, maxExpirationSeconds must be ${bound}`)];
 }

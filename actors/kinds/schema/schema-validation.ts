@@ -1,14 +1,13 @@
 // Checks a value against the schema: right types, required fields, no unknown fields.
 
+import { isObject, setOwnField } from '../../../runtime/index.ts';
 import { required, wrongType, invalid } from '../rules/field-errors.ts';
 import type { FieldError } from '../rules/field-errors.ts';
-import { setOwnField } from './own-field.ts';
 import { canonicalAmount, canonicalQuantity, QUANTITY_PROBLEM } from '../../values/quantity.ts';
 import { schemaFields } from './schema.ts';
 import type { SchemaField } from './schema.ts';
 import { memoized } from '../../values/bounded-cache.ts';
 import { cloneJson } from '../values/canonical-json.ts';
-import { isObject } from '../../values/json-object.ts';
 
 export interface SchemaVerdict {
   /** A copy without unknown fields and nulls, with quantities and times in their canonical form. */

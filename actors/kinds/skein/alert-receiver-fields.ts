@@ -6,6 +6,7 @@ export type ReceiverType = 'webhook' | 'ntfy' | 'slack' | 'email' | 'alertmanage
 export type AlertSeverity = 'warning' | 'critical';
 
 export interface AlertReceiverSpec {
+  /** The protocol that the receiver speaks. */
   type?: ReceiverType;
   /** Where notifications are sent. May be in the Secret instead. */
   url?: string;

@@ -1,6 +1,6 @@
 // JSON with sorted keys, so that equal values have equal text.
 
-import { setOwnField } from '../schema/own-field.ts';
+import { setOwnField } from '../../../runtime/index.ts';
 
 /** Two values have the same text exactly when they are equal; undefined members are ignored. */
 export function canonicalJson(value: unknown): string {

@@ -382,7 +382,12 @@ function evict(state: ContainersState, { uid, graceMs, message }: Victim, ctx: A
   state.pods.get(uid)?.ref.tell({ type: 'happened', event: { type: 'end', graceMs, failure } });
 }
 
-function lifecycleChanged(state: ContainersState, uid: string, life: PodLifecycle, ctx: ActorContext): void {
+function lifecycleChanged(
+  state: ContainersState,
+  uid: string,
+  life: PodLifecycle,
+  ctx: ActorContext,
+): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
   entry.lifecycle = life;

@@ -94,7 +94,11 @@ export function handlePodLeft(
 }
 
 /** Now this peer knows which of the pods that it found here no longer exist in the zone. */
-export function caughtUp(state: ContainersState, outcome: Result<unknown>, ctx: ActorContext): void {
+export function caughtUp(
+  state: ContainersState,
+  outcome: Result<unknown>,
+  ctx: ActorContext,
+): void {
   if (!outcome.ok) return ctx.after('orphans', RETRY_LIMIT_MS, { type: 'seek-orphans' });
   for (const [uid, found] of state.found) {
     if (isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;
@@ -131,7 +135,12 @@ async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   return outcome;
 }
 
-export function endOrphan(state: ContainersState, uid: string, found: FoundPod, ctx: ActorContext): void {
+export function endOrphan(
+  state: ContainersState,
+  uid: string,
+  found: FoundPod,
+  ctx: ActorContext,
+): void {
   ctx.run(
     async () => releaseFiles(state, uid, await endPod(state.driver, found)),
     (outcome) => ({

@@ -89,7 +89,11 @@ export function restoreReadiness(
 }
 
 /** Undefined for a pod whose status this peer does not manage, or not any more. */
-function statusOf(state: ContainersState, pod: Stored<'Pod'>, ctx: ActorContext): PodStatus | undefined {
+function statusOf(
+  state: ContainersState,
+  pod: Stored<'Pod'>,
+  ctx: ActorContext,
+): PodStatus | undefined {
   const uid = pod.metadata?.uid ?? '';
   const entry = state.pods.get(uid);
   if (entry === undefined || entry.isGone || !isHere(state, pod, uid)) return undefined;

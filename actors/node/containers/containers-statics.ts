@@ -35,7 +35,12 @@ export const noStatics = (isRead: boolean): Statics => ({
 /** The functions of the containers actor that also handle static pods. */
 export interface PodHandlers {
   readonly adopt: (state: ContainersState, pod: Stored<'Pod'>, ctx: ActorContext) => void;
-  readonly gone: (state: ContainersState, pod: Stored<'Pod'>, uid: string, ctx: ActorContext) => void;
+  readonly gone: (
+    state: ContainersState,
+    pod: Stored<'Pod'>,
+    uid: string,
+    ctx: ActorContext,
+  ) => void;
 }
 
 export function readStatics(state: ContainersState, ctx: ActorContext): void {
@@ -83,7 +88,11 @@ export function staticsRead(
   mirror(state, ctx);
 }
 
-function readFile({ statics, nodeName }: ContainersState, file: StaticFile, ctx: ActorContext): void {
+function readFile(
+  { statics, nodeName }: ContainersState,
+  file: StaticFile,
+  ctx: ActorContext,
+): void {
   const { name, text } = file;
   const before = statics.files.get(name);
   if (isDeepStrictEqual(before?.text, text)) return;
@@ -160,7 +169,11 @@ function nextMirroring(state: ContainersState): ObjectTransaction | undefined {
 }
 
 /** After a failure, the next check of the files tries again. */
-export function mirrored(state: ContainersState, outcome: Result<unknown>, ctx: ActorContext): void {
+export function mirrored(
+  state: ContainersState,
+  outcome: Result<unknown>,
+  ctx: ActorContext,
+): void {
   state.statics.isMirroring = false;
   if (outcome.ok) return mirror(state, ctx);
   ctx.log.debug('failed to sync the mirror pod of a static pod', { why: outcome.error.message });

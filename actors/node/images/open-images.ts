@@ -1,7 +1,7 @@
 // Wires up peer-to-peer image sharing: registries, other peers, the local registry server, and the zone's record of
 // images.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
@@ -115,7 +115,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     loaded: (image) => loadedImage(store.view, image),
     known: (image) => knownImage(store.view, image),
     remember: (image, digest, sources) => {
-      if (!speaks(store.view, 'images')) return;
+      if (!hasLevelFeature(store.view, 'images')) return;
       const transaction = rememberImage(store.view, image, digest, sources);
       if (transaction === undefined) return;
       void store.transact(transaction).then((written) => {

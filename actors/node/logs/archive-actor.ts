@@ -198,7 +198,11 @@ function checkInbox(state: ArchiveState, ctx: ActorContext): ArchiveState {
   return { ...state, work: 'looking', isDue: false };
 }
 
-function handleChecked(state: ArchiveState, waiting: Result<number>, ctx: ActorContext): ArchiveState {
+function handleChecked(
+  state: ArchiveState,
+  waiting: Result<number>,
+  ctx: ActorContext,
+): ArchiveState {
   const free: ArchiveState = { ...state, work: 'none' };
   const bytes = waiting.ok ? waiting.value : 0;
   if (bytes >= COMPRESS_NOW_BYTES && !state.isStuck) return pack(free, ctx);

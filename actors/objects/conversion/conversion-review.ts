@@ -1,6 +1,6 @@
 // ConversionReview: builds the request to a conversion webhook and validates its response. Pure.
 
-import { failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { failed, isObject, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 
@@ -14,11 +14,6 @@ export interface ConversionRequest {
   readonly apiVersion: string;
   readonly objects: readonly KubernetesObject[];
 }
-
-type Fields = Readonly<Record<string, unknown>>;
-
-const isFields = (value: unknown): value is Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const wrong = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
 
@@ -49,10 +44,10 @@ export function readReview(
   } catch {
     return wrong('the response is not JSON');
   }
-  const response = isFields(parsed) ? parsed['response'] : undefined;
-  if (!isFields(response)) return wrong('the ConversionReview has no response');
+  const response = isObject(parsed) ? parsed['response'] : undefined;
+  if (!isObject(response)) return wrong('the ConversionReview has no response');
   if (response['uid'] !== uid) return wrong('the response has the uid of another request');
-  const result = isFields(response['result']) ? response['result'] : {};
+  const result = isObject(response['result']) ? response['result'] : {};
   if (result['status'] !== 'Success') {
     const message = result['message'];
     return wrong(typeof message === 'string' ? message : 'the response gives no reason');
@@ -64,7 +59,7 @@ export function readReview(
   const settled: KubernetesObject[] = [];
   for (const [i, object] of converted.entries()) {
     const original = objects[i]!;
-    if (!isFields(object) || object['apiVersion'] !== apiVersion) {
+    if (!isObject(object) || object['apiVersion'] !== apiVersion) {
       return wrong(`converted object ${i} is not of ${apiVersion}`);
     }
     if (object['kind'] !== original.kind) return wrong(`converted object ${i} has another kind`);

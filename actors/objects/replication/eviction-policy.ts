@@ -1,7 +1,7 @@
 // The zone's eviction policy: how long the pods of an unreachable node wait before they are replaced and deleted. Pure.
 
 import { z } from 'zod';
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
@@ -71,7 +71,7 @@ export const changedPolicy = (
 
 /** The policy in force. Controllers of 0.2.0 replace a pod only once it is deleted, so nothing waits beside them. */
 export function evictionPolicy(records: Pick<StoreView, 'get'>): EvictionPolicy {
-  if (!speaks(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
+  if (!hasLevelFeature(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
   const stored = records.get(evictionPolicyKey)?.value;
   return { ...DEFAULT_POLICY, ...(JSON.parse(stored ?? '{}') as Partial<EvictionPolicy>) };
 }

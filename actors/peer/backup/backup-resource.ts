@@ -53,6 +53,9 @@ export function backups(ports: BackupPorts): ExtraResource {
     plural: 'backups',
     singular: 'backup',
     kind: 'Backup',
+    description:
+      'Responds with an encrypted backup of the zone, as a stream of bytes. `spec.lock` is the key ' +
+      'material that `skein backup` derives from a passphrase.',
     verbs: ['create'],
     handler: create,
   };

@@ -1,11 +1,10 @@
 // The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
 
-import { speaks } from '../../../consensus/index.ts';
+import { writeRecords } from '../resources/zone-settings.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Operation, Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
-import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
-import { inNameOf } from '../../objects/store/object-store.ts';
 import {
   backupSchedule,
   reportIn,
@@ -36,17 +35,13 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
   };
 
   /** The status of an earlier schedule is deleted with it. */
-  const write = async (schedule: Operation, { behalf }: ExtraRequest) => {
-    const keys = [scheduleKey, reportKey];
-    const compare = keys.map((key) => {
-      const to = store.view.get(key)?.modRevision ?? 0;
-      return { target: 'mod', key, is: '=', to } as const;
-    });
-    const success = [schedule, { type: 'delete', key: reportKey } as const];
-    const written = await store.transact({ compare, success }, inNameOf(behalf));
-    if (!written.ok) return written;
-    if (written.value.succeeded) return undefined;
-    return failed(new SkeinError('overloaded', 'the schedule was changed concurrently: try again'));
+  const write = async (
+    schedule: Operation & { readonly key: string },
+    { behalf }: ExtraRequest,
+  ) => {
+    const operations = [schedule, { type: 'delete', key: reportKey } as const];
+    const written = await writeRecords(store, operations, behalf, 'the schedule');
+    return written.ok ? undefined : written;
   };
 
   const set = async (request: ExtraRequest) => {
@@ -58,7 +53,7 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     if (spec.data.freeze === true && spec.data.volumes !== true) {
       return refuse('invalid', 'spec.freeze: needs spec.volumes');
     }
-    if (spec.data.volumes === true && !speaks(store.view, 'volume-schedules')) {
+    if (spec.data.volumes === true && !hasLevelFeature(store.view, 'volume-schedules')) {
       const remedy = 'upgrade all peers, then run skein upgrade finish';
       return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
     }
@@ -77,6 +72,12 @@ export function backupSchedules({ store, clock }: SchedulePorts): ExtraResource 
     plural: SCHEDULES,
     singular: 'backupschedule',
     kind,
+    description:
+      'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
+      "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
+      'midnight, UTC. `keep` is the number of backups to retain. The status has the last success ' +
+      'and the last failure.',
+    spec: backupSchedule,
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {
       const { verb, name } = request;

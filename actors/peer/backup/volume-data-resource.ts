@@ -118,6 +118,11 @@ export function volumeData({ objects, mesh, work, clock }: VolumeDataDependencie
     plural: 'volumedata',
     singular: 'volumedatum',
     kind: KIND,
+    description:
+      "Reads the files of a running pod's volume as a tar stream, or, with `piece`, writes a chunk " +
+      'of such a stream into it. Used by backups and restores. The response may redirect to the ' +
+      "peer of the pod's node.",
+    spec,
     verbs: ['create'],
     isUnlisted: true,
     handler: create,

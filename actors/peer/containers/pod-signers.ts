@@ -1,6 +1,6 @@
 // Connects this node to the signers that issue certificates for its pods.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Signers } from '../../node/containers/volumes/pod-certificates.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -14,7 +14,7 @@ export const signersBy = (
 ): Signers => ({
   createKey,
   write: async (write) =>
-    speaks(store.view, 'definitions')
+    hasLevelFeature(store.view, 'definitions')
       ? objects.write([write])
       : failed(new SkeinError('unsupported', TOO_EARLY)),
 });

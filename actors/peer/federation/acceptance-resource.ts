@@ -17,6 +17,9 @@ export const acceptances = ({
   plural: ACCEPTANCES,
   singular: 'acceptance',
   kind: 'Acceptance',
+  description:
+    "Deletes this zone's mirrored objects that no longer exist in the home zone of the namespace " +
+    '`metadata.name`. See `skein zones accept`.',
   verbs: ['create'],
   handler: async ({ body, behalf }) => {
     const { name } = (body['metadata'] ?? {}) as { readonly name?: unknown };

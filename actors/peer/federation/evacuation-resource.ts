@@ -67,6 +67,9 @@ export function evacuations({
     plural: 'evacuations',
     singular: 'evacuation',
     kind: 'Evacuation',
+    description:
+      'Moves replicas out of the zone `metadata.name`. A get previews the effect, a create starts ' +
+      'the evacuation, and a delete reopens the zone.',
     verbs: ['get', 'create', 'delete'],
     handler: ({ verb, name, body }) => {
       if (verb === 'get') return respond(name);

@@ -14,6 +14,9 @@ export const unreplicatedWriteResource = ({
   plural: 'lateedits',
   singular: 'lateedit',
   kind: 'LateEdit',
+  description:
+    'Unreplicated writes: changes that this zone accepted as a home zone, and that the next home ' +
+    'zone never received. `spec.before` and `spec.after` have the object.',
   verbs: ['list'],
   handler: () => {
     const items = storedUnreplicatedWrites(store.view).flatMap(

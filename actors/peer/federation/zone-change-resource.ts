@@ -12,6 +12,9 @@ export const zoneChanges = ({
   plural: 'zonechanges',
   singular: 'zonechange',
   kind: 'ZoneChange',
+  description:
+    'Changes the membership of the federation: `spec.remove` removes the named zone, and ' +
+    '`spec.recover: true` makes this zone the only voting zone after most were permanently lost.',
   verbs: ['create'],
   handler: async ({ body }) => {
     const { remove, recover } = (body['spec'] ?? {}) as Record<string, unknown>;

@@ -52,6 +52,9 @@ export function zones(deps: ZoneResourceDependencies): ExtraResource {
     plural: 'zones',
     singular: 'zone',
     kind: 'Zone',
+    description:
+      'The zones of the federation as this peer sees them: state, peers, free capacity, price, and ' +
+      'the namespaces whose home zone each is.',
     verbs: ['get', 'list'],
     columns: [
       { name: 'Name', type: 'string', cell: (o) => (o['metadata'] as { name: string }).name },
@@ -126,10 +129,15 @@ function zoneObject(
 }
 
 /** Federates this zone with the zone of another peer. */
-export const zoneFederations = ({ federate }: Pick<ZoneResourceDependencies, 'federate'>): ExtraResource => ({
+export const zoneFederations = ({
+  federate,
+}: Pick<ZoneResourceDependencies, 'federate'>): ExtraResource => ({
   plural: 'zoneties',
   singular: 'zonetie',
   kind: 'ZoneTie',
+  description:
+    'Federates this zone with another. `spec.address` is a peer of the other zone, `spec.token` ' +
+    "is a token from it, and the optional `spec.name` is this zone's name in the federation.",
   verbs: ['create'],
   handler: async ({ body }) => {
     const { address, token, name } = (body['spec'] ?? {}) as Record<string, unknown>;

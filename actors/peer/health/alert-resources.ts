@@ -1,14 +1,13 @@
 // Alerts, silences and tests of receivers as API resources.
 
-import { speaks } from '../../../consensus/index.ts';
+import { writeRecords } from '../resources/zone-settings.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Operation, Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { inNameOf } from '../../objects/store/object-store.ts';
 import { firingIn, idOf, isOrphan } from '../../zone/health/alert.ts';
 import type { Alert } from '../../zone/health/alert.ts';
 import { topicsOf } from '../../zone/health/pending-notifications.ts';
@@ -96,6 +95,9 @@ function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResour
     plural: 'alerts',
     singular: 'alert',
     kind: 'Alert',
+    description:
+      'The alerts that are firing, with their severity, cause and remedy, and the receivers that ' +
+      'were notified.',
     namespaced: true,
     verbs: ['get', 'list'],
     columns: [
@@ -163,16 +165,12 @@ function silences({ store, clock }: AlertDependencies): ExtraResource {
     operation: Operation & { readonly key: string },
     { behalf }: ExtraRequest,
   ) => {
-    const to = store.view.get(operation.key)?.modRevision ?? 0;
-    const compare = [{ target: 'mod', key: operation.key, is: '=', to } as const];
-    const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
-    if (!written.ok) return written;
-    if (written.value.succeeded) return undefined;
-    return failed(new SkeinError('overloaded', 'the silence was changed concurrently: try again'));
+    const written = await writeRecords(store, [operation], behalf, 'the silence');
+    return written.ok ? undefined : written;
   };
 
   const set = async (request: ExtraRequest) => {
-    if (!speaks(store.view, 'alerts')) {
+    if (!hasLevelFeature(store.view, 'alerts')) {
       const why =
         'some peers may still run an earlier release, which does not support alerts: finish the upgrade first, see skein upgrade';
       return refuse('invalid', why);
@@ -199,6 +197,10 @@ function silences({ store, clock }: AlertDependencies): ExtraResource {
     plural: SILENCES,
     singular: 'alertsilence',
     kind,
+    description:
+      'Suppresses notifications for `seconds`, for the alerts that match `rule`, `name` (an object ' +
+      'or a machine) and `selector`. `why` records the reason.',
+    spec: silenceRequest,
     verbs: ['get', 'list', 'create', 'delete'],
     columns: [
       { name: 'Name', type: 'string', cell: nameCell },
@@ -232,6 +234,7 @@ function tests({ objects, clock, notify, source }: AlertDependencies): ExtraReso
     plural: 'alerttests',
     singular: 'alerttest',
     kind,
+    description: 'Sends a test notification to the AlertReceiver `spec.receiver`.',
     verbs: ['create'],
     handler: async ({ body, user }) => {
       const name = textAt('spec', 'receiver')(body);

@@ -11,6 +11,8 @@ export const diagnoses = (deps: ExaminationDependencies): ExtraResource => ({
   plural: 'diagnoses',
   singular: 'diagnosis',
   kind: 'Diagnosis',
+  description:
+    'Checks all peers and responds with the findings of `skein doctor`. Any name is accepted.',
   verbs: ['get'],
   handler: async ({ name }) =>
     ok({

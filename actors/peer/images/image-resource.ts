@@ -64,6 +64,8 @@ export function imageResource({ mesh, work }: ImageResourceDependencies): ExtraR
     plural: 'images',
     singular: 'image',
     kind,
+    description:
+      'The images in the zone, with their names, their size, and the peers that have them.',
     verbs: ['list'],
     handler: async () => reply(await list()),
   };

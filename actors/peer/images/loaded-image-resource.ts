@@ -1,7 +1,7 @@
 // Images that users load from a file, as an API resource: first the blobs in chunks, then the image's name.
 
 import { z } from 'zod';
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { ok } from '../../../runtime/index.ts';
@@ -50,7 +50,11 @@ const nameOf = (image: string): string => {
   return `${last.toLowerCase().replace(/[^a-z0-9.]+/g, '-')}-${hash64(image).slice(0, 8)}`;
 };
 
-export function loadedImagesResource({ store, mesh, work }: LoadedImagesDependencies): ExtraResource {
+export function loadedImagesResource({
+  store,
+  mesh,
+  work,
+}: LoadedImagesDependencies): ExtraResource {
   const { view } = store;
   const objectOf = ({ name, digest: root, blobs }: LoadedImage): object => ({
     kind,
@@ -73,7 +77,7 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesDependen
   };
 
   const load = async ({ body, behalf }: ExtraRequest) => {
-    if (!speaks(view, 'images')) {
+    if (!hasLevelFeature(view, 'images')) {
       const sentence =
         'some peers may still run an earlier release, which does not support loaded images: finish the upgrade first, see skein upgrade';
       return refuse('invalid', sentence);
@@ -134,6 +138,10 @@ export function loadedImagesResource({ store, mesh, work }: LoadedImagesDependen
     plural: LOADED_IMAGES,
     singular: 'loadedimage',
     kind,
+    description:
+      'Images that were loaded from a file. A create uploads a chunk of a blob (`spec.piece`), or ' +
+      'gives an uploaded manifest its name (`spec.image` and `spec.digest`). See `skein images ' +
+      'load`.',
     verbs: ['list', 'create', 'delete'],
     handler: (request) => {
       if (request.verb === 'create') return load(request);

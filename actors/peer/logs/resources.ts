@@ -33,13 +33,20 @@ export const logResource = (deps: LogResourceDependencies): ExtraResource => ({
   plural: 'logs',
   singular: 'log',
   kind: 'LogLine',
+  description:
+    'Searches the pod logs of all nodes, and responds with one JSON document per line. ' +
+    '[Logs](../guides/logs.md) lists the query parameters.',
   verbs: ['list'],
   // The response is not a list of objects, which clients that list every resource expect.
   isUnlisted: true,
   handler: searchHandler(deps),
 });
 
-function searchHandler({ view, logSearch, clock }: LogResourceDependencies): ExtraResource['handler'] {
+function searchHandler({
+  view,
+  logSearch,
+  clock,
+}: LogResourceDependencies): ExtraResource['handler'] {
   const takeSlot = createQuerySlots({ ...SLOTS, clock });
   return async ({ query, may, user }) => {
     const read = readLogQuery(query, clock.wallMs());

@@ -1,7 +1,7 @@
 // Joining and certificates on a real machine. Created before the Raft log, since the transport needs it; active once
 // the log is open.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import { joiningProtocol } from '../../zone/pki/joining-protocol.ts';
 import {
   isJoinProven,
@@ -170,7 +170,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       objects: objects.view,
       issuer,
       authority: () => keysOf(keeping.current(), signersOf(cluster()).users),
-      accountAlgorithm: () => (speaks(store.view, 'es256-tokens') ? 'ES256' : 'EdDSA'),
+      accountAlgorithm: () => (hasLevelFeature(store.view, 'es256-tokens') ? 'ES256' : 'EdDSA'),
       mayMakeTokens: options.mayMakeTokens,
       secretKeys: () => deps.secretKeys?.all() ?? [],
     });

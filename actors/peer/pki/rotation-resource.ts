@@ -25,6 +25,9 @@ export function authorityRotations(ports: RotationPorts): ExtraResource {
     plural: 'authorityrotations',
     singular: 'authorityrotation',
     kind: 'AuthorityRotation',
+    description:
+      "The rotation of the cluster's certificate authority; any name is accepted. A create starts " +
+      'it, or with `spec.finish: true` stops trusting the old authority.',
     verbs: ['get', 'create'],
     handler: async ({ verb, name, body, behalf }) => {
       if (verb === 'get') return respond(name);

@@ -41,6 +41,10 @@ export function joinTokens(ports: TokenPorts): ExtraResource {
     plural: 'jointokens',
     singular: 'jointoken',
     kind: 'JoinToken',
+    description:
+      'Tokens with which machines or zones join. A create takes `ttlSeconds`, `uses`, `zone`, ' +
+      '`admin`, `newZone` and `witness` in `spec`, and is the only response that contains ' +
+      '`status.token`. A delete revokes the token.',
     verbs: ['create', 'get', 'list', 'delete'],
     columns: [
       { name: 'Id', type: 'string', cell: ({ metadata }) => (metadata as { name: string }).name },
@@ -142,6 +146,8 @@ export function bearerTokens(ports: TokenPorts): ExtraResource {
     plural: 'bearertokens',
     singular: 'bearertoken',
     kind: 'BearerToken',
+    description:
+      'Issues an API token for the requesting user and their groups, valid for `spec.ttlSeconds`.',
     verbs: ['create'],
     handler: async ({ body, user }: ExtraRequest) => {
       const spec = (body['spec'] ?? {}) as Record<string, unknown>;

@@ -1,6 +1,6 @@
 // The replication feature: the workload controllers, and the node lifecycle that replaces the pods of lost nodes.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import { evictionPolicyRule } from '../../objects/replication/eviction-policy.ts';
 import { clusterKey, parseCluster } from '../../zone/pki/records.ts';
@@ -26,7 +26,7 @@ export const replicationFeature: Feature = {
         objects,
         createUsageCollection({ system, mesh, clock: ports.clock }),
         apiAuthority,
-        () => speaks(store.view, 'kubernetes-slices'),
+        () => hasLevelFeature(store.view, 'kubernetes-slices'),
         { series, ask },
         options.hasControllers === false,
       ),

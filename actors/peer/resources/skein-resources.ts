@@ -88,6 +88,9 @@ function peers({ mesh, store }: ResourceDependencies, ports: ResourcePorts): Ext
     plural: 'peers',
     singular: 'peer',
     kind: 'Peer',
+    description:
+      'The members of the zone, with their state, Raft role and addresses. A delete ends a ' +
+      'membership.',
     verbs: ['get', 'list', 'delete'],
     columns: [
       {
@@ -139,6 +142,9 @@ function peerStatuses(deps: ResourceDependencies, ports: ResourcePorts): ExtraRe
     plural: 'peerstatuses',
     singular: 'peerstatus',
     kind: 'PeerStatus',
+    description:
+      'The Raft status and the Service listeners of the peer that receives the request. The only ' +
+      'name is `self`.',
     verbs: ['get'],
     handler: ({ name }) => {
       if (name !== 'self')
@@ -178,6 +184,9 @@ function leaves(ports: ResourcePorts): ExtraResource {
     plural: 'leaves',
     singular: 'leave',
     kind: 'Leave',
+    description:
+      'Drains the peer that receives the request and ends its membership. The response arrives when ' +
+      'it has left.',
     verbs: ['create'],
     handler: async ({ user }) => {
       if (user.name.startsWith(NODE_USER) && user.name !== `${NODE_USER}${ports.name}`) {

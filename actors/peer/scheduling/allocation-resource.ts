@@ -67,6 +67,8 @@ export function allocations({ objects, store }: AllocationDependencies): ExtraRe
     plural: 'allocations',
     singular: 'allocation',
     kind: 'Allocation',
+    description:
+      'The allocatable, allocated and free resources of each node, for custom schedulers.',
     verbs: ['get', 'list'],
     columns: [
       {

@@ -38,6 +38,10 @@ export const explanations = (deps: SnapshotDependencies): ExtraResource => ({
   plural: 'explanations',
   singular: 'explanation',
   kind: 'Explanation',
+  description:
+    'Why a pod, Job or Deployment is or is not scheduled. The name is `pods.NAME`, `jobs.NAME` or ' +
+    '`deployments.NAME`. With the query parameters `from` and `port`, it explains whether network ' +
+    'policies allow a connection to the pod.',
   namespaced: true,
   verbs: ['get'],
   handler: ({ namespace, name, may, query }) => {

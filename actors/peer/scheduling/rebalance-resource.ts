@@ -1,9 +1,9 @@
 // Rebalancing as an API resource: whether it is on, what it did, and what would move now. There is one, named `zone`.
 
-import type { Operation, Store } from '../../../consensus/index.ts';
+import { writeRecords } from '../resources/zone-settings.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
-import { inNameOf } from '../../objects/store/object-store.ts';
 import { movablePods } from '../../zone/scheduling/rebalance/candidates.ts';
 import type { CandidateDependencies } from '../../zone/scheduling/rebalance/candidates.ts';
 import { planMoves } from '../../zone/scheduling/rebalance/plan.ts';
@@ -56,16 +56,11 @@ export function rebalances(ports: RebalancePorts): ExtraResource {
   const set = async ({ behalf }: ExtraRequest, isWanted: boolean) => {
     if (isWanted !== isRebalanced(store.view)) {
       const value = JSON.stringify({ setAtMs: clock.wallMs() });
-      const operation: Operation = isWanted
-        ? { type: 'put', key: settingKey, value }
-        : { type: 'delete', key: settingKey };
-      const to = store.view.get(settingKey)?.modRevision ?? 0;
-      const compare = [{ target: 'mod', key: settingKey, is: '=', to } as const];
-      const written = await store.transact({ compare, success: [operation] }, inNameOf(behalf));
+      const operation = isWanted
+        ? ({ type: 'put', key: settingKey, value } as const)
+        : ({ type: 'delete', key: settingKey } as const);
+      const written = await writeRecords(store, [operation], behalf, 'the rebalancing setting');
       if (!written.ok) return written;
-      if (!written.value.succeeded) {
-        return refuse('overloaded', 'the rebalancing setting was changed concurrently: try again');
-      }
     }
     return reply(object());
   };
@@ -74,6 +69,9 @@ export function rebalances(ports: RebalancePorts): ExtraResource {
     plural: REBALANCES,
     singular: 'rebalance',
     kind,
+    description:
+      'Whether pods are moved to better nodes (`spec.enabled`); one object, named `zone`. The ' +
+      'status lists planned and past moves.',
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {
       const { verb, name, body } = request;

@@ -66,6 +66,9 @@ export function upgrades({ store, mesh, members }: UpgradeDependencies): ExtraRe
     plural: 'upgrades',
     singular: 'upgrade',
     kind: 'Upgrade',
+    description:
+      'The format level of the zone and of each peer. A create finishes the upgrade, after which ' +
+      'peers cannot be downgraded.',
     verbs: ['get', 'create'],
     handler: ({ verb, behalf }) => (verb === 'create' ? finish(behalf) : show()),
   };

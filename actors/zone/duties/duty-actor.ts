@@ -10,7 +10,7 @@
 //
 // When the lag of the zone changes, a holder moves its lock to a lease with another term, and renews both meanwhile.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Compare, Lease, Store, Transaction } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Actor, ActorRef, Context, Result } from '../../../runtime/index.ts';
@@ -274,7 +274,7 @@ function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState 
   const state = withCurrentTerm(before, ctx);
   const isChangeDue = leases.length === 1 && !isGranting && lease.ttlMs !== state.term.ttlMs;
   // A leader of release 0.2.0 refuses the move. There, the term applies from the next acquisition.
-  const mayChange = isChangeDue && speaks(args.store.view, 'duty-lease-change');
+  const mayChange = isChangeDue && hasLevelFeature(args.store.view, 'duty-lease-change');
   return mayChange ? requestLease(state, ctx) : state;
 }
 

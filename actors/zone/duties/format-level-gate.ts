@@ -1,7 +1,7 @@
 // Holds back duties that the first release does not know, until the format level allows them. A leader of that release
 // would refuse their writes.
 
-import { levelKey, speaks } from '../../../consensus/index.ts';
+import { levelKey, hasLevelFeature } from '../../../consensus/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { DutyDefinition, DutyNeed } from './duty.ts';
 
@@ -39,7 +39,7 @@ export function gatedByFormatLevel(
   if (FIRST_DUTIES.has(definition.name)) return definition;
   const { need } = definition;
   const waiting: DutyNeed = {
-    exists: () => speaks(view, 'new-duties') && need?.exists() !== false,
+    exists: () => hasLevelFeature(view, 'new-duties') && need?.exists() !== false,
     watch: (changed) => {
       const stops = [
         need?.watch(changed),

@@ -1,6 +1,6 @@
 // Plans the writes that record which object claimed each host, path and certificate first. Pure.
 
-import { speaks } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import {
   CLAIMS_END,
@@ -29,7 +29,7 @@ const RECORDS_LIMIT = 100;
 const BYTES_LIMIT = 1 << 20;
 
 export function planClaims({ tickets, usage }: RouteTable, records: StoreView): Plan {
-  if (!speaks(records, 'host-claims')) return NO_PLAN;
+  if (!hasLevelFeature(records, 'host-claims')) return NO_PLAN;
   const wanted = new Map<string, string | undefined>();
   for (const { key } of records.range(claimsKeyOf(''), CLAIMS_END).kvs) wanted.set(key, undefined);
   for (const [namespace, own] of tickets) {

@@ -10,7 +10,10 @@ import { tokenKey } from './records.ts';
 import type { TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
 
-export type FederationProofCheck = (publicKey: Uint8Array, request: FederationJoinRequest) => boolean;
+export type FederationProofCheck = (
+  publicKey: Uint8Array,
+  request: FederationJoinRequest,
+) => boolean;
 
 /** The new zone's data for the charter. */
 export interface NewZone {

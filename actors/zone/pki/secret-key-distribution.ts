@@ -7,7 +7,7 @@
 // No key is ever discarded: its Secrets can be decrypted as long as any peer that stores it can be found.
 
 import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
-import { levelKey, speaks } from '../../../consensus/index.ts';
+import { levelKey, hasLevelFeature } from '../../../consensus/index.ts';
 import { unseal } from '../../../mesh/index.ts';
 import type { PeerId, SealingKey } from '../../../mesh/index.ts';
 import { failed, ok, randomHex, wait } from '../../../runtime/index.ts';
@@ -110,7 +110,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
 
   const newest: SecretKeys['newest'] = async () => {
     const untilMs = clock.monotonicMs() + FIRST_KEY_TIMEOUT_MS;
-    while (newestKeyIn(view) === undefined && speaks(view, 'sealed-secrets')) {
+    while (newestKeyIn(view) === undefined && hasLevelFeature(view, 'sealed-secrets')) {
       if (isStopped || clock.monotonicMs() > untilMs) return failed(closed());
       await wait(clock, RETRY_MS / 10);
     }
@@ -218,7 +218,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     try {
       if (!hasAll(newestKeyIn(view))) await learn();
       if (!hasAll(newestKeyIn(view))) pauseMs = RETRY_MS;
-      if (store.status().role === 'leader' && speaks(view, 'sealed-secrets')) {
+      if (store.status().role === 'leader' && hasLevelFeature(view, 'sealed-secrets')) {
         pauseMs = Math.min(pauseMs, await lead());
       }
     } catch (error) {

@@ -1,6 +1,6 @@
 // Builds the scheduler's view of the zone. Objects that did not change since the last view are not processed again.
 
-import { prefixEnd, speaks } from '../../../consensus/index.ts';
+import { prefixEnd, hasLevelFeature } from '../../../consensus/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { ALLOCATIONS_PREFIX, allocationKey } from '../../objects/scheduling/allocation.ts';
@@ -96,7 +96,7 @@ export function createClusterReader(sources: ClusterSources): ClusterReader {
         podsOfJob: (uid) => objects.listOwnedBy('Pod', uid),
         healthyOf: (budget) => healthyPodsOf(objects, budget),
         nominated: sources.nominated(),
-        allowsPreemption: speaks(records, 'preemption'),
+        allowsPreemption: hasLevelFeature(records, 'preemption'),
         nowMs,
       };
     },

@@ -12,6 +12,7 @@ import { isRefusal } from './etcd-gateway.ts';
 import { useEtcd } from './etcd-oracle.ts';
 import { createMachineContestant } from './skein-contestant.ts';
 import { lastKey } from './steps.ts';
+import { until } from '../../until.ts';
 
 const keysOf = (answer: Answer<RangeAnswer>): readonly string[] => {
   assert.ok('kvs' in answer, JSON.stringify(answer));
@@ -81,7 +82,7 @@ describe('where the store differs from etcd', () => {
     const seen = await skein.watch('a', 'c', after);
     assert.deepEqual(seen, { heard: [], isCompacted: true });
     const told = await etcd.watch('a', 'c', after);
-    while (told.heard.length < 2) await new Promise((again) => setTimeout(again, 5));
+    await until('two events arrive', () => told.heard.length >= 2);
     assert.deepEqual(
       told.heard.map(([at, events]) => [at, events.map(({ type, kv }) => `${type} ${kv.key}`)]),
       [

@@ -14,8 +14,8 @@ import { machineTrouble } from '../../containerd/machine.ts';
 import { missingPackages } from '../../debian-packages.ts';
 import { startMachineZone } from '../../e2e/machine-zone.ts';
 import type { MachineZone } from '../../e2e/machine-zone.ts';
-import { eventually } from '../../e2e/small-zone.ts';
 import { IMAGE_PACKAGES, suiteImages } from './suite-images.ts';
+import { eventually } from '../../until.ts';
 
 const VERSION = '1.37.2';
 /** Of the suite's images, on the loopback of each machine. */

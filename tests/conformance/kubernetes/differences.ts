@@ -1,7 +1,7 @@
 // Finds the paths at which the two servers' responses to a scenario differ.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isObject } from '../../../actors/api/request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { Facts } from './facts.ts';
 import type { Question, Scenario } from './question.ts';
 import { isWrite } from './question.ts';

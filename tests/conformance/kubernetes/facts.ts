@@ -1,6 +1,6 @@
 // The parts of a response that are compared: the code, the reason, the rejected fields, and the object.
 
-import { isObject } from '../../../actors/api/request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { Question, Reply } from './question.ts';
 

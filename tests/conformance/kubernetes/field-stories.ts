@@ -1,8 +1,8 @@
 // Scenarios for fields that random generation rarely fills with a nearly valid value.
 
+import { mergePatch } from '../../../runtime/index.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { KindName } from '../../../actors/kinds/kinds.ts';
-import { mergePatch } from '../../../actors/api/patch/merge-patch.ts';
 import type { Story } from './asking.ts';
 import { asking, MERGE } from './asking.ts';
 import type { Question } from './question.ts';

@@ -1,7 +1,6 @@
 // The requests sent to both servers: a sequence in which later requests may use earlier responses.
 
-import { isObject } from '../../../actors/api/request/body.ts';
-import { mergePatch } from '../../../actors/api/patch/merge-patch.ts';
+import { isObject, mergePatch } from '../../../runtime/index.ts';
 
 export interface Question {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';

@@ -1,6 +1,6 @@
 // Mutates a valid object in a few places, at any field of the schema.
 
-import { isObject } from '../../../actors/api/request/body.ts';
+import { isObject } from '../../../runtime/index.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import type { Chance } from './chance.ts';

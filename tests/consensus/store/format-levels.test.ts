@@ -9,7 +9,7 @@ import {
   LEVELS,
   NEWEST_LEVEL,
   raiseLevel,
-  speaks,
+  hasLevelFeature,
 } from '../../../consensus/store/format-levels.ts';
 import { copyOf, createDriver, put } from './commands.ts';
 
@@ -20,10 +20,10 @@ describe('the format level of a zone', () => {
   it('is 1 until it is raised, which enables new formats', () => {
     const { machine, answer } = createDriver();
     assert.equal(levelOf(machine.view), FIRST_LEVEL);
-    assert.equal(speaks(machine.view, 'es256-tokens'), false);
+    assert.equal(hasLevelFeature(machine.view, 'es256-tokens'), false);
     answer({ type: 'transaction', transaction: raiseLevel(machine.view, NEWEST_LEVEL) });
     assert.equal(levelOf(machine.view), NEWEST_LEVEL);
-    assert.equal(speaks(machine.view, 'es256-tokens'), true);
+    assert.equal(hasLevelFeature(machine.view, 'es256-tokens'), true);
     assert.equal(levelOf(copyOf(machine).view), NEWEST_LEVEL);
   });
 

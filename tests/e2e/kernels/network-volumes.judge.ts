@@ -8,10 +8,11 @@ import type { Event, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ApiList } from '../../../cli/client/watch.ts';
 import { skipBecause } from '../../skip-because.ts';
 import { PODS_PATH, run } from '../cluster.ts';
-import { eventually, insist } from '../small-zone.ts';
+import { insist } from '../small-zone.ts';
 import { kernelTrouble } from './kernel-network.ts';
 import { startKernelZone, THIRD_PEER } from './kernel-zone.ts';
 import type { KernelZone } from './kernel-zone.ts';
+import { eventually } from '../../until.ts';
 
 const PACKAGES = [
   { name: 'open-iscsi', holds: '/sbin/iscsiadm' },

@@ -5,15 +5,14 @@ import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
 import { DIAL_REASON } from '../../../mesh/index.ts';
-import { HANG_MS } from '../../timeouts.ts';
 import { isInside, runInside } from '../../torture/sandbox.ts';
 import { joinPublic, layInternet, moveD, partPublic, PUBLIC_ADDRESS } from './network.ts';
 import { startNatPeer } from './peers.ts';
 import type { NatPeer } from './peers.ts';
+import { until as poll } from '../../until.ts';
 
 const ASK_AGAIN_MS = 200;
 /** `npm run bench:relay` measures; a test only wants bytes to pass. */
@@ -48,10 +47,7 @@ export interface NatReport {
 
 async function until(what: string, condition: () => Promise<boolean>): Promise<number> {
   const fromMs = performance.now();
-  while (!(await condition())) {
-    if (performance.now() - fromMs > HANG_MS) throw new Error(`not within ${HANG_MS} ms: ${what}`);
-    await delay(ASK_AGAIN_MS);
-  }
+  await poll(what, condition, ASK_AGAIN_MS);
   return Math.round(performance.now() - fromMs);
 }
 

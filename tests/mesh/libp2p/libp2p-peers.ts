@@ -1,6 +1,5 @@
 // Real peers on loopback for tests: an authority, tokens, and meshes over libp2p in one process.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   askIdentity,
   authorityHash,
@@ -51,6 +50,7 @@ import type {
 } from '../../../runtime/index.ts';
 import { createOwnTime } from '../../own-time.ts';
 import { HANG_MS } from '../../timeouts.ts';
+import { until as poll } from '../../until.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_AGAIN_MS = 5;
@@ -294,11 +294,7 @@ export async function eventually(
   condition: () => boolean | Promise<boolean>,
   what: string,
 ): Promise<void> {
-  const endMs = clock.monotonicMs() + HANG_MS;
-  while (!(await condition())) {
-    if (clock.monotonicMs() > endMs) throw new Error(`not within ${HANG_MS} ms: ${what}`);
-    await delay(LOOK_AGAIN_MS);
-  }
+  await poll(what, condition, LOOK_AGAIN_MS);
 }
 
 /** Resolves once `condition` holds after some change of any of the meshes. */

@@ -3,7 +3,7 @@
 import type { Pod, PodList } from 'kubernetes-types/core/v1.d.ts';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
 import type { Site } from '../../acceptance/site.ts';
-import { eventually } from '../../e2e/small-zone.ts';
+import { eventually } from '../../until.ts';
 
 export const MACHINES = ['m1', 'm2', 'm3'] as const;
 const NODE_PORT = 30_080;

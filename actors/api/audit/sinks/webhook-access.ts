@@ -2,8 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { readYaml, SkeinError } from '../../../../runtime/index.ts';
-import { isObject } from '../../request/body.ts';
+import { isObject, readYaml, SkeinError } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
 
 export interface WebhookAccess {

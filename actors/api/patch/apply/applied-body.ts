@@ -1,9 +1,10 @@
 // Parses the body of a server-side apply and checks it against the schema.
 
+import { isObject } from '../../../../runtime/index.ts';
 import type { ObjectSchema } from '../../../kinds/kind-definition.ts';
 import type { ApiRequest } from '../../request/api-request.ts';
 import type { JsonObject } from '../../request/json-object.ts';
-import { decodeObject, isObject } from '../../request/body.ts';
+import { decodeObject } from '../../request/body.ts';
 import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { badRequest } from '../../status.ts';
 import { fieldTypeOf } from './field-type.ts';

@@ -1,8 +1,7 @@
 // Compares two states of an object, and returns the differences as sets of fields.
 
+import { isObject, ownField } from '../../../../runtime/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
-import { ownField } from '../../../kinds/schema/own-field.ts';
-import { isObject } from '../../request/body.ts';
 import { draftFieldSet, fieldElement, isEmpty } from './field-set.ts';
 import type { FieldSet, FieldSetDraft } from './field-set.ts';
 import { isListForm, isObjectForm, itemsByElement, LEAF_TYPE, typeFor } from './field-type.ts';

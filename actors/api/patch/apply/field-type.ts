@@ -1,11 +1,11 @@
 // How the fields of a type are owned in server-side apply: one by one, by list item, or whole. Read from the schema.
 
+import { isObject } from '../../../../runtime/index.ts';
 import { isResource, schemaOfField } from '../../../kinds/custom/structural-schema.ts';
 import type { StructuralSchema } from '../../../kinds/custom/structural-schema.ts';
 import type { ObjectSchema } from '../../../kinds/kind-definition.ts';
 import { schemaFields } from '../../../kinds/schema/schema.ts';
 import type { SchemaField } from '../../../kinds/schema/schema.ts';
-import { isObject } from '../../request/body.ts';
 import { fieldElement, keyElement, valueElement } from './field-set.ts';
 
 export interface FieldType {

@@ -1,7 +1,7 @@
 // Moves objects from client-side to server-side apply: reads and updates kubectl's last-applied annotation.
 
+import { isObject } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
-import { isObject } from '../../request/body.ts';
 import type { FieldSet } from './field-set.ts';
 import { difference, EMPTY, isEmpty } from './field-set.ts';
 import type { FieldType } from './field-type.ts';

@@ -1,8 +1,7 @@
 // Merges an applied configuration into an object, and removes fields from one.
 
-import { ownField, setOwnField } from '../../../kinds/schema/own-field.ts';
+import { isObject, ownField, setOwnField } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
-import { isObject } from '../../request/body.ts';
 import type { FieldSet } from './field-set.ts';
 import { fieldElement } from './field-set.ts';
 import {

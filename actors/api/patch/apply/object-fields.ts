@@ -1,6 +1,6 @@
 // The set of fields that an applied configuration contains, which its manager then owns.
 
-import { isObject } from '../../request/body.ts';
+import { isObject } from '../../../../runtime/index.ts';
 import { elementText, EMPTY, fieldSet, LEAF } from './field-set.ts';
 import type { FieldSet } from './field-set.ts';
 import {

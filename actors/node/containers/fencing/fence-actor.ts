@@ -4,7 +4,7 @@
 //                                          ^                    | no quorum for too long: the engine stops the pods
 //                                          +--------------------+
 
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import { extensionKey, fenceKey, isUnfenced, leaseKeys } from '../../../kinds/pod/single-writer.ts';
@@ -158,7 +158,11 @@ async function requestLease(
   }
   // After a change of the policy, a new lease goes under the free key, and the old one is left to expire.
   const freeKey = leaseKeys(node).find((key) => store.view.get(key) === undefined);
-  if (held.ttlMs !== ttlMs && freeKey !== undefined && speaks(store.view, 'lease-extensions')) {
+  if (
+    held.ttlMs !== ttlMs &&
+    freeKey !== undefined &&
+    hasLevelFeature(store.view, 'lease-extensions')
+  ) {
     const put = await putLease(args, freeKey, ttlMs, 0);
     if (put.ok) return ok(heldLease(put.value, freeKey, askedAtMs));
   }
@@ -177,7 +181,11 @@ function withoutTimedOut({ waiting }: FenceState, ctx: ActorContext): FenceState
   return waiting.filter((each) => each.sinceMs > sinceMs);
 }
 
-function handleLeaseResult(state: FenceState, outcome: Result<HeldLease>, ctx: ActorContext): FenceState {
+function handleLeaseResult(
+  state: FenceState,
+  outcome: Result<HeldLease>,
+  ctx: ActorContext,
+): FenceState {
   if (state.isRetired) return state;
   if (!outcome.ok) {
     ctx.after('look', RETRY_MS, { type: 'look' });

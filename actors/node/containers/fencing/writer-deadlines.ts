@@ -1,7 +1,7 @@
 // The single writers of this node: which of them need a deadline, and how it is set or lifted.
 
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -55,7 +55,7 @@ export const leasedWriters = (args: FenceArgs): readonly Stored<'Pod'>[] =>
  */
 export const needsNoLease = ({ objects, store }: FenceArgs, pod: Stored<'Pod'>): boolean =>
   isExemptFromLease(pod) ||
-  (speaks(store.view, 'unfenced-local-writers') &&
+  (hasLevelFeature(store.view, 'unfenced-local-writers') &&
     localVolumesOf(objects.view, pod).some(isProvisionedHere) &&
     !writesToMovableVolume(objects.view, pod));
 

@@ -81,7 +81,11 @@ function backOff(pod: Stored<'Pod'>, { name, backoffMs }: ContainerLifecycle): C
   return { waiting: { reason: 'CrashLoopBackOff', message } };
 }
 
-function stateOf(life: PodLifecycle, container: ContainerLifecycle, driver: string): ContainerState {
+function stateOf(
+  life: PodLifecycle,
+  container: ContainerLifecycle,
+  driver: string,
+): ContainerState {
   const { run, refusal } = container;
   switch (run.type) {
     case 'running':

@@ -15,7 +15,9 @@ import { specOf } from './pod-state.ts';
 import type { PodLifecycle } from './pod-state.ts';
 
 type Start = Extract<ContainerAction, { type: 'start' }>;
-type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & { readonly lifecycle: PodLifecycle };
+type Launching = Omit<PodArgs, 'found' | 'parent' | 'isEnding'> & {
+  readonly lifecycle: PodLifecycle;
+};
 
 export async function launchContainer(state: Launching, action: Start): Promise<PodEvent> {
   const { driver } = state;

@@ -199,7 +199,11 @@ function stepRunning(
 const SETTLE_MS = 1_000;
 
 /** Waits before a container with an old image is replaced. Undefined when it has waited long enough. */
-function settle(container: ContainerLifecycle, run: RunningContainer, nowMs: number): Step | undefined {
+function settle(
+  container: ContainerLifecycle,
+  run: RunningContainer,
+  nowMs: number,
+): Step | undefined {
   const oldSinceMs = run.oldSinceMs ?? nowMs;
   const leftMs = Math.min(oldSinceMs + SETTLE_MS - nowMs, SETTLE_MS);
   if (leftMs <= 0) return undefined;

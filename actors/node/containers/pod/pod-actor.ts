@@ -236,7 +236,11 @@ async function runSandbox({
     : sandboxFailed(made.error.message);
 }
 
-function runProbe(state: PodState, action: Extract<PodAction, { type: 'look' }>, ctx: ActorContext): void {
+function runProbe(
+  state: PodState,
+  action: Extract<PodAction, { type: 'look' }>,
+  ctx: ActorContext,
+): void {
   const { pod, lifecycle, prober } = state;
   const { name, kind, id } = action;
   const spec = specOf(pod, name);

@@ -6,7 +6,12 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import { podSecurityOf } from '../manifest/container-security.ts';
 import { containersOf, isSetUp, newContainer } from './pod-state.ts';
-import type { ContainerLifecycle, ContainerRun, PodLifecycle, RoledContainer } from './pod-state.ts';
+import type {
+  ContainerLifecycle,
+  ContainerRun,
+  PodLifecycle,
+  RoledContainer,
+} from './pod-state.ts';
 import { beginProbe } from './probe-state.ts';
 import type { ProbeKind, ProbeState } from './probe-state.ts';
 import { isRestarted, KILLED } from './restart-rules.ts';

@@ -208,7 +208,11 @@ function retryAtOnce(life: PodLifecycle, nowMs: number): PodLifecycle {
   };
 }
 
-function found(pod: Stored<'Pod'>, container: ContainerLifecycle, image: HeldImage): ContainerLifecycle {
+function found(
+  pod: Stored<'Pod'>,
+  container: ContainerLifecycle,
+  image: HeldImage,
+): ContainerLifecycle {
   const { volume } = awaitedImage(pod, container);
   if (volume === undefined) {
     return { ...container, run: { type: 'found', image }, imageId: shownImageId(image) };

@@ -21,7 +21,13 @@ import {
   newContainer,
   specOf,
 } from './pod-state.ts';
-import type { ContainerLifecycle, Ending, LostSandbox, PodLifecycle, SandboxLifecycle } from './pod-state.ts';
+import type {
+  ContainerLifecycle,
+  Ending,
+  LostSandbox,
+  PodLifecycle,
+  SandboxLifecycle,
+} from './pod-state.ts';
 import { hasRunItsCourse, hasSucceeded, outlivesSandbox } from './restart-rules.ts';
 
 export type PodAction =
@@ -36,7 +42,11 @@ export interface Decision {
   readonly wakeInMs: number | undefined;
 }
 
-const rest = (lifecycle: PodLifecycle): Decision => ({ lifecycle, actions: [], wakeInMs: undefined });
+const rest = (lifecycle: PodLifecycle): Decision => ({
+  lifecycle,
+  actions: [],
+  wakeInMs: undefined,
+});
 
 /** Records what it requests, so that nothing is requested twice. */
 export function decide(pod: Stored<'Pod'>, before: PodLifecycle, nowMs: number): Decision {
@@ -159,7 +169,12 @@ function decideLiving(pod: Stored<'Pod'>, life: PodLifecycle, nowMs: number): De
  * First ends everything that still runs in the lost sandbox: a container must never run twice, and an address or a
  * volume must not have two users.
  */
-function decideLost(pod: Stored<'Pod'>, life: PodLifecycle, lost: LostSandbox, nowMs: number): Decision {
+function decideLost(
+  pod: Stored<'Pod'>,
+  life: PodLifecycle,
+  lost: LostSandbox,
+  nowMs: number,
+): Decision {
   const graceMs = graceMsOf(pod);
   const { deadlineMs = nowMs + graceMs } = lost;
   const noted: PodLifecycle = { ...life, sandbox: { ...lost, deadlineMs } };
@@ -184,7 +199,10 @@ function stopSandbox(life: PodLifecycle): Decision {
     return rest({ ...life, sandbox: { type: 'stopped' } });
   }
   if (sandbox.type !== 'ready' && sandbox.type !== 'lost') return rest(life);
-  const stopping: PodLifecycle = { ...life, sandbox: { type: 'stopping', sandbox: sandbox.sandbox } };
+  const stopping: PodLifecycle = {
+    ...life,
+    sandbox: { type: 'stopping', sandbox: sandbox.sandbox },
+  };
   return { ...rest(stopping), actions: [{ type: 'stop-sandbox' }] };
 }
 

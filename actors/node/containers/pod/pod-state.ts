@@ -206,7 +206,8 @@ export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): Cont
   probes: {},
 });
 
-export const isSetUp = ({ role }: ContainerLifecycle): boolean => role === 'init' || role === 'sidecar';
+export const isSetUp = ({ role }: ContainerLifecycle): boolean =>
+  role === 'init' || role === 'sidecar';
 
 /** Whether the pod's start waits because something was refused. */
 export const isRefused = ({ sandbox, containers }: PodLifecycle): boolean =>

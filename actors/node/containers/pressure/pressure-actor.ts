@@ -157,7 +157,11 @@ async function relieve(
   return { ...nothing, victim: await chooseVictim(state, shortage) };
 }
 
-function handleRelieved(state: PressureState, outcome: Result<Relief>, ctx: ActorContext): PressureState {
+function handleRelieved(
+  state: PressureState,
+  outcome: Result<Relief>,
+  ctx: ActorContext,
+): PressureState {
   if (!outcome.ok) {
     ctx.log.warn('failed to reclaim resources', { why: outcome.error.message });
     ctx.after('look', CHECK_INTERVAL_MS, { type: 'look' });

@@ -89,7 +89,11 @@ function sample(state: UsageState, ctx: ActorContext): UsageState {
   return { ...state, isSampling: true };
 }
 
-function handleSampled(state: UsageState, outcome: Result<UsageSample>, ctx: ActorContext): UsageState {
+function handleSampled(
+  state: UsageState,
+  outcome: Result<UsageSample>,
+  ctx: ActorContext,
+): UsageState {
   const { newest, waiting } = state;
   const isFirst = newest === undefined;
   ctx.after('sample', isFirst && outcome.ok ? SECOND_MS : SAMPLE_INTERVAL_MS, { type: 'sample' });
@@ -112,7 +116,11 @@ function told(state: UsageState, sample: UsageSample, ctx: ActorContext): UsageS
   return next;
 }
 
-function handleRequest(state: UsageState, replyTo: ActorRef<UsageReport>, ctx: ActorContext): UsageState {
+function handleRequest(
+  state: UsageState,
+  replyTo: ActorRef<UsageReport>,
+  ctx: ActorContext,
+): UsageState {
   const { newest, usage, waiting } = state;
   const isFresh = newest !== undefined && ctx.clock.monotonicMs() - newest.atMs < FRESH_MS;
   if (isFresh && usage !== undefined) {

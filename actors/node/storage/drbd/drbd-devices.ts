@@ -250,7 +250,12 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     );
     if (!marked.ok) return marked;
     const message = connectMessage(replica, address, step);
-    const connected = await runStepCommand('perl', ['-e', SEND_PROGRAM], CONNECT_TIMEOUT_MS, message);
+    const connected = await runStepCommand(
+      'perl',
+      ['-e', SEND_PROGRAM],
+      CONNECT_TIMEOUT_MS,
+      message,
+    );
     if (connected.ok) connections.set(replica.number, step.to);
     return connected;
   };

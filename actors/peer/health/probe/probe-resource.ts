@@ -60,6 +60,10 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
     plural: 'probes',
     singular: 'probe',
     kind: KIND,
+    description:
+      'Starts a test pod on `node`, or on up to ten nodes, and responds with the result of each ' +
+      'step. See `skein doctor --probe`.',
+    spec: specSchema,
     verbs: ['create'],
     isUnlisted: true,
     handler: async ({ body, user }) => {

@@ -2,7 +2,7 @@
 // to this zone's store.
 
 import { isDeepStrictEqual } from 'node:util';
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import type { Compare, Operation, Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
@@ -170,7 +170,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
   };
 
   const isReady = async (): Promise<Result<unknown>> => {
-    if (speaks(view, 'zones')) return store.barrier(STORE_TIMEOUT_MS);
+    if (hasLevelFeature(view, 'zones')) return store.barrier(STORE_TIMEOUT_MS);
     const sentence =
       'zones can be federated only after all peers of this zone run the new version: skein upgrade finish';
     return failed(new SkeinError('unsupported', sentence));

@@ -5,7 +5,7 @@
 //
 // Nothing is written while nothing changes.
 
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import type { Store, TransactionResult } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
@@ -94,7 +94,8 @@ const CHECK: CharterMessage = { type: 'look' };
 /** The charter that federates this zone; undefined if there are no other zones. */
 function federationCharter({ view }: Pick<Store, 'view'>) {
   const [charter, self] = [charterOf(view), ownZone(view)];
-  if (charter === undefined || self === undefined || !speaks(view, 'zones')) return undefined;
+  if (charter === undefined || self === undefined || !hasLevelFeature(view, 'zones'))
+    return undefined;
   const isFederated = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
   return isFederated ? { charter, self } : undefined;
 }

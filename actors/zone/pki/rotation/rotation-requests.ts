@@ -1,6 +1,6 @@
 // Records an administrator's request to rotate the certificate authority, and reports the rotation's progress.
 
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import type { KeyValue, Store } from '../../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -89,7 +89,7 @@ export async function requestRotation(
   const kv = view.get(clusterKey);
   const cluster = kv && parseCluster(kv.value);
   if (requested === 'begin' && cluster?.next !== undefined) return ok(undefined);
-  if (!speaks(view, 'new-authority')) {
+  if (!hasLevelFeature(view, 'new-authority')) {
     const sentence =
       'peers of an older version do not support rotation: upgrade all peers, then run `skein upgrade finish`';
     return failed(new SkeinError('forbidden', sentence));

@@ -4,7 +4,7 @@
 //   peer suspected --> kernel probed each second --> node lost: result written on the Node
 //   a pod's wait is over, within the rate limit --> duration written on the Node --> eviction controller deletes
 
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
@@ -119,7 +119,7 @@ function check(state: SilenceState, ctx: SilenceContext): void {
     if (member?.status === 'alive' || (member === undefined && !isLost(node))) continue;
     const unreachable = known.get(name) ?? newUnreachableNode(node);
     nodes.set(name, unreachable);
-    if (!speaks(store.view, 'eviction-policy')) continue;
+    if (!hasLevelFeature(store.view, 'eviction-policy')) continue;
     if (checkNode(state, node, unreachable, member, ctx)) isWaiting = true;
   }
   if (nodes.size === 0) return;

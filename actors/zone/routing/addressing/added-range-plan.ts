@@ -3,7 +3,7 @@
 //   created --> its ranges are in the record, which all machines watch
 //   deleted --> closed, until the last Service with an address in it is gone --> removed from the record, and deleted
 
-import { prefixEnd, speaks } from '../../../../consensus/index.ts';
+import { prefixEnd, hasLevelFeature } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
@@ -87,7 +87,8 @@ export function reconcileAddedRange(
   name: string,
   { nowMs }: Moment,
 ): Plan {
-  if (!speaks(records, 'networks')) return untilUpgraded(view.get('ServiceCIDR', '', name), nowMs);
+  if (!hasLevelFeature(records, 'networks'))
+    return untilUpgraded(view.get('ServiceCIDR', '', name), nowMs);
   const all = view
     .list('ServiceCIDR')
     .filter((one) => one.metadata?.name !== OWN && problemOf(one, records, view) === undefined);

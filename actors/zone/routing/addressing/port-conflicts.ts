@@ -2,7 +2,7 @@
 // status. Pure.
 
 import type { LoadBalancerIngress } from 'kubernetes-types/core/v1.d.ts';
-import { speaks } from '../../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../../consensus/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
@@ -29,7 +29,7 @@ const NOTES_LIMIT = 50;
 const NOTES_INTERVAL_MS = 1_000;
 
 export function planPortOrder(table: PortTable, records: StoreView, nowMs: number): Plan {
-  if (!speaks(records, 'port-order')) return NO_PLAN;
+  if (!hasLevelFeature(records, 'port-order')) return NO_PLAN;
   const stored = readPortOrder(records);
   const next = nextPortOrder(table.tickets, stored, nowMs);
   const hasReleased = Object.values(next).some(({ releasedAtMs }) => releasedAtMs !== undefined);

@@ -16,6 +16,7 @@ import { createRingLogger, createSystemClock } from '../../../../../runtime/inde
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { startFakeDriver } from './fake-driver.ts';
 import type { FakeDriver } from './fake-driver.ts';
+import { until } from '../../../../until.ts';
 
 const NAME = 'gpu.example.com';
 
@@ -80,7 +81,7 @@ describe('the devices of a node', () => {
   };
   /** As the pod's actor does: again, until the driver is there. */
   const prepared = async (pod: Pod): Promise<void> => {
-    while (!(await devices.prepare(pod)).ok) await new Promise((next) => setTimeout(next, 50));
+    await until('the devices are prepared', async () => (await devices.prepare(pod)).ok);
   };
   const create = async (claim: ResourceClaim): Promise<void> => {
     const written = await objects.write([{ type: 'create', kind: 'ResourceClaim', object: claim }]);
@@ -126,7 +127,7 @@ describe('the devices of a node', () => {
     await objects.write([{ type: 'delete', kind: 'ResourceClaim', object: claim }]);
     devices = openDevices();
     assert.deepEqual(await devices.pods(), { ok: true, value: ['uid-p'] });
-    while (!(await devices.release('uid-p')).ok) await new Promise((next) => setTimeout(next, 50));
+    await until('the devices are released', async () => (await devices.release('uid-p')).ok);
     assert.deepEqual(driver?.calls, ['prepare one', 'unprepare one']);
     assert.deepEqual(await devices.pods(), { ok: true, value: [] });
   });

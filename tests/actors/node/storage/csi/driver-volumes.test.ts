@@ -43,6 +43,7 @@ import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 import { needsMounts } from '../../containers/volumes/disk-harness.ts';
 import { skipBecause } from '../../../../skip-because.ts';
+import { until } from '../../../../until.ts';
 
 const DRIVER = 'test.skein.dev';
 const NODE = 'n1';
@@ -141,7 +142,7 @@ describe('volumes of storage drivers', () => {
   };
   const registered = async (): Promise<void> => {
     // The node looks for drivers each second.
-    while (driver.registrations.length === 0) await new Promise((next) => setTimeout(next, 20));
+    await until('the driver is registered', () => driver.registrations.length > 0);
   };
 
   before(function () {
@@ -244,7 +245,7 @@ describe('volumes of storage drivers', () => {
     brought = open();
     assert.deepEqual(valueOf(await brought.pods()), ['uid-a']);
     await registered();
-    while (!(await brought.release('uid-a')).ok) await new Promise((next) => setTimeout(next, 20));
+    await until('the volume is released', async () => (await brought.release('uid-a')).ok);
     assert.deepEqual(driver.calls, ['NodeUnpublishVolume volume-1', 'NodeUnstageVolume volume-1']);
   });
 

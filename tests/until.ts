@@ -1,0 +1,46 @@
+// Waiting in real time, for conditions that raise no event. Simulated tests wait in virtual time instead.
+
+import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
+import { HANG_MS } from './timeouts.ts';
+
+const POLL_INTERVAL_MS = 25;
+
+/** Polls until the condition holds. An error ends the wait, and a timeout names `what`. */
+export async function until(
+  what: string | (() => string),
+  holds: () => boolean | Promise<boolean>,
+  intervalMs = POLL_INTERVAL_MS,
+): Promise<void> {
+  const deadlineMs = performance.now() + HANG_MS;
+  while (!(await holds())) {
+    if (performance.now() > deadlineMs) {
+      assert.fail(`timed out after ${HANG_MS} ms: ${typeof what === 'string' ? what : what()}`);
+    }
+    await delay(intervalMs);
+  }
+}
+
+/** Polls until a value satisfies the condition, and returns it. Retries after errors; a timeout shows the last result. */
+export async function eventually<T>(
+  read: () => Promise<T>,
+  holds: (value: T) => boolean,
+): Promise<T> {
+  let value: T | undefined;
+  let failure: string | undefined;
+  await until(
+    () => failure ?? JSON.stringify(value),
+    async () => {
+      try {
+        [value, failure] = [await read(), undefined];
+        return holds(value);
+      } catch (error) {
+        // A failed assertion fails at once.
+        if (error instanceof assert.AssertionError) throw error;
+        failure = String(error);
+        return false;
+      }
+    },
+  );
+  return value as T;
+}
