@@ -93,9 +93,25 @@ function take(step: Step, values: readonly unknown[]): readonly unknown[] {
   }
 }
 
+/** Repeated `..` and unions select the same values again and again, which would take exponential time. */
+const REPETITION_LIMIT = 16;
+const ALWAYS_ALLOWED = 10_000;
+
 /** All values at a path. Empty if there are none. Throws TemplateError. */
-export const evaluatePath = (path: Path, value: unknown): readonly unknown[] =>
-  path.reduce<readonly unknown[]>((values, step) => take(step, values), [value]);
+export function evaluatePath(path: Path, root: unknown): readonly unknown[] {
+  let limit: number | undefined;
+  return path.reduce<readonly unknown[]>(
+    (values, step) => {
+      const next = take(step, values);
+      if (next.length <= ALWAYS_ALLOWED) return next;
+      limit ??= REPETITION_LIMIT * withAllBelow(root).length;
+      if (next.length <= limit) return next;
+      const why = `the path selects more than ${REPETITION_LIMIT} times as many values as the object has`;
+      throw new TemplateError(`${why}: use .. and unions less often`);
+    },
+    [root],
+  );
+}
 
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);

@@ -120,6 +120,7 @@ export const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
     inputs: () => [
       '.spec.template.spec.containers[?(@.name=="c")].ports[0].name',
       "{range ..containers[*]}{.env[0:1]['name','value']}{\"\\n\"}{end}",
+      `{${'.'.repeat(60)}name}`,
     ],
   },
   cron: {
@@ -130,6 +131,6 @@ export const FUZZ_TARGETS: Readonly<Record<string, FuzzTarget>> = {
       times.next(NOW_MS, NOW_MS);
       times.last(NOW_MS - 86_400_000, NOW_MS);
     },
-    inputs: () => ['*/5 1-3,7 ? jan-mar sun', '@every 1h30m', '@daily'],
+    inputs: () => ['*/5 1-3,7 ? jan-mar sun', '@every 1h30m', '@daily', ', 1 3,7 ? 3'],
   },
 };

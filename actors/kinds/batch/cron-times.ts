@@ -90,6 +90,8 @@ function firstMinute(
 
 /** A function that tells when the schedule is next due after a moment; undefined if never. */
 function nextAfter(fields: CronFields, timeZone: string): (afterMs: number) => number | undefined {
+  // A field that is only a comma is valid, and names nothing.
+  if (fields.minutes.size === 0 || fields.hours.size === 0) return () => undefined;
   const aheadMs = timeZone === 'UTC' ? () => 0 : createZoneClock(timeZone);
   const firstOn = (dayMs: number, afterMs: number): number | undefined => {
     // Two, if clocks are changed about then.

@@ -71,6 +71,16 @@ describe('kinds/batch/cron-times', () => {
     assert.equal(last(nowMs, nowMs), undefined);
   });
 
+  it('searches no days for a schedule that names no minute or no hour', () => {
+    for (const text of [', 1 * * *', '1 , * * *']) {
+      const parsed = parseCronSchedule(text);
+      assert.ok(typeof parsed !== 'string' && 'days' in parsed);
+      const days = { has: () => assert.fail('a day was searched') } as never;
+      const times = createCronTimes({ ...parsed, days }, 'Europe/Berlin');
+      assert.deepEqual([times.next(0, 0), times.last(0, 86_400_000)], [undefined, undefined]);
+    }
+  });
+
   it('writes a moment as a clock in its time zone shows it', () => {
     const atMs = Date.UTC(2026, 6, 1, 22, 30);
     assert.equal(zonedTimestamp(atMs), '2026-07-01T22:30:00Z');
