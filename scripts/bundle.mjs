@@ -1,4 +1,5 @@
-// Puts the program `skein` together from what was compiled: hundreds of small modules take a peer more time to load than all else that it does until it is ready.
+// Bundles the compiled modules into the `skein` program. Loading hundreds of small modules would take a peer longer
+// than the whole rest of its start.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -72,7 +73,7 @@ const shape = {
   metafile: true,
 };
 
-/** Large, and needed by few commands or late. Each is a script of its own, which is loaded at its first use. */
+/** Large libraries that few commands need, or need only late. Each is a separate script, loaded at its first use. */
 const LIBRARIES = {
   '@grpc/grpc-js': 'grpc',
   '@peculiar/x509': 'x509',
@@ -93,7 +94,7 @@ const librariesApart = {
   },
 };
 
-/** The object `z` holds all of zod with sixty languages; of a namespace, only what is used is taken. */
+/** Imports zod as a namespace, which can be tree-shaken. The object `z` would pull in all of zod with sixty locales. */
 const zodByName = {
   name: 'zod-by-name',
   setup: ({ onLoad }) => {
@@ -105,7 +106,10 @@ const zodByName = {
   },
 };
 
-/** What cli/start/scripts.ts runs. V8 keeps the text in memory, so it has no spaces; names stay, for stack traces. */
+/**
+ * Builds the scripts that cli/start/scripts.ts runs. V8 keeps their text in memory, so whitespace is minified;
+ * identifiers are kept for stack traces.
+ */
 async function buildScripts(options) {
   const { outputFiles, metafile } = await build({
     ...shape,
@@ -123,7 +127,8 @@ async function buildScripts(options) {
     write: false,
     ...options,
   });
-  // Patterns may have other letters than ASCII, and with a single one V8 needs two bytes for each.
+  // Escapes non-ASCII characters, which regular expressions may contain: a single one makes V8 store the whole script
+  // with two bytes per character.
   const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
   for (const { path, text } of outputFiles) {
     writeFileSync(path, text.replace(/[\u0080-\uffff]/g, escaped));
@@ -131,7 +136,7 @@ async function buildScripts(options) {
   return metafile.inputs;
 }
 
-/** What programs import from the package: package.json says under which paths. */
+/** The package's public entry points. package.json maps import paths to them. */
 const EXPORTED = ['runtime', 'mesh', 'consensus', 'actors'];
 const PARTS = {
   main: 'dist/cli/main.js',
@@ -173,7 +178,7 @@ for (const part of EXPORTED) {
 }
 execFileSync(process.execPath, [join('scripts', 'compile.mjs'), outdir], { stdio: 'inherit' });
 
-/** Of our modules, small programs take only what they use: a module does nothing by being imported. */
+/** Marks Skein's modules as free of side effects, so that the small helper programs include only the code they use. */
 const onlyWhatIsUsed = {
   name: 'only-what-is-used',
   setup: ({ onResolve, resolve }) => {
@@ -185,22 +190,22 @@ const onlyWhatIsUsed = {
   },
 };
 
-// What outlives a peer shares no file with it.
+// Helper programs that outlive a peer are bundled separately, and share no file with the peer's program.
 const small = { ...shape, plugins: [onlyWhatIsUsed, zodByName] };
 const keeper = 'dist/actors/node/containers/keeper/main.js';
-// Node's loader of modules would take a quarter of each keeper's start, and a tenth of its memory.
+// The keeper is CommonJS: Node's ES module loader would take a quarter of its start time and a tenth of its memory.
 await build({
   ...small,
   entryPoints: { keeper },
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
-  // Only code that a keeper leaves out has it.
+  // `import.meta` occurs only in code that is left out of the keeper's bundle.
   logOverride: { 'empty-import-meta': 'silent' },
 });
 await build({
   ...small,
   entryPoints: {
-    // The fuse of a keeper of an earlier release starts the next one by this name.
+    // The watchdog of a keeper from an earlier release starts the next keeper by this file name.
     keeper,
     fence: 'dist/actors/node/containers/cri/fence/main.js',
     archivist: 'dist/actors/node/logs/worker/main.js',
@@ -208,7 +213,7 @@ await build({
   },
 });
 
-// What a browser loads from /ui/.
+// The dashboard, which a browser loads from /ui/.
 const page = join('cli', 'dashboard', 'page');
 const dashboard = join(outdir, 'dashboard');
 const { metafile: ofPage } = await build({

@@ -1,4 +1,4 @@
-// Loads the bundled program without starting anything, and writes what this Node has compiled of it.
+// Writes V8's code cache for the bundled program: loads its scripts with this Node, without starting anything.
 //
 //   node scripts/compile.mjs FOLDER
 
@@ -9,7 +9,7 @@ import { scripts } from '../dist/program/scripts.js';
 const { commands, actors } = scripts.exportsOf('skein');
 commands();
 actors();
-// The library for certificates needs it.
+// @peculiar/x509 needs this polyfill.
 await import('reflect-metadata');
 for (const file of readdirSync(new URL('../dist/program', import.meta.url))) {
   if (file.endsWith('.script')) scripts.exportsOf(basename(file, '.script'));

@@ -1,9 +1,9 @@
-// Reads a published CustomResourceDefinition: without descriptions, and without versions that nobody is served.
+// Reads a published CustomResourceDefinition, without its descriptions and without versions that are not served.
 
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 
-/** A property may be named `description`, too. */
+/** Removes descriptions from a schema, but keeps properties that are themselves named `description`. */
 function bare(value, isProperties = false) {
   if (Array.isArray(value)) return value.map((one) => bare(one));
   if (typeof value !== 'object' || value === null) return value;
@@ -14,7 +14,7 @@ function bare(value, isProperties = false) {
   );
 }
 
-/** The definition in that file, as JSON. */
+/** The CustomResourceDefinition in a YAML file, as JSON. */
 export function definitionText(file) {
   const { apiVersion, kind, metadata, spec } = bare(parse(readFileSync(file, 'utf8')));
   const versions = spec.versions.filter(({ served }) => served);

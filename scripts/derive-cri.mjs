@@ -2,8 +2,8 @@
 // Usage: node scripts/derive-cri.mjs CRI_V1.json > actors/node/containers/cri/messages.generated.ts && npx oxfmt
 //   CRI_V1.json   the interface as protobufjs writes it: `pbjs -t json api.proto`
 //
-// Only the calls below come along, and of their messages no field that this project never reads or writes. Names are in
-// camelCase: on the wire there are numbers.
+// Only the calls below are included, without the message fields that Skein never reads or writes. Field names are
+// converted to camelCase, which is safe because the wire format uses field numbers.
 
 import { readFileSync } from 'node:fs';
 
@@ -13,13 +13,13 @@ const CALLS = {
   ImageService: 'ListImages ImageStatus PullImage RemoveImage ImageFsInfo',
 };
 
-/** Messages that nothing here needs; their fields are left out. */
+/** Messages that Skein does not use; fields of these types are left out. */
 const UNUSED = new Set(
   'WindowsPodSandboxConfig WindowsContainerConfig WindowsContainerResources HugepageLimit PsiStats SwapUsage IoUsage ContainerUser ContainerResources'.split(
     ' ',
   ),
 );
-/** Fields that nothing here needs, of messages that are. */
+/** Unused fields of messages that Skein does use. */
 const UNUSED_FIELDS = new Set(
   'LinuxSandboxSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.seccomp_profile_path LinuxContainerSecurityContext.apparmor_profile PullImageRequest.sandbox_config Mount.mount_options Mount.recursive_read_only'.split(
     ' ',
@@ -39,7 +39,7 @@ const SCALARS = {
 const camel = (name) => name.replace(/_([a-z0-9])/g, (_, letter) => letter.toUpperCase());
 
 const published = JSON.parse(readFileSync(process.argv[2], 'utf8')).nested.runtime.nested.v1.nested;
-/** Also messages and enums that are declared inside others. */
+/** Finds a message or enum by name, including types nested in the message `within`. */
 const find = (name, within) => published[within]?.nested?.[name] ?? published[name];
 
 const wanted = new Map();

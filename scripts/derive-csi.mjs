@@ -2,7 +2,7 @@
 // Usage: node scripts/derive-csi.mjs CSI.proto > actors/node/storage/csi/messages.generated.ts && npx oxfmt
 //   CSI.proto     csi.proto of the Go module github.com/container-storage-interface/spec
 //
-// Only the calls below come along. Peers make those to a node; drivers and their tests speak the others, too.
+// Only the calls below are included. Peers make the Node calls; CSI drivers and their tests use the other calls too.
 
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
@@ -16,7 +16,7 @@ const CALLS = {
 
 const SCALARS = { string: 'string', bool: 'boolean', int32: 'number', int64: 'number' };
 
-/** It also declares marks for its own fields, which mean nothing on the wire. */
+/** The .proto file without its `extend` blocks, which declare custom options that do not affect the wire format. */
 const text = readFileSync(process.argv[2], 'utf8').replaceAll(/^extend .*\{[^}]*\}/gm, '');
 const { root } = protobuf.parse(text, { keepCase: false });
 for (const known of ['timestamp', 'wrappers']) {
@@ -25,7 +25,7 @@ for (const known of ['timestamp', 'wrappers']) {
 root.resolveAll();
 const published = root.lookup('csi.v1');
 
-/** Messages are declared inside others; here each has a name of its own. */
+/** Flattens the name of a nested message into a unique top-level name. */
 const nameOf = ({ fullName }) =>
   fullName.replace(/^\.(csi\.v1|google\.protobuf)\./, '').replaceAll('.', '');
 

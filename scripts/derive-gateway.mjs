@@ -1,8 +1,8 @@
 // Derives actors/zone/ingress/gateway/definitions.generated.ts from the published definitions of the Gateway API.
 // Usage: node scripts/derive-gateway.mjs DIRECTORY > actors/zone/ingress/gateway/definitions.generated.ts
 //
-// DIRECTORY is config/crd/standard of the Go module sigs.k8s.io/gateway-api. Descriptions are left out, and versions that
-// nobody is served.
+// DIRECTORY is config/crd/standard of the Go module sigs.k8s.io/gateway-api. Descriptions, and versions that are not
+// served, are left out.
 
 import { join } from 'node:path';
 import { definitionText } from './definition-text.mjs';

@@ -2,20 +2,20 @@
 // Usage: node scripts/derive-protobuf.mjs PROTOBUF_FIELDS.json K8S_IO_DIRECTORY > actors/api/protobuf/messages.generated.ts
 //   PROTOBUF_FIELDS.json   by message, by field: [number, type]
 //   K8S_IO_DIRECTORY       holds api/, apimachinery/, apiextensions-apiserver/ and kube-aggregator/, Kubernetes' Go
-//                          types, for what the fields do not say: their names in JSON, and which are pointers
+//                          types, which give the fields' names in JSON and show which fields are pointers
 //
-// A message is its fields, parted by `, `; a field is `name number type[shape][?]`.
-//   name    in JSON; `.` for a message whose fields are those of the message around it
+// A message is written as its fields, separated by `, `; a field is `name number type[shape][?]`.
+//   name    the name in JSON; `.` for an embedded message whose fields are inlined into its parent
 //   type    string, bool, int32, int64, double, bytes, a special form (time microtime quantity int-or-string json
 //           strings), or a message; strings is a message that is a list of strings
-//   Messages that JSON shows as something else than their fields have these named as in protobuf.
+//   Messages with a custom JSON form keep the protobuf names of their fields.
 //   shape   `[]` a list, `{}` a map from strings
-//   ?       a value that is zero was not given: writers always write it, JSON leaves it out
+//   ?       the zero value means unset: protobuf writers always write it, and JSON omits it
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Whose kinds are served, now or soon; what they refer to comes along. */
+/** The API packages whose kinds are served, now or soon. The messages that these kinds refer to are included too. */
 const PACKAGES = new Set(
   [
     'admissionregistration.v1 apiextensions.v1 apiregistration.v1 apps.v1 authentication.v1 authorization.v1',
@@ -36,7 +36,7 @@ const SPECIAL = {
   'pkg.runtime.RawExtension': 'json',
 };
 
-/** What answers and requests hold beside objects; `v1` and `meta.k8s.io/v1` are where clients look for them. */
+/** Messages that requests and responses contain besides objects. Clients expect them in `v1` and `meta.k8s.io/v1`. */
 const SHARED = [
   'k8s.io.apimachinery.pkg.apis.meta.v1.APIGroup',
   'k8s.io.apimachinery.pkg.apis.meta.v1.APIGroupList',
@@ -54,7 +54,7 @@ const SCALARS = new Set(['string', 'bool', 'int32', 'int64', 'double', 'bytes'])
 const shortName = (name) => name.split('.').slice(-3).join('.');
 const packageOf = (name) => name.slice(0, name.lastIndexOf('.'));
 
-/** By Go type, by protobuf field: its name in JSON, whether it is a pointer, whether JSON leaves out its zero. */
+/** For each Go type and protobuf field number: the field's JSON name, whether it is a pointer, and `omitempty`. */
 function readGoTypes(directory) {
   const types = new Map();
   let fields;
@@ -104,11 +104,11 @@ function main(fieldsPath, goPath) {
   process.stdout.write(print(wanted));
 }
 
-/** All lists are alike, so that the table needs none of them. */
+/** Checks that a List message has the standard fields, so that the generated table need not contain any List. */
 function checkList(published, name) {
   const { metadata, items, ...more } = published[name] ?? { metadata: [1], items: [2] };
   if (metadata[0] !== 1 || items[0] !== 2 || Object.keys(more).length > 0) {
-    throw new Error(`${name} is unlike other lists: actors/api/protobuf/encode.ts must know it`);
+    throw new Error(`${name} is a non-standard list: handle it in actors/api/protobuf/encode.ts`);
   }
 }
 
@@ -132,7 +132,7 @@ function typeOf(text, message, published, goOf, refer) {
   if (SCALARS.has(given)) return { type: given, shape };
   const name = given.startsWith('.') ? given.slice(1) : `${packageOf(message)}.${given}`;
   if (SPECIAL[shortName(name)] !== undefined) return { type: SPECIAL[shortName(name)], shape };
-  if (published[name] === undefined) throw new Error(`no message ${name}, of ${message}`);
+  if (published[name] === undefined) throw new Error(`${message} uses unknown message ${name}`);
   if (goOf(name) === undefined) return { type: 'strings', shape };
   refer(name);
   return { type: shortName(name), shape };

@@ -1,18 +1,18 @@
 // Derives actors/kinds/schema/schema.generated.ts from a published Kubernetes OpenAPI v2 file.
 // Usage: node scripts/derive-schema.mjs OPENAPI.json actors/api/protobuf/messages.generated.ts > actors/kinds/schema/schema.generated.ts
 //
-// A property is one text: `type[shape][!|?][ list=…][ patch=…][ key=…][ map=atomic]`.
+// Each property is written as one string: `type[shape][!|?][ list=…][ patch=…][ key=…][ map=atomic]`.
 //   type    a scalar (string bytes int32 int64 float boolean time microtime quantity int-or-string any) or a definition
 //   shape   `[]` a list, `{}` a map from strings
 //   !       required
-//   ?       a zero (false, 0, '') is the same as none
+//   ?       the zero value (false, 0, '') is the same as an absent field
 //   list    `set`, or `map:key,key` for lists whose items are told apart by these fields; else atomic
 //   patch   patch strategies of strategic merge; key: the merge key of such a list
 //   map     `atomic`: an object that is replaced whole
 
 import { readFileSync } from 'node:fs';
 
-/** The served kinds; everything they refer to comes along. */
+/** The served kinds. All definitions that they refer to are included too. */
 const ROOTS = [
   'core.v1.Namespace',
   'core.v1.Node',
@@ -80,7 +80,7 @@ const ROOTS = [
   'storagemigration.v1.StorageVersionMigration',
 ];
 
-/** Published as required, and yet set by the server when left out, or refused in words of its own. */
+/** Fields that OpenAPI marks as required, but that the server defaults, or rejects with a message of its own. */
 const DEFAULTED = {
   'apps.v1.ControllerRevision': ['data'],
   'apps.v1.DaemonSet': ['spec'],
@@ -92,12 +92,12 @@ const DEFAULTED = {
   'core.v1.Sysctl': ['value'],
   'meta.v1.GroupResource': ['group'],
 };
-/** Published as optional, and yet always there in answers. */
+/** Fields that OpenAPI marks as optional, but that responses always contain. */
 const ALWAYS_THERE = {
   'apps.v1.ControllerRevision': ['revision'],
 };
 
-/** What requests and answers hold beside objects of these kinds. */
+/** Definitions that requests and responses contain besides objects of the served kinds. */
 const SHARED = [
   'meta.v1.DeleteOptions',
   'meta.v1.ListMeta',
@@ -121,7 +121,7 @@ const SCALARS = {
 
 const shortName = (name) => name.split('.').slice(-3).join('.');
 
-/** `core.v1.Container stdin` for each field of which JSON leaves out a zero, as the table of protobuf messages says. */
+/** The fields whose zero value JSON omits, such as `core.v1.Container stdin`, from the table of protobuf messages. */
 function readOmitted(path) {
   const omitted = new Set();
   for (const [, message, fields] of readFileSync(path, 'utf8').matchAll(

@@ -4,9 +4,9 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } fro
 import { dirname, join, resolve } from 'node:path';
 import { run, stop } from './commands.mjs';
 
-/** An LTS. Node 25 and later link to libatomic, which a minimal Debian lacks. */
+/** An LTS release. Node 25 and later link to libatomic, which a minimal Debian lacks. */
 const VERSION = '24.24.0';
-/** Of the packages `node-linux-*`, which hold nothing but Node's own files. */
+/** The integrity hashes of the npm packages `node-linux-*`, which contain only Node's own files. */
 const INTEGRITY = {
   x64: 'sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==',
   arm64:

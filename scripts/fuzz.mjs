@@ -51,9 +51,9 @@ function nodeCommand() {
 }
 const [program, ...node] = nodeCommand();
 
-/** @param {string} name @returns {boolean} whether nothing was found */
+/** @param {string} name @returns {boolean} true if the fuzzer found no fault */
 function fuzz(name) {
-  // Jazzer instruments nothing below node_modules, and CommonJS on every version of Node.
+  // Bundled as CommonJS, which Jazzer instruments on every version of Node, and outside node_modules, which it skips.
   const outfile = resolve('dist', 'fuzz', `${name}.cjs`);
   const contents = `import { FUZZ_TARGETS } from './dist/tests/fuzz/targets.js';
     export const fuzz = FUZZ_TARGETS.${name}.run;`;

@@ -1,5 +1,5 @@
-// Makes a release: `npm run package` puts the program and the Node that runs it into one executable, and that with the
-// documentation and the examples into an archive. For other processors than this machine's: `npm run package -- x64 arm64`.
+// Builds a release: `npm run package` combines the program and Node into one executable, and packs that executable with
+// the documentation and the examples into an archive. For other CPU architectures: `npm run package -- x64 arm64`.
 //
 //   dist/release/skein-linux-x64                 runs on a machine without Node
 //   dist/release/skein-0.2.0-linux-x64.tar.gz    the same as `skein`, docs/, examples/, licences, sbom.cdx.json
@@ -30,7 +30,7 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 process.chdir(root);
 const release = join('dist', 'release');
 
-/** Every program of the package, and what they read of it, by its path in the package. */
+/** The files to embed in the executable, by their path in the package: all programs, and the files that they read. */
 function inside() {
   const programs = readdirSync(join('dist', 'program'))
     .filter((name) => /\.(c?js|script)$/.test(name))
@@ -45,7 +45,7 @@ function inside() {
   return Object.fromEntries([...programs, ...read].map((name) => [name, join(root, name)]));
 }
 
-/** What the Node inside has compiled of the scripts, written to `folder`. */
+/** Writes the embedded Node's V8 code cache for the scripts to `folder`, and returns the cache files as assets. */
 function compiledBy(builder, folder) {
   run(builder, [join('scripts', 'compile.mjs'), folder]);
   return Object.fromEntries(
@@ -58,7 +58,7 @@ async function makeExecutable(processor, builder) {
   const extra = extraLibraries(readFileSync(node));
   if (extra.length > 0) stop(`${node} needs ${extra.join(', ')}, which a minimal system lacks`);
   const work = mkdtempSync(join(release, 'work-'));
-  // The Node of another processor cannot run here: that executable compiles at each start.
+  // Node for another CPU architecture cannot run here, so that executable has no code cache and compiles at each start.
   const compiled = processor === process.arch ? compiledBy(builder, work) : {};
   const [config, blob, partial] = ['sea.json', 'sea.blob', 'skein'].map((name) => join(work, name));
   const sea = {
@@ -115,7 +115,7 @@ function makeArchive(processor, executable) {
 
 const asked = process.argv.slice(2);
 const unknown = asked.find((word) => !PROCESSORS.includes(word));
-if (unknown !== undefined) stop(`there is no Node for ${unknown}: give ${PROCESSORS.join(' or ')}`);
+if (unknown !== undefined) stop(`unknown architecture ${unknown}: use ${PROCESSORS.join(' or ')}`);
 const builder = localEmbeddedNode();
 mkdirSync(release, { recursive: true });
 for (const processor of asked.length > 0 ? asked : [process.arch]) {

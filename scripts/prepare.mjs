@@ -1,4 +1,5 @@
-// npm runs this before it packs the project or installs it from a git URL: then it has only what git has, and no program.
+// npm's `prepare` script: builds the program before npm packs the project or installs it from a git URL, because git
+// has only the sources.
 import { existsSync, lstatSync, mkdirSync, realpathSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -11,9 +12,9 @@ const {
 } = process.env;
 
 /**
- * `npm install --global git+URL` first installs the temporary clone, which by mistake is done globally as well. So a
- * link to the clone stands where the package is unpacked next, and what was installed is gone with the clone
- * (npm/cli issue 6984).
+ * Works around npm/cli issue 6984. `npm install --global git+URL` first installs the temporary clone, and by mistake
+ * does that globally too. A symlink to the clone then occupies the directory where the package is unpacked next, so the
+ * installed files would be deleted with the clone.
  */
 function clearPlace() {
   const place = join(prefix, 'lib', 'node_modules', 'skein');
@@ -23,10 +24,11 @@ function clearPlace() {
   mkdirSync(place);
 }
 
-// `npx skein` in a clone links the clone into npx's cache, which runs this script: under running peers, if it built.
+// `npx skein` in a clone links the clone into npx's cache, which runs this script. A rebuild would then replace the
+// program under running peers.
 const isBuiltForNpx = command === 'exec' && existsSync(join('dist', 'program', 'skein.js'));
 
-// That first time is for packages that are needed here, and those come anyway.
+// Skips npm's inner install of the clone: it only fetches the build's dependencies, which setup.mjs installs anyway.
 if (inner === undefined && !isBuiltForNpx) {
   if (isGlobal === 'true' && process.cwd().startsWith(realpathSync(cache))) clearPlace();
   await import('./setup.mjs');

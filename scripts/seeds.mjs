@@ -1,4 +1,4 @@
-// Runs, with seeds that nobody chose, the tests that leave something to chance: `npm run test:seeds -- --rounds 3 actors/kinds`.
+// Runs the randomised tests with fresh random seeds: `npm run test:seeds -- --rounds 3 actors/kinds`.
 import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -12,7 +12,10 @@ const { values, positionals: places } = parseArgs({
 });
 const mocha = createRequire(import.meta.url).resolve('mocha/bin/mocha.js');
 const tests = join('dist', 'tests');
-/** By what they import: properties of fast-check, or the seed itself. Torture and etcd have commands of their own. */
+/**
+ * The randomised tests, recognised by their import of fast-check or seeds.js. The torture and conformance tests have
+ * their own commands.
+ */
 const files = readdirSync(tests, { recursive: true })
   .filter((name) => name.endsWith('.test.js') && !/^(torture|conformance)\//.test(name))
   .filter((name) => places.length === 0 || places.some((place) => name.startsWith(place)))
@@ -22,7 +25,7 @@ const files = readdirSync(tests, { recursive: true })
 for (let round = 0; round < Number(values.rounds); round++) {
   const seed = values.seed ?? String(randomInt(2 ** 30));
   const replay = `SKEIN_SEED=${seed} npx mocha FILE`;
-  console.log(`seed ${seed}, ${files.length} files; to replay one that fails: ${replay}`);
+  console.log(`seed ${seed}, ${files.length} files; to replay a failing file: ${replay}`);
   const { status } = spawnSync(
     process.execPath,
     [mocha, '--parallel', '--jobs=2', '--timeout=3600000', '--reporter=dot', ...files],

@@ -1,4 +1,4 @@
-// Makes a fresh clone ready: checks Node, installs what the lock file names, builds. Quick when nothing changed.
+// Sets up a fresh clone: checks Node's version, installs the locked packages, and builds. Fast when nothing changed.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -18,13 +18,14 @@ function run(command, args) {
   if (done.status !== 0) stop(`\`${command} ${args.join(' ')}\` failed; its output is above.`);
 }
 
-/** Whether each package that the lock file names is there in its version; optional ones depend on the machine. */
+/** Whether each package in the lock file is installed in its locked version. Optional packages may be missing. */
 function isInstalled() {
   const installed = join(root, 'node_modules', '.package-lock.json');
   if (!existsSync(installed)) return false;
   const packagesIn = (path) => JSON.parse(readFileSync(path, 'utf8')).packages;
   const here = packagesIn(installed);
-  // What npm remembers of a folder stays when somebody deletes from it.
+  // npm's record of installed packages is not updated when a package's folder is deleted by hand, so check the folder
+  // too.
   const isThere = (path, version) =>
     here[path]?.version === version && existsSync(join(root, path));
   return Object.entries(packagesIn(join(root, 'package-lock.json'))).every(
@@ -33,7 +34,7 @@ function isInstalled() {
   );
 }
 
-/** The compiler leaves the output of sources that were deleted or renamed; mocha would run it for ever. */
+/** tsc leaves the output of deleted or renamed sources in place, and mocha would keep running those stale tests. */
 function removeStaleOutput() {
   const dist = join(root, 'dist');
   if (!existsSync(dist)) return;
@@ -49,8 +50,9 @@ if (major < 20 || (major === 20 && minor < 19)) {
 }
 if (!isInstalled()) {
   console.error('Installing packages…');
-  // Not `npm ci`: it refuses a lock file that lacks optional packages of other platforms, and not every registry has them all.
-  // No scripts: ours is this one. Not global, even if it is npm's own `install --global` that runs this.
+  // Not `npm ci`: it refuses a lock file that lacks optional packages of other platforms, and not every registry has
+  // them all. `--ignore-scripts`, because the project's own install script is this file. `--no-global`, because npm's
+  // `install --global` may be running this file.
   const quietly = ['--no-save', '--no-audit', '--no-fund', '--loglevel=error'];
   run('npm', ['install', '--ignore-scripts', '--no-global', '--location=project', ...quietly]);
 }

@@ -22,7 +22,7 @@ const names = firstFlag < 0 ? args : args.slice(0, firstFlag);
 const flags = args.slice(names.length);
 
 const total = { passing: 0, failing: 0, pending: 0 };
-/** The reports of failures, repeated at the end so that they stand together. */
+/** The reports of failures, which are repeated together at the end. */
 const failures = [];
 
 /** Runs one mocha process. Its output is printed when it has ended, so that outputs do not interleave. */
@@ -30,7 +30,7 @@ async function runBatch({ name, files }) {
   const startMs = performance.now();
   const compiled = files.map((file) => `dist/${file.replace(/\.ts$/, '.js')}`);
   const reporter = `--reporter=${files.length === 1 ? 'spec' : 'dot'}`;
-  // A file, not a pipe: a process that a test left behind would hold a pipe open.
+  // Output goes to a file, because a process that a test left behind would hold a pipe open.
   const directory = mkdtempSync(join(tmpdir(), 'skein-mocha-'));
   const log = openSync(join(directory, 'log'), 'a');
   const child = spawn(process.execPath, [mocha, reporter, '--no-color', ...compiled, ...flags], {

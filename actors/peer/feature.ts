@@ -22,7 +22,7 @@ import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, PeerParts, NodeParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 
-/** A peer uses these members in their order here. Only `start` may have side effects. */
+/** A peer calls these members in the order in which they are declared. Only `start` may have side effects. */
 export interface Feature {
   /** The singleton tasks of the zone. Every peer lists them all, because the write guard checks their rights. */
   readonly duties?: (peer: OpenedPeer) => readonly DutyDefinition[];
@@ -45,7 +45,7 @@ export interface StartedFeature {
   readonly stop?: (options: { readonly endPods: boolean }) => Promise<unknown> | void;
 }
 
-/** A peer whose Raft log is open. Its node does not exist yet, so the functions must not be called at once. */
+/** A peer whose Raft log is open. Its node does not exist yet, so its functions must only be called later. */
 export interface OpenedPeer {
   readonly options: PeerOptions;
   readonly ports: PeerPorts;

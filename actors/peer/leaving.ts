@@ -110,7 +110,8 @@ export async function leaveZone(
   if (why !== undefined) {
     return failed(new SkeinError('unavailable', `${why}: try again then, or delete the data`));
   }
-  // Otherwise their DRBD devices would keep running without a peer. A disk that hangs does not block leaving.
+  // Removes the volume replicas, or their DRBD devices would keep running without a Skein peer. A hung disk does not
+  // block leaving.
   await Promise.race([work?.evacuateReplicas(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);
   work?.letGo();
   const removed = await removeNode(objects, name);
@@ -172,7 +173,7 @@ async function removeNode(objects: Objects, name: string): Promise<Result<unknow
   });
 }
 
-/** Repeats a write while others change the object in between. `write` returns undefined if there is nothing to do. */
+/** Retries a write after conflicts with other writers. `write` returns undefined if there is nothing to do. */
 async function again(write: () => Promise<Result<unknown>> | undefined): Promise<Result<unknown>> {
   let last: Result<unknown> = ok(undefined);
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {

@@ -83,7 +83,7 @@ async function openNodeParts(
   if (addresses === undefined || signal.aborted) return undefined;
   mesh.setFacts({ nodeAddress: addresses.nodeAddress });
   const podNetwork = openPodNetwork(ports);
-  // The driver may have logs for it as soon as it opens.
+  // The log archive is opened first, because the driver may hand over logs as soon as it opens.
   const logs = ports.pods.openLogs?.();
   const joined = joinPods(ports.pods.createDriver(addresses.loopbackRange), podNetwork);
   const { driver, images } = await shareImages(joined, ports, deps);

@@ -34,7 +34,7 @@ import type { OpenedParts } from './peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { protocolAt } from './upgrade/supported-level.ts';
 
-/** What the Raft log needs of parts that are made from its own content. They are set once they exist. */
+/** The components that the Raft log needs but that are built from its own content. They are set once they exist. */
 export interface LateParts {
   objects?: Objects;
   writeGuard?: ProposalGuard;
@@ -49,7 +49,7 @@ export interface OpenedZone
   readonly close: () => Promise<void>;
 }
 
-/** Adds to `opened` how to close each part, in case a later part fails. */
+/** Adds a close function for each component to `opened`, in case a later component fails to open. */
 export async function openZone(
   options: PeerOptions,
   ports: PeerPorts,
@@ -155,7 +155,7 @@ function openRaftLog(
 export const stillOpening = (): SkeinError =>
   new SkeinError('overloaded', 'the leader of the zone is still starting: try again');
 
-/** The write guard checks Secrets as their author wrote them, before they were sealed. */
+/** The write guard checks Secrets as their author wrote them, before encryption. */
 const openedProposal = (proposal: Proposal, keys: SecretKeyring | undefined): Proposal =>
   keys === undefined
     ? proposal

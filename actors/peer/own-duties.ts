@@ -3,7 +3,7 @@
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { PeerOptions } from './peer-options.ts';
 
-/** What kube-apiserver does itself, so clients rely on it even where no controller runs. */
+/** The duties that kube-apiserver performs itself, so that clients rely on them even where no controllers run. */
 const OF_THE_API: ReadonlySet<string> = new Set([
   'api-availability',
   'api-endpoints',

@@ -30,7 +30,7 @@ export function peerHealth(mesh: Pick<Mesh, 'member' | 'onMember'>, clock: Clock
   };
 }
 
-/** The peers of the zone that this peer's replica can ask to be added. */
+/** The other peers of the zone, which this peer's Raft replica can ask to add it as a member. */
 export const othersInZone = (mesh: Mesh, zone: string): string[] =>
   mesh
     .members()

@@ -12,11 +12,11 @@ export interface PeerOptions {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
   readonly price?: string | undefined;
-  /** Creates the zone, unless there already is a log on disk. */
+  /** Whether this peer creates the zone, unless a Raft log already exists on disk. */
   readonly isFounder: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */
   readonly isWitness?: boolean;
-  /** False: it takes only the duties that the API itself needs. */
+  /** If false, the peer takes only the duties that the API itself needs. */
   readonly hasControllers?: boolean;
   /** Set if the last run did not end cleanly: how many runs in a row are known to have crashed. */
   readonly crashesBefore?: number | undefined;

@@ -36,7 +36,7 @@ export interface OpenedParts {
   readonly zoneLog: ZoneLog;
   readonly store: Store;
   readonly objects: Objects;
-  /** Undefined where Secrets are not sealed. */
+  /** Undefined if Secrets are not encrypted at rest. */
   readonly secretKeys: SecretKeyring | undefined;
 }
 
@@ -60,7 +60,7 @@ export interface NodeParts extends NodeRegistration {
   /** Undefined where pods have no logs. */
   readonly logs: LogArchive | undefined;
   readonly listeners: ListenerRegistry;
-  /** This peer's rules in the kernel. Absent where Services pass through this process. */
+  /** This peer's nftables rules. Absent if Services go through the userspace proxy. */
   readonly nftables: OpenedNftables | undefined;
   /** The ingress proxy; undefined if the machine has none. */
   readonly proxy: HttpProxy | undefined;

@@ -86,12 +86,12 @@ export interface MeshPorts {
   readonly timing?: MeshTiming;
   /** Finds a member at the address that the operator gave. */
   readonly findMember?: FindMember;
-  /** Called with other addresses that a claim with this peer's signature names. */
+  /** Called when a gossip claim with this peer's signature names other addresses, which may indicate a clone. */
   readonly selfElsewhere?: (addresses: readonly string[]) => void;
   /** Links to peers of other zones. Absent where none can be reached. */
   readonly guests?: RemoteTransport;
   readonly federation?: FederationAddressing;
-  /** Tells which memberships the log has ended, and reports each new one. */
+  /** Looks up which memberships have been revoked in the Raft log, and reports each new revocation. */
   readonly revocations?: {
     readonly isRevoked: (peer: PeerId) => boolean;
     readonly onRevoked: (revoked: (peer: PeerId) => void) => () => void;
@@ -103,7 +103,7 @@ export interface ZoneLogPorts {
   readonly disk: Disk;
   readonly directory: string;
   readonly segmentBytes?: number;
-  /** The log grows by at least this much between two snapshots. Default: that of the log. */
+  /** The Raft log grows by at least this much between two snapshots. Default: the Raft log's own default. */
   readonly snapshotFloorBytes?: number;
   /** The memory for the log and its state. Default: unlimited. */
   readonly memory?: ZoneMemory;
@@ -129,7 +129,7 @@ export interface MachinePorts {
   readonly enforceMemory?: (budget: MemoryBudget) => Promise<void>;
   /** The machine's data for the doctor. `driver` is the name of the driver, undefined at a witness. */
   readonly survey: (driver: string | undefined) => Promise<MachineSurvey>;
-  /** What an hour of this machine costs now; absent where no file says it. */
+  /** Reads the current hourly cost of this machine; absent if no price file is configured. */
   readonly readPrice?: () => Promise<Result<string>>;
 }
 
@@ -139,7 +139,7 @@ export interface PodPorts {
   readonly createDriver: (range: string | undefined) => ContainerDriver;
   /** Creates the storage for the volumes of this driver's pods. */
   readonly createVolumeDisk: (driver: ContainerDriver) => VolumeDisk;
-  /** Makes the keys of pods that want certificates. */
+  /** Generates the keys of pods that request certificates. */
   readonly createPodKey?: Signers['createKey'];
   readonly createProber: (driver: ContainerDriver) => Prober;
   /** The device drivers of this machine, and the records of what they prepared. Absent if there can be none. */
@@ -184,9 +184,9 @@ export interface MetricsPorts {
 /** The addresses on which Services and this node answer. */
 export interface ServicePorts {
   readonly listener: ProxyListener;
-  /** Where this peer itself listens for others. */
+  /** The ports on which this peer itself listens for other peers. */
   readonly ownPorts?: readonly number[];
-  /** For UDP. */
+  /** The userspace proxy's listener for UDP. */
   readonly datagramListener?: ProxyListener;
   /**
    * Cluster addresses and DNS names of Services. Absent if pods are processes, because these reach Services on
@@ -207,7 +207,7 @@ export interface ServicePorts {
  */
 export interface ClusterNetwork extends Pick<DnsOptions, 'sockets' | 'resolvers'> {
   readonly openServiceRange: OpenServiceRange;
-  /** Absent where Services always pass through this process. */
+  /** Absent if Services always go through the userspace proxy. */
   readonly openPackets?: OpenHostNftables;
   /** Claims and announces load balancer addresses. */
   readonly announcer: AddressAnnouncer;
@@ -228,10 +228,10 @@ export interface ApiPorts {
   readonly askUrl?: CallUrl;
   /** Connects to this peer's own API over the network, for clients that come through other zones. */
   readonly enter?: () => Promise<Duplex | undefined>;
-  /** Makes the backups of the schedule. Absent in a zone without an authority. */
+  /** Makes the scheduled backups. Absent in a zone without its own certificate authority. */
   readonly backups?: (deps: OpenedParts) => BackupWork;
   readonly audit?: ApiOptions['audit'];
-  /** Orders certificates for Ingresses. Absent where no authority can be reached. */
+  /** Orders certificates for Ingresses. Absent if no ACME server can be reached. */
   readonly acme?: AcmeClient;
   /** Sends notifications to alert receivers. Absent if none can be reached. */
   readonly notifyReceiver?: NotifyReceiver;

@@ -87,7 +87,7 @@ async function compose(
     objects,
     authorization,
     duties,
-    // A peer that returns after a while is known by its Node before it has sent its name.
+    // A returning peer is identified by its Node until it has gossiped its name.
     publishedName: (peer) => mesh.member(peer)?.facts.name ?? nodeNameOf(objects.view, peer),
     clock,
     log: log.child({ part: 'judge' }),

@@ -1,4 +1,4 @@
-// Summarises a stopped peer's state for people: objects, keys, names, and who holds the authority.
+// Summarises a stopped peer's state for people: objects, keys, names, and which peers hold the cluster's CA keys.
 
 import type { StoreView } from '../../consensus/index.ts';
 import { prefixEnd } from '../../consensus/index.ts';
@@ -13,9 +13,9 @@ export interface StateSummary {
   readonly keys: number;
   /** Names by peer ID. */
   readonly names: ReadonlyMap<string, string>;
-  /** Whether that peer can admit others and issue certificates. Only voters ever can. */
+  /** Whether the given peer can admit other peers and issue certificates. Only voters ever can. */
   readonly holdsAuthority: (peer: string) => boolean;
-  /** Whether that peer can open Secrets without asking others. */
+  /** Whether the given peer can decrypt Secrets without asking other peers. */
   readonly opensSecrets: (peer: string) => boolean;
 }
 

@@ -1,4 +1,4 @@
-// What a witness has instead of a node: it waits to be admitted, and opens streams to pods on other nodes.
+// The startup of a witness, which has no node: it waits to be admitted, and opens streams to pods on other nodes.
 
 import { createPodStreams } from '../node/containers/streams/mesh-pod-streams.ts';
 import type { PodStreams } from '../objects/containers/pod-streams.ts';

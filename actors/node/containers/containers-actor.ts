@@ -266,7 +266,7 @@ function handleOpened(
 const driverOf = ({ driver, objects }: ContainersState, pod: Stored<'Pod'>): ContainerDriver =>
   driver.forHandler?.(runtimeHandlerOf(pod, objects.view)) ?? driver;
 
-/** Starts the actor of a pod that is bound here. It takes over what an earlier run of this peer left of the pod. */
+/** Starts the actor of a pod bound to this node. The actor adopts containers left by an earlier run of this peer. */
 function adopt(
   state: ContainersState,
   pod: Stored<'Pod'>,
@@ -321,7 +321,7 @@ function adopt(
   resizePod(state, pod, driverOf(state, pod), ctx);
 }
 
-/** Node admission: why a new pod cannot run beside those on this node. Static pods always run. */
+/** Node admission: why a new pod cannot run beside the pods already on this node. Static pods always run. */
 function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
   const { nodeName, objects, store, pods, found } = state;
   const uid = pod.metadata?.uid ?? '';

@@ -9,8 +9,8 @@ import { retryMs } from './containers-state.ts';
 import type { ContainersState, ActorContext } from './containers-state.ts';
 
 /**
- * One write at a time, for all such pods. It works from the allocation record, so it also finds what earlier runs left
- * there.
+ * Releases the allocations of all deleted pods, one write at a time. Works from the allocation record, so it also finds
+ * pods that earlier runs of the peer left in the record.
  */
 export function releaseAllocation(state: ContainersState, ctx: ActorContext): void {
   const { store, objects, nodeName, pods, found } = state;

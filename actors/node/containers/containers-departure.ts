@@ -93,7 +93,10 @@ export function handlePodLeft(
   releaseAllocation(state, ctx);
 }
 
-/** Now this peer knows which of the pods that it found here no longer exist in the zone. */
+/**
+ * The view of the store is up to date, so this peer can tell which of the pods found in the driver no longer exist in
+ * the zone.
+ */
 export function caughtUp(
   state: ContainersState,
   outcome: Result<unknown>,
@@ -160,7 +163,7 @@ export function orphanEnded(
   if (outcome.ok) {
     state.found.delete(uid);
     releaseAllocation(state, ctx);
-    // A static pod with a changed manifest may be waiting for this end.
+    // A static pod with a changed manifest may be waiting for its previous version to terminate.
     if (isStaticUid(uid)) ctx.self.tell({ type: 'read-statics' });
     return;
   }

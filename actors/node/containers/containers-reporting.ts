@@ -66,7 +66,10 @@ function isConsideredLost({ objects, nodeName }: ContainersState): boolean {
   return findCondition(node?.status?.conditions, 'Ready')?.status === 'Unknown';
 }
 
-/** A node that is considered lost may still be able to write. It must not undo the zone's mark, or both would write forever. */
+/**
+ * A node that the zone considers lost may still be able to write. The node must not undo the not-ready condition that
+ * the zone set on its pods, or both would overwrite each other forever.
+ */
 function withZoneMark(state: ContainersState, pod: Stored<'Pod'>, status: PodStatus): PodStatus {
   const mark = findCondition(pod.status?.conditions, 'Ready');
   if (mark?.reason !== NODE_NOT_READY || !isConsideredLost(state)) return status;

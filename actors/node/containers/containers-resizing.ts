@@ -87,7 +87,10 @@ export function resizePromised(
   ctx.after(`resize ${uid}`, outcome.ok ? 0 : RETRY_SOON_MS, { type: 'resize', uid });
 }
 
-/** Resizes the running containers. Those that need a restart are restarted with the current manifest. */
+/**
+ * Resizes the running containers. Containers that need a restart for the resize are restarted with the current
+ * manifest.
+ */
 function change(
   state: ContainersState,
   entry: PodEntry,

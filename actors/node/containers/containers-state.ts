@@ -82,11 +82,11 @@ export interface ContainersArgs {
   /** The id of this peer. */
   readonly peer?: string;
   readonly hostIP: string;
-  /** HOST:PORT of this peer's API, for its pods; absent if they do not get it. */
+  /** HOST:PORT of this peer's API server, as passed to its pods; absent if pods are not given the address. */
   readonly api?: string;
   /** The memory of the whole machine. */
   readonly memoryBytes: number;
-  /** The number of its CPUs. */
+  /** The number of the machine's CPUs. */
   readonly cpus: number;
   readonly driver: ContainerDriver;
   readonly prober: Prober;
@@ -101,11 +101,14 @@ export interface ContainersArgs {
   /** The DNS server for cluster names; absent when there is none. */
   readonly clusterDns?: ClusterDns;
   readonly objects: Objects;
-  /** For the node's allocation record, and to know when the view is complete: before that, no pod counts as deleted. */
+  /**
+   * Used to read the node's allocation record, and to know when the view of the store is complete. Until then, no pod
+   * counts as deleted.
+   */
   readonly store: Pick<Store, 'barrier'> & { readonly view: Pick<StoreView, 'get'> };
   /** The static pods of this peer; absent when there are none. */
   readonly staticPods?: StaticPodSource;
-  /** Called with every pod here as soon as it is known whether it is ready; often repeated without a change. */
+  /** Called for every pod on this node as soon as its readiness is known; often called again without a change. */
   readonly reportServing: (uid: string, isServing: boolean) => void;
 }
 
@@ -120,7 +123,7 @@ export interface PodEntry {
   isLeaving: boolean;
   given: ActualResources;
   resize?: Resize;
-  /** Whether its node's allocation record or its containers are being changed. */
+  /** Whether a resize is in progress, in the node's allocation record or in the pod's containers. */
   isResizing?: boolean;
 }
 
@@ -145,12 +148,12 @@ export interface ContainersState extends ContainersArgs {
 
 /** The static pods of this peer. */
 export interface Statics {
-  /** By file name: the last text, and the pods in the last valid version. */
+  /** By file name: the file's last content, and the pods in its last valid version. */
   readonly files: Map<
     string,
     Pick<StaticFile, 'text'> & { readonly pods: readonly Stored<'Pod'>[] }
   >;
-  /** By uid. */
+  /** The static pods, by uid. */
   pods: ReadonlyMap<string, Stored<'Pod'>>;
   /** Whether the files have been read. Until then no pod counts as removed. */
   isRead: boolean;
@@ -165,7 +168,7 @@ export const RETRY_LIMIT_MS = 5_000;
 /** Changes within this time are written together. */
 const FLUSH_MS = 20;
 
-/** Whether a pod in the store is this one and is bound here. */
+/** Whether the pod in the store has this uid and is bound to this node. */
 export function isHere(
   { nodeName, peer }: ContainersState,
   pod: Stored<'Pod'> | undefined,
@@ -176,7 +179,7 @@ export function isHere(
   );
 }
 
-/** Whether the pod was asked to terminate, and none of it runs any more. */
+/** Whether the pod was asked to terminate, and none of its containers runs any more. */
 export const hasEnded = ({ lifecycle }: PodEntry): boolean =>
   lifecycle.ending?.isAsked === true && lifecycle.sandbox.type === 'stopped';
 

@@ -24,7 +24,7 @@ import type { StaticFile, UnreadFile } from './static/static-pod.ts';
 /** How often the files are read. */
 const READ_INTERVAL_MS = 5_000;
 
-/** With `isRead`, there are no files to read. */
+/** The initial state without static pods. Pass `isRead` as true if there are no manifest files to read. */
 export const noStatics = (isRead: boolean): Statics => ({
   files: new Map(),
   pods: new Map(),
@@ -68,7 +68,7 @@ export function staticsRead(
   const { statics } = state;
   // A file that was never readable may contain any of the pods, so none counts as removed until it was read.
   const isWhole = outcome.value.every((file) => 'text' in file || statics.files.has(file.name));
-  // Pods that were found here can now be compared with the files.
+  // The pods found in the driver can now be compared with the manifest files.
   if (isWhole && !statics.isRead && state.found.size > 0) ctx.self.tell({ type: 'seek-orphans' });
   const names = new Set(outcome.value.map(({ name }) => name));
   for (const name of statics.files.keys()) if (!names.has(name)) statics.files.delete(name);
@@ -126,7 +126,7 @@ function endRemoved(state: ContainersState, ctx: ActorContext, { adopt, gone }: 
     if (!state.pods.has(uid)) adopt(state, pod, ctx);
     gone(state, pod, uid, ctx);
   }
-  // The zone does not know these pods, so it does not have to be asked.
+  // Static pods are defined only by their files, so no answer from the zone is needed to remove them.
   for (const [uid, found] of state.found) {
     if (isStaticUid(uid) && !state.statics.pods.has(uid)) endOrphan(state, uid, found, ctx);
   }

@@ -1,4 +1,4 @@
-// Finds the pods that earlier runs of this peer left in the driver, and ends those that nobody wants.
+// Finds the pods that earlier runs of this peer left in the driver, and terminates the orphans among them.
 
 import { ok } from '../../../runtime/index.ts';
 import type { Logger, Result } from '../../../runtime/index.ts';
@@ -27,7 +27,7 @@ export async function findPods(
   );
 }
 
-/** Stops the pod with its own grace period, then removes everything of it. */
+/** Stops the pod with its own grace period, then removes it from the driver. */
 export async function endPod(driver: ContainerDriver, pod: FoundPod): Promise<Result<void>> {
   if (pod.sandbox === undefined) return ok(undefined);
   await stopContainers(driver, pod);
@@ -59,7 +59,7 @@ export async function haltAllPods(driver: ContainerDriver): Promise<Result<void>
   return halted.find(({ ok: isHalted }) => !isHalted) ?? ok(undefined);
 }
 
-/** The same when no peer was started: opens the driver for it, and closes it. */
+/** Like `haltAllPods`, for use when no peer is running: opens the driver, stops the pods, and closes the driver. */
 export async function haltLeftPods(driver: ContainerDriver, log: Logger): Promise<void> {
   const opened = await driver.open();
   const halted = opened.ok ? await haltAllPods(driver) : opened;

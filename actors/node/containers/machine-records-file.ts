@@ -17,7 +17,7 @@ interface Content {
   readonly list: readonly unknown[];
 }
 
-/** Undefined when it is damaged. */
+/** Undefined when the file is damaged. */
 function contentOf(text: string, name: ListName): Content | undefined {
   try {
     const { version, [name]: list } = (JSON.parse(text) ?? {}) as Record<string, unknown>;
@@ -36,7 +36,8 @@ export const createMachineRecordsFile = <T>(
     try {
       const content = contentOf(await readFile(path, 'utf8'), name);
       if (content === undefined) {
-        // Whatever is requested again is harmlessly redone. The rest stays in place until the machine reboots.
+        // The records are lost. Devices and volumes that are requested again are harmlessly set up again; the rest stay
+        // in place until the machine reboots.
         const aside = `${path}.damaged`;
         await rename(path, aside);
         log.error(`the record of ${KINDS[name]} is damaged; starting with an empty record`, {

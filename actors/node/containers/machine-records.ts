@@ -4,6 +4,6 @@ import type { Result } from '../../../runtime/index.ts';
 
 export interface MachineRecords<T> {
   readonly read: () => Promise<Result<readonly T[]>>;
-  /** Replaces all of them. When it resolves, they survive a crash of the machine. */
+  /** Replaces all records. Once this resolves, the records survive a crash of the machine. */
   readonly write: (records: readonly T[]) => Promise<Result<void>>;
 }

@@ -18,7 +18,7 @@ const REASONS: Readonly<Record<string, string>> = {
 export interface AdmissionCandidate {
   readonly pod: Stored<'Pod'>;
   /**
-   * The pods that already use resources of the node. Rarely needed, since a scheduler has reserved capacity for most
+   * The pods that already use resources of the node. Rarely called, since a scheduler has reserved capacity for most
    * pods.
    */
   readonly others: () => readonly Stored<'Pod'>[];
@@ -28,7 +28,7 @@ export interface AdmissionCandidate {
   readonly isPromised: boolean;
 }
 
-/** Why the pod fails. Undefined if it can run. */
+/** Why the node rejects the pod. Undefined if the pod can run. */
 export function refusalOf({
   pod,
   others,
@@ -42,7 +42,8 @@ export function refusalOf({
       others().flatMap(({ spec }) => hostPortsOf(spec)),
     );
   const lacks = (): readonly string[] => {
-    // A pod that has started here was admitted then. The peer's reservation may have grown since.
+    // A pod that has already started on this node is not checked again, since the peer's memory reservation may have
+    // grown meanwhile.
     const hasStarted = pod.status?.startTime !== undefined;
     if (isPromised || hasStarted || node === undefined) return [];
     const held = others().map((other) => [other.metadata?.uid ?? '', podRequests(other)] as const);

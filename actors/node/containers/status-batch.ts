@@ -20,7 +20,7 @@ export interface StatusBatch {
 
 /** What a batch needs to know about pods. */
 export interface BatchSource {
-  /** The right status; undefined when it must not be changed. */
+  /** The pod's current status as derived on this node; undefined when the stored status must not be changed. */
   readonly status: (pod: Stored<'Pod'>) => PodStatus | undefined;
   /** Whether the node's allocation record contains the pod. */
   readonly isHolding: (uid: string) => boolean;
@@ -46,7 +46,7 @@ export function nextBatch(
       continue;
     }
     const isOver = status.phase === 'Succeeded' || status.phase === 'Failed';
-    // A pod that is being deleted is released with its deletion a moment later.
+    // The allocation of a pod that is being deleted is released a moment later, together with its deletion.
     const isReleased = isOver && pod.metadata?.deletionTimestamp === undefined;
     if (isReleased && source.isHolding(uid)) {
       over ??= { pod, status };

@@ -82,7 +82,7 @@ const checks: readonly Check[] = [
   ...machineChecks,
 ];
 
-/** The most findings; faults come first. */
+/** The maximum number of findings; faults are listed first. */
 const FINDINGS_LIMIT = 500;
 
 interface LastProbe {
@@ -127,7 +127,7 @@ export function diagnose(examination: Examination): Diagnosis {
   return {
     answered: peers.length,
     asked: peers.length + silent.length,
-    // Each link is reported by both ends. If one of them did not answer, it still counts.
+    // Each link is reported by both ends. A link still counts if only one end answered.
     direct: Math.ceil(ends('direct') / 2),
     relayed: Math.ceil(ends('relayed') / 2),
     ...(slowestMs > 0 && { slowestMs: Math.round(slowestMs * 10) / 10 }),

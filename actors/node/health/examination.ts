@@ -37,7 +37,7 @@ const PEER_ID = 'skein.dev/peer-id';
 export const REPORT_TIMEOUT_MS = 3_000;
 
 export interface ExaminedPeer extends PeerReport {
-  /** How far its clock is ahead of the asking peer's; the error is up to half the round trip. */
+  /** How far the examined peer's clock is ahead of the requesting peer's; the error is up to half the round trip. */
   readonly aheadMs: number;
   readonly inexactMs: number;
 }
@@ -85,18 +85,18 @@ export interface Examination {
     readonly node: string;
     readonly hasNode: boolean;
   }[];
-  /** What machines must be able to mount, such as `nfs`. */
+  /** The volume types that machines must be able to mount, such as `nfs`. */
   readonly volumeTypes?: readonly string[];
   /** Claims whose data is on one machine, although it should be on two. */
   readonly lonely?: readonly DegradedClaim[];
   /** Alert receivers whose last delivery failed. */
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
-  /** What machines lack to hold volume replicas, if any claim asks for replication. */
+  /** The machines that cannot hold volume replicas, and what they lack, if any claim requests replication. */
   readonly unfit?: readonly UnfitNode[];
-  /** Claims with their data on one node, and whether a member has that name. */
+  /** Claims with their data on one node, and whether that node is still a member of the zone. */
   readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
   readonly sandboxFailures?: readonly SandboxFailure[];
-  /** Pods that wait until a person confirms that they have ended. */
+  /** Single-writer pods whose replacement waits until a person confirms that they have ended. */
   readonly waiting: readonly {
     readonly pod: string;
     readonly node: string;
@@ -113,7 +113,7 @@ export interface FailoverShortfall {
 
 /** What is wrong with scheduled backups. */
 export interface BackupProblem {
-  /** The age of the last one, if it is too old. */
+  /** The age of the last backup, if it is too old. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
 }

@@ -8,7 +8,7 @@ import type { CertificateObserver } from '../../objects/routing/services/certifi
 
 /** A webhook that has not failed for this time is forgotten. */
 const FAILURE_TTL_MS = 10 * 60_000;
-/** How many are remembered and reported. Beyond that, the least recently seen one is forgotten. */
+/** How many webhooks are remembered and reported. Beyond that, the least recently seen webhook is forgotten. */
 const WEBHOOKS_LIMIT = 64;
 const CERTIFICATES_LIMIT = 256;
 /** A certificate seen longer ago than this may have been renewed since. */
@@ -29,11 +29,11 @@ export const extensionSchema = z.object({
         /** The first failure, by the wall clock. */
         sinceMs: z.number(),
         refused: count,
-        /** Requests that were admitted without it. */
+        /** Requests that were admitted although the webhook failed. */
         passed: count,
         /** The last failure. */
         why: z.string().max(WHY_LENGTH),
-        /** Whether it has answered since. */
+        /** Whether the webhook has answered since its last failure. */
         answersAgain: z.boolean(),
       }),
     )

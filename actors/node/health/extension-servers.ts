@@ -18,7 +18,7 @@ export interface ExtensionServer {
   readonly object: string;
   /** `HOST:PORT` */
   readonly server: string;
-  /** Absent for API servers. The id is the one by which its failures are remembered. */
+  /** Absent for aggregated API servers. `id` is the key under which the webhook's failures are recorded. */
   readonly webhook?: { readonly id: string; readonly title: string };
   /** Whether the object can be deleted without harm. */
   readonly isDispensable?: boolean;

@@ -7,7 +7,7 @@ export interface BaseChain {
   readonly hook: string;
   readonly policyDrops: boolean;
   readonly rules: readonly string[];
-  /** All of its table, with the chains that it may jump to. */
+  /** The text of the chain's whole table, including the chains that it may jump to. */
   readonly table: string;
 }
 
@@ -15,14 +15,14 @@ export interface BaseChain {
 const CATCH_ALL =
   /^(-j (DROP|REJECT)\b|(counter( packets \d+ bytes \d+)? |log( prefix "[^"]*")? )*(drop|reject)\b)/;
 const MAY_ACCEPT = /\b(accept|jump|goto|vmap|queue)\b|-[jg] (?!DROP|REJECT|LOG)/;
-/** Rules for established connections let no new one through. */
+/** Matches rules that apply only to established connections, and so let no new connection through. */
 const ESTABLISHED_ONLY = /^(?!.*\bnew\b).*\bestablished\b/i;
-/** The rules that the peer adds carry its name. */
+/** The rules that Skein adds have the comment `skein`. */
 const OURS = /comment "?skein\b/;
 /** A port, a range or a list of them in a rule of nftables or iptables. */
 const PORTS = /dports? (?:\{([^}]*)\}|([\d:,-]+))/g;
 
-/** Of the tables that filter IPv4, except the peer's own. */
+/** The base chains of all nftables tables that filter IPv4, except Skein's own table. */
 function nftablesChains(ruleset: string): readonly BaseChain[] {
   return [...ruleset.matchAll(/^table ((?:ip|inet) (?!skein)\S+) \{$[^]*?^\}/gm)].flatMap(
     ([table, tableName]) =>
@@ -46,7 +46,10 @@ const iptablesChains = (table: string): readonly BaseChain[] =>
     table,
   }));
 
-/** From `nft list ruleset` and `iptables-save`. Both show the rules of iptables-nft, and the second does so in full. */
+/**
+ * Parses `nft list ruleset` and `iptables-save`. Both show the rules of iptables-nft, but only `iptables-save` shows
+ * them in full.
+ */
 export function baseChains(ruleset: string, saved: string): readonly BaseChain[] {
   const ofIptables = iptablesChains(/^\*filter$[^]*?^COMMIT$/m.exec(saved)?.[0] ?? '');
   const isShownTwice = ({ name }: BaseChain): boolean =>
@@ -54,7 +57,7 @@ export function baseChains(ruleset: string, saved: string): readonly BaseChain[]
   return [...ofIptables, ...nftablesChains(ruleset).filter((chain) => !isShownTwice(chain))];
 }
 
-/** The chains at this hook that refuse what no rule accepts, each with the rules that a packet can reach. */
+/** The default-deny chains at this hook, each with the rules that a packet can reach. */
 const refusingAt = (chains: readonly BaseChain[], hook: string): readonly BaseChain[] =>
   chains.flatMap((chain) => {
     const end = chain.rules.findIndex((rule) => CATCH_ALL.test(rule));
@@ -72,7 +75,7 @@ function isNamed(port: number, rules: string): boolean {
   return false;
 }
 
-/** A packet must pass every chain of its hook, so one that does not name a port closes it. */
+/** A packet must pass every chain of its hook, so a port is closed if any default-deny chain has no rule for it. */
 export const closedPorts = (
   chains: readonly BaseChain[],
   ports: readonly number[],

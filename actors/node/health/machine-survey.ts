@@ -10,7 +10,7 @@ const path = z.string().max(256);
 export const machineSchema = z.object({
   /** The drivers for its pods, as in skein.dev/drivers; none at a witness. */
   engines: z.array(z.string().max(64)).max(8),
-  /** The sockets of container engines that exist, and whether anything listens there. */
+  /** The container engine sockets that exist, and whether a process listens on each. */
   sockets: z.array(z.object({ path, answers: z.boolean() })).max(8),
   /** Why the peer is in safe mode; absent when it is not. */
   safeMode: z.string().max(1_024).optional(),
@@ -56,9 +56,9 @@ export const machineSchema = z.object({
   isTimeSet: z.boolean().optional(),
   /** Whether the kernel has overlayfs, which engines use for image layers. */
   hasOverlay: z.boolean().optional(),
-  /** The types of volumes whose program is missing, such as `nfs`; absent where none is. */
+  /** The volume types whose helper program is missing, such as `nfs`; absent if none is missing. */
   unmountable: z.array(z.string().max(32)).max(8).optional(),
-  /** The types of volumes whose module the kernel neither has nor can load; absent where there is none. */
+  /** The volume types whose kernel module is neither loaded nor loadable; absent if there are none. */
   withoutModule: z.array(z.string().max(32)).max(8).optional(),
   /** The peer's ports that a default-deny firewall has no rule for. */
   closedPorts: z.array(count).max(8).optional(),
@@ -76,7 +76,7 @@ export const machineSchema = z.object({
       logs: count,
       /** The age of the newest lines that were evicted for space within the last day. */
       deletedAgeMs: z.number().nonnegative().optional(),
-      /** The namespaces that took most of the archive then. */
+      /** The namespaces that used most of the log archive when lines were evicted. */
       largest: z
         .array(z.object({ namespace: z.string().max(253), bytes: z.number() }))
         .max(8)

@@ -29,7 +29,7 @@ export interface SurveyOptions {
   readonly directory: string;
   /** Where container engines listen. */
   readonly sockets: readonly string[];
-  /** Where the peer listens. */
+  /** The ports on which the peer listens. */
   readonly ports: readonly number[];
   readonly memoryBytes: number;
 }
@@ -110,7 +110,7 @@ function answers(path: string): Promise<boolean> {
   });
 }
 
-/** Each hanging sync occupies a thread of Node's small pool, so there is one at a time. */
+/** Each hanging fsync occupies a thread of Node's small pool, so only one measurement runs at a time. */
 const syncMeasurements = createSingleFlight<number | undefined>();
 
 const measureSyncInTime = (directory: string): Promise<number | undefined> =>
@@ -119,7 +119,7 @@ const measureSyncInTime = (directory: string): Promise<number | undefined> =>
     delay(SYNC_TIMEOUT_MS, SYNC_TIMEOUT_MS, { ref: false }),
   ]);
 
-/** Uses a file of its own in the same directory. */
+/** Measures the fsync latency of the directory's disk, with a separate file in that directory. */
 async function measureSync(directory: string): Promise<number | undefined> {
   const path = join(directory, '.doctor');
   const tookMs: number[] = [];

@@ -11,7 +11,7 @@ import type { MachineSurvey, SurveyMachine } from './machine-survey.ts';
 /** The most links without a direct path that are listed; further ones are only counted. */
 const LISTED_LINKS_LIMIT = 64;
 
-/** A link that is younger than this says nothing about datagrams yet. */
+/** A link younger than this has not had time to show whether datagrams work. */
 const SETTLED_MS = 15_000;
 
 const TENANT_LENGTH = 256;
@@ -42,17 +42,17 @@ const peerReportSchema = z.object({
       }),
     )
     .max(LISTED_LINKS_LIMIT),
-  /** How many more there are. */
+  /** How many further relayed or missing links are not listed. */
   omitted: count,
   /** Direct links on which datagrams work, and those on which they do not. */
   datagrams: count,
   noDatagrams: z.array(text(128)).max(LISTED_LINKS_LIMIT),
   machine: machineSchema.optional(),
-  /** Slow writes to its Raft log. */
+  /** Slow writes to the peer's Raft log. */
   slowDisk: z.object({ hangingMs: count, recent: count, longestMs: count }).optional(),
   /** Problems with users' webhooks and other extension servers. */
   extensions: extensionSchema.optional(),
-  /** The open watches of its API, and the namespaces and users that hold the most. */
+  /** The open watches on the peer's API server, and the namespaces and users that hold the most. */
   watches: z
     .object({
       open: count,
@@ -85,7 +85,10 @@ export interface PeerReportSource {
 const isHere = (member: Member | undefined): boolean =>
   member?.status === 'alive' || member?.status === 'suspect';
 
-/** A missing link is fine if it is only opened on demand, and was not needed or always succeeded. */
+/**
+ * A missing link is not a problem if the link is only opened on demand, and either was never needed or has always
+ * opened successfully.
+ */
 const isIndirect = ({ path, reason }: LinkReport): boolean =>
   path === 'relayed' || (path === 'none' && reason !== undefined);
 

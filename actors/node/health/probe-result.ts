@@ -8,7 +8,7 @@ const text = z.string().max(STEP_TEXT_LIMIT);
 const stepSchema = z.object({
   /** `pod`, `dns`, `service`, `pod-to-pod` or `ingress`. */
   name: z.string().max(32),
-  /** A warning does not fail the probe: nothing uses what failed yet. */
+  /** A warning does not fail the probe: it means that a feature failed which is not in use yet. */
   outcome: z.enum(['passed', 'failed', 'warning', 'skipped']),
   message: text,
   remedy: text.optional(),
@@ -16,7 +16,7 @@ const stepSchema = z.object({
 
 export const probeResultSchema = z.object({
   node: z.string().max(253),
-  /** When it ended, by the clock of that node. */
+  /** When the probe ended, by the clock of the probed node. */
   atMs: z.number(),
   steps: z.array(stepSchema).max(16),
 });

@@ -14,7 +14,10 @@ const REASON = 'FailedCreatePodSandBox';
 /** A single failure is normal while a node starts. */
 const MIN_FAILURES = 3;
 
-/** One for each node. A container that started there since the first failure shows that only the pod is at fault. */
+/**
+ * At most one failure per node. If a container has started on the node since the first failure, only the pod is at
+ * fault.
+ */
 export function sandboxFailures(
   view: Pick<ObjectView, 'list' | 'listContaining'>,
 ): readonly SandboxFailure[] {

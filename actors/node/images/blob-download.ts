@@ -15,9 +15,9 @@ const CHUNK_BYTES = 256 * 1024;
 const HELD_BYTES = 64 * 1024;
 
 export interface BlobSource {
-  /** For messages. */
+  /** The source's name in messages. */
   readonly name: string;
-  /** Whether it is a peer that may itself have to fetch the blob. */
+  /** Whether the source is a peer that may itself have to fetch the blob from the registry. */
   readonly isFetcher: boolean;
   readonly open: (offset: number) => Promise<Result<OpenBlob>>;
 }
@@ -106,8 +106,8 @@ export function startDownload(
         await startOver();
       } else if (hereBytes > before) continue;
       else if (hereBytes === before) return false;
-      // The download restarted. The bytes from before this source may have been corrupt: from another source, or after
-      // a power failure.
+      // The download restarted after a hash mismatch. The corrupt bytes may predate this source: from another source,
+      // or from before a power failure.
       if (isAllItsOwn) return false;
       isAllItsOwn = true;
     }

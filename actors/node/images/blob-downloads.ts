@@ -8,8 +8,8 @@ import type { BlobDownload, BlobSource } from './blob-download.ts';
 import type { BlobFile, BlobFiles } from './blob-files.ts';
 
 /**
- * Machines that start the same pods ask within this time. After that the engines have the blob, and the file is
- * deleted.
+ * How long a finished download is cached. Machines that start the same pods request the blob within this time. After
+ * that their engines have the blob, and the file is deleted.
  */
 const CACHE_TTL_MS = 60_000;
 const CLEANUP_INTERVAL_MS = 15_000;

@@ -3,7 +3,7 @@
 export interface BlobFile {
   /** The bytes left by a previous run of this peer. */
   readonly firstBytes: number;
-  /** Written in order, from any offset. */
+  /** Writes bytes at an offset. Writes are sequential, but may begin at any offset. */
   readonly write: (bytes: Uint8Array, at: number) => Promise<void>;
   /** Reads at least one byte, and at most `most`. */
   readonly read: (at: number, most: number) => Promise<Uint8Array>;
@@ -14,6 +14,6 @@ export interface BlobFile {
 
 export interface BlobFiles {
   readonly open: (digest: string) => Promise<BlobFile>;
-  /** The digests of what an earlier run of this peer left. */
+  /** The digests of the blob files that an earlier run of this peer left. */
   readonly left: () => Promise<readonly string[]>;
 }

@@ -14,7 +14,7 @@ import { createCongestionWindow } from './congestion-window.ts';
 export const BLOB_PROTOCOL = '/skein/image-blob/1';
 const CHUNK_BYTES = 64 * 1024;
 const LINE_LIMIT_BYTES = 4 * 1024;
-/** Longer than a slow link takes to carry what a peer sends at once. */
+/** Longer than a slow link needs to transfer the data that a peer sends without an acknowledgement. */
 const IDLE_TIMEOUT_MS = 5 * 60_000;
 const END_OF_LINE = 10;
 

@@ -58,7 +58,7 @@ export function blobOrder(inputs: BlobSourceInputs): readonly BlobStep[] {
   }
   const first = turns.slice(0, FETCHERS_LIMIT);
   const own = first.indexOf(self);
-  // Peers ranked after this one would only do what it can do itself.
+  // Peers ranked after this peer are not asked: they would only fetch from the registry, which this peer can do itself.
   const fetchers = own === -1 ? first : first.slice(0, own);
   return [
     ...given,

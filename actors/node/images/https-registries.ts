@@ -34,7 +34,10 @@ interface RegistryResponse {
   readonly onProgress: () => void;
 }
 
-/** A mirror with the registry's own name says how to reach the registry, which may have no certificate. */
+/**
+ * A mirror with the registry's own host name specifies how to reach the registry itself, which may have no TLS
+ * certificate.
+ */
 const isOwn = (url: string, registry: string): boolean =>
   new URL(url).host === registry.toLowerCase();
 
@@ -45,7 +48,10 @@ function serversOf({ registry, mirrors }: RegistryLocation): readonly string[] {
 }
 
 export function createHttpsRegistries(): Registries {
-  /** Tries each server in turn until one has it. If none does, the error is the registry's own. */
+  /**
+   * Tries each mirror and then the registry until one serves the request. If all fail, the registry's error is
+   * returned.
+   */
   const ask = async (
     location: RegistryLocation,
     asked: RegistryRequest,
@@ -65,7 +71,7 @@ export function createHttpsRegistries(): Registries {
         why = new SkeinError('unavailable', `${server}: ${causeOf(error)}`);
       }
     }
-    // A mirror that lacks an image, or is unreachable, says nothing about the registry.
+    // The error is the registry's: a mirror that lacks an image, or is unreachable, implies nothing about the registry.
     return failed(new SkeinError(why!.code, why!.message, { isHeard: hasResponded }));
   };
   return {
@@ -96,12 +102,12 @@ export function createHttpsRegistries(): Registries {
       const { response } = found.value;
       if (response.status === RANGE_NOT_SATISFIABLE) {
         await response.body?.cancel();
-        // The caller already has that many bytes, and will verify them.
+        // The caller already has all bytes of the blob, and will verify them.
         const [, size] = /\/(\d+)$/.exec(response.headers.get('content-range') ?? '') ?? [];
         return ok({ sizeBytes: Number(size ?? 0), bytes: singleChunk(new Uint8Array()) });
       }
       const length = Number(response.headers.get('content-length') ?? Number.NaN);
-      // Some servers ignore the range and send all of it.
+      // Some servers ignore the Range header and send the whole blob.
       const skipped = response.status === 206 ? 0 : offset;
       const sizeBytes = length + (response.status === 206 ? offset : 0);
       if (!Number.isSafeInteger(sizeBytes) && kind === 'manifests') {
@@ -182,7 +188,7 @@ async function authorize(
   const realm = fields.get('realm');
   if (!/^bearer/i.test(challenge) || realm === undefined) return undefined;
   const url = new URL(realm);
-  // Credentials cross no network in the clear, unless the registry itself is reached so.
+  // Credentials are never sent over plain HTTP, unless the registry itself is reached over plain HTTP.
   if (url.protocol !== 'https:' && !server.startsWith('http:')) return undefined;
   const service = fields.get('service');
   if (service !== undefined) url.searchParams.set('service', service);

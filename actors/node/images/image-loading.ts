@@ -7,18 +7,18 @@ import type { LoadedBlobs } from './loaded-blobs.ts';
 import { MANIFEST_LIMIT_BYTES, partsOf, readManifest } from './manifest.ts';
 import type { Part } from './manifest.ts';
 
-/** In all manifests of an image together. Each costs a disk access. */
+/** The maximum number of descriptors in all manifests of an image together. Each descriptor costs a disk access. */
 const DESCRIPTORS_LIMIT = 20_000;
 
 export interface ImageChunk {
   readonly digest: string;
-  /** Of the whole blob. */
+  /** The size of the whole blob. */
   readonly sizeBytes: number;
   readonly offset: number;
   readonly bytes: Uint8Array;
 }
 
-/** Returns how much of the blob is here. An empty chunk only queries that. */
+/** Returns how many bytes of the blob this peer has. An empty chunk only queries that number. */
 export async function receiveChunk(blobs: LoadedBlobs, chunk: ImageChunk): Promise<Result<number>> {
   const { digest, sizeBytes, offset, bytes } = chunk;
   const whole = await blobs.size(digest);

@@ -17,6 +17,9 @@ export interface LoadedBlobs {
   readonly add: (digest: string, offset: number, bytes: Uint8Array) => Promise<Result<number>>;
   /** Marks the blob as complete. Errors: corrupt, if its hash does not match; it must then be sent again. */
   readonly finish: (digest: string) => Promise<Result<void>>;
-  /** Removes all blobs except these and those received within the last day, whose image may still be uploading. */
+  /**
+   * Removes all blobs except the given digests and blobs received within the last day, whose image may still be
+   * uploading.
+   */
   readonly removeOthers: (digests: ReadonlySet<string>) => Promise<void>;
 }

@@ -19,7 +19,7 @@ export interface LoadedImagesOptions {
   readonly self: string;
   readonly loadedBlobs: LoadedBlobs;
   readonly loaded: () => readonly LoadedImage[];
-  /** All peers with a container engine that have not left, and whether they live. */
+  /** All peers with a container engine that have not left the zone, and whether each is alive. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
   readonly ask: (digest: string, offset: number) => Promise<Result<OpenBlob>>;
   /** Calls back when images are added or removed. Returns a function that stops watching. */
@@ -34,7 +34,7 @@ interface LoadedImagesState extends LoadedImagesOptions {
   /** Since when each peer has been down. */
   readonly goneMs: Map<string, number>;
   isBusy: boolean;
-  /** Why an image was missing when that was logged last. */
+  /** The last logged reason why an image was missing. */
   lastReported: string | undefined;
   readonly stop: () => void;
 }
@@ -111,7 +111,7 @@ async function completeAll(state: LoadedImagesState, own: readonly LoadedImage[]
   if (missing[0] !== undefined) throw missing[0];
 }
 
-/** Throws the reason why it is not complete. */
+/** Fetches the missing blobs of an image. Throws the reason if the image stays incomplete. */
 async function complete(
   { loadedBlobs, ask }: LoadedImagesState,
   image: LoadedImage,

@@ -27,7 +27,7 @@ export const openLoopbackImageServer: OpenImageServer = async (handle) => {
         resolve();
       });
     });
-  // Another peer on this machine may have it.
+  // Another peer on this machine may already use the default port.
   await listen(DEFAULT_PORT).catch(() => listen(0));
   server.on('error', () => undefined);
   server.unref();

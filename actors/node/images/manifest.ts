@@ -13,10 +13,13 @@ export const MANIFEST_TYPES: readonly string[] = [
   'application/vnd.docker.distribution.manifest.v2+json',
 ];
 
-/** Registries refuse larger ones, too. */
+/** Registries refuse larger manifests too. */
 export const MANIFEST_LIMIT_BYTES = 8 << 20;
 
-/** Objects, arrays and their items. Parsed, 8 MiB of empty objects would take over 100 MB. */
+/**
+ * The maximum number of JSON objects, arrays and items in a manifest. Parsed, 8 MiB of empty objects would take over
+ * 100 MB.
+ */
 const VALUES_LIMIT = 100_000;
 
 /** Reads a body of at most `limitBytes`. Throws `too-large`. */
@@ -25,7 +28,8 @@ export async function readBody(
   what: string,
   limitBytes: number,
 ): Promise<Buffer> {
-  // One buffer that doubles: a list of chunks would grow with their number, and each may have one byte.
+  // Uses one buffer that doubles in size: a list of chunks would cost memory per chunk, and each chunk may be a single
+  // byte.
   let body = Buffer.alloc(0);
   let length = 0;
   for await (const chunk of bytes) {

@@ -50,7 +50,7 @@ export interface SharedImagesDependencies extends ImagePorts {
 
 export interface SharedImages {
   readonly images: ImageStore;
-  /** What this peer has. */
+  /** Lists the images that this peer has. */
   readonly list: () => Promise<Result<ImageList>>;
   /** The blobs of loaded images. */
   readonly loadedBlobs: LoadedBlobs;
@@ -72,7 +72,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
         return isAlive && hasEngine;
       })
       .map(({ peer }) => peer);
-  /** Nodes name their largest images, as in Kubernetes. */
+  /** Each Node's status lists its largest images, as in Kubernetes. */
   const holders = (digest: string): readonly string[] => [
     ...(loadedImages(store.view).some((one) => one.digest === digest)
       ? loadedImageHolders(digest, peers())

@@ -31,7 +31,7 @@ const POD_SYNC_TIMEOUT_MS = 2_000;
 const POD_POLL_INTERVAL_MS = 50;
 
 export interface PullRequest {
-  /** Of the image's first manifest. */
+  /** The digest of the image's top-level manifest. */
   readonly digest: string;
   readonly location: RegistryLocation;
   readonly isRegistryAway: boolean;
@@ -56,9 +56,9 @@ export interface PullServerOptions {
   readonly arrivals: BlobDownloads;
   readonly registries: Registries;
   readonly mesh: Pick<Mesh, 'self' | 'openStream' | 'handleStream'>;
-  /** All peers that live and may have images, this one included. */
+  /** All live peers that may have images, including this peer. */
   readonly peers: () => readonly string[];
-  /** Those that say they have this image. */
+  /** The peers that report having this image. */
   readonly holders: (digest: string) => readonly string[];
   readonly mirrors: (registry: string) => readonly string[];
   /**
@@ -114,7 +114,7 @@ export async function openPullServer(options: PullServerOptions): Promise<PullSe
 
   const handle = async (request: ImageServerRequest): Promise<ImageServerResponse> => {
     const pull = pulls.get(passwordOf(request));
-    // Other programs of this machine must not read private images here.
+    // Other programs on this machine must not be able to read private images from this server.
     if (pull === undefined) {
       return { status: 401, headers: { 'www-authenticate': 'Basic realm="skein"' } };
     }

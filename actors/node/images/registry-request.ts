@@ -2,7 +2,7 @@
 
 import { isDigest } from '../../objects/images/engine-content.ts';
 
-/** The parts of an HTTP request that matter here. */
+/** The parts of an HTTP request that the local registry server uses. */
 export interface ImageServerRequest {
   readonly method: string;
   readonly url: string;

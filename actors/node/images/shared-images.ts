@@ -41,7 +41,7 @@ export interface SharedImagesOptions {
   readonly server: PullServer;
   readonly registries: Registries;
   readonly settings: () => ImageSettings;
-  /** Whether there are others to share with. */
+  /** Whether there are other peers to share images with. */
   readonly hasOthers: () => boolean;
   /** The zone's default credentials, for pods that have none for this image. */
   readonly lent: (image: string) => RegistryCredentials | undefined;
@@ -90,7 +90,10 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     }
     return asked;
   };
-  /** Then a name may mean another image here than elsewhere, so the zone's tag resolutions are neither read nor written. */
+  /**
+   * If the engine overrides a registry, a tag may mean a different image on this machine than on others, so the zone's
+   * tag resolutions are neither read nor written.
+   */
   const isEngineOnly = async (registry: string): Promise<boolean> =>
     isLocal(registry) || (await engine.overridesRegistry?.(registry)) === true;
   /**
@@ -112,7 +115,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     if (asked.ok && isSame(held, asked.value)) options.remember(image, asked.value, [undefined]);
   };
   let lastLogged = '';
-  /** An engine without support for this fails at every pull, but one log line is enough. */
+  /** An engine that does not support peer-to-peer pulls fails at every pull, but one log line is enough. */
   const logOnce = (image: string, why: string): void => {
     if (why === lastLogged) return;
     lastLogged = why;
@@ -187,7 +190,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     return ok({ ...given.value, warning });
   };
 
-  /** Whether others may pull the image is checked only when it is about to be recorded. */
+  /** Whether other pods may pull the image is checked only when the image is about to be recorded. */
   const rememberFor = async (
     image: string,
     digest: string,
@@ -220,8 +223,8 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
         if (before.ok && isSame(before.value, loaded.digest)) return ok(before.value);
         const given = await pullDigest(image, loaded.digest, location, true);
         if (given.ok) return given;
-        // A registry may have an unrelated image of that name. Only an engine that cannot get the loaded image pulls
-        // from there.
+        // A registry may have an unrelated image with the same name. So the registry is used only if the engine cannot
+        // import the loaded image at all.
         if (given.error.code !== 'unsupported') return notHere(image, given.error);
       }
       if (await isEngineOnly(reference.registry)) {

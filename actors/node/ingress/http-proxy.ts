@@ -8,7 +8,7 @@ export interface HttpProxy {
    * Serves this site from now on, without dropping requests. Starts the proxy if needed; the proxy outlives the peer.
    * Errors: not-found (the program is missing), conflict (a port is taken), forbidden (this user may not bind a port),
    * invalid (the configuration is rejected), unavailable. If everything else can be served without the faulty parts,
-   * their marks are in the details as `refused`, one per line.
+   * the error's `refused` detail lists the ids (marks) of those parts, one per line.
    */
   readonly serve: (site: ProxySite) => Promise<Result<void>>;
   /** Calls back when the proxy exits unexpectedly. Returns a function that unsubscribes. */

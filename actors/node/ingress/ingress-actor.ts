@@ -51,7 +51,7 @@ export interface IngressOptions extends Pick<ServerReachability, 'listenerOf'> {
   readonly mesh: Pick<Mesh, 'member' | 'memberNamed' | 'onMember'>;
   readonly podPaths?: PodPaths | undefined;
   readonly proxy: HttpProxy;
-  /** `standing` is undefined if there is nothing to serve. */
+  /** `readiness` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
 }
 
@@ -65,9 +65,12 @@ export type IngressMessage =
 interface IngressState extends IngressOptions {
   readonly endpointHealth: EndpointHealthTracker;
   readonly changes: PendingChanges;
-  /** By NAMESPACE/NAME of a Service, then by its port. */
+  /** The backend servers, by NAMESPACE/NAME of their Service, then by Service port. */
   readonly servers: Map<string, Map<number, readonly ProxyServer[]>>;
-  /** The marks of the parts that the proxy rejected, for as long as an object still asks for them. */
+  /**
+   * The ids (marks) of the configuration parts that the proxy rejected, kept for as long as an object still requests
+   * them.
+   */
   refused: Set<string>;
   rejections: readonly Rejection[];
   /** Ports that other programs have bound, with the reason for each. */
@@ -80,7 +83,7 @@ interface IngressState extends IngressOptions {
   isServing: boolean;
   /** Whether something changed while the previous update was being applied. */
   isStale: boolean;
-  /** What was reported last. */
+  /** The status that was last reported. */
   lastReported: string;
   /** Whether the proxy was serving at the last update, and has not exited since. */
   isAnswering: boolean;
@@ -98,7 +101,7 @@ const ZONE_LABEL = 'topology.kubernetes.io/zone';
 interface PendingChanges {
   ofRoutes: boolean;
   ofMembers: boolean;
-  /** NAMESPACE/NAME. */
+  /** The changed Services, as NAMESPACE/NAME. */
   readonly services: Set<string>;
 }
 
@@ -167,7 +170,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
     }
     return state;
   },
-  // The proxy keeps running.
+  // The proxy keeps running when this actor stops.
   stopped: ({ stops }) => stops.forEach((stop) => stop()),
 };
 
@@ -308,7 +311,7 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
     return;
   }
   if (error.code === 'invalid' && state.isAnswering) {
-    // No other node would do better: all proxies get the same configuration and reject it.
+    // Moving traffic to another node would not help: all proxies get the same configuration and reject it.
     if (reportStatus(state, statusWithOldConfiguration(error))) {
       ctx.log.warn('failed to update the proxy; it keeps its previous configuration', {
         why: error.message,

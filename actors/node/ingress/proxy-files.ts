@@ -56,7 +56,7 @@ export function filesOf(
     const first = usual === undefined ? DEFAULT_CERTIFICATE : certificateFile(usual.secret);
     return [`${first} !*`, ...lines, ''].join('\n');
   };
-  // One Secret may be for several Ingresses.
+  // Several Ingresses may use the same Secret.
   const pems = certificates.map(({ secret, pem }) => [certificateFile(secret), pem] as const);
   return new Map([
     ...pems,
@@ -164,7 +164,7 @@ function portSuffix({ port, shown, type }: ListenPort, ports: ProxyEnvironment['
   return isUsual ? '' : `:${ports[port] ?? shown}`;
 }
 
-/** Only sections that redirect need to know the ports. */
+/** Only HAProxy backends that redirect need the port variables. */
 function portVariables(site: LoadedSite, { ports }: ProxyEnvironment): readonly string[] {
   const lines = site.sections.flatMap((section) => section.lines);
   const isAsked = (name: string): boolean => lines.some((line) => line.includes(`var(${name})`));
@@ -226,7 +226,7 @@ function sectionChoice({ maps, choices, fallback }: LoadedSite): readonly string
           'http-request allow if is-led',
           'http-request set-var-fmt(txn.place) "%[var(txn.path)]/"',
         ]),
-    // Routes may have conditions in common.
+    // Deduplicated, because routes may have conditions in common.
     ...new Set(lines.filter((line) => !isChoice(line))),
     'use_backend %[var(txn.section)] if is-led',
     ...lines.filter(isChoice),

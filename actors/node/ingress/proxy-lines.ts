@@ -40,7 +40,7 @@ const literal = (text: string): string => quoted(text.replaceAll('%', '%%'));
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`);
 
-/** A line has room for 64 words, and a condition has up to seven. */
+/** An HAProxy configuration line has at most 64 words, and a condition has up to seven. */
 const CONDITIONS_PER_LINE = 6;
 
 /**
@@ -56,8 +56,8 @@ export function choiceLines(
   const isHost = `{ var(txn.site) -m str ${quoted(site)} }`;
   const lines: string[] = [];
   const variables: string[] = [];
-  // Conditions that do not fit on the line are evaluated first, into a variable. The last one stays, because it may be
-  // random.
+  // Conditions that do not fit on the line are evaluated first, into a variable. The last condition stays on the line,
+  // because it may be random.
   while (variables.length + tests.length > CONDITIONS_PER_LINE && tests.length > 1) {
     const some = tests.splice(0, Math.min(CONDITIONS_PER_LINE, tests.length - 1)).join(' ');
     const name = `txn.is_${digest(some)}`;
@@ -96,14 +96,14 @@ function otherCondition({ type, name, value, isPattern }: RequestCondition): str
     query: quoted(`url_param(${argument(name)}),url_dec`),
   };
   if (isPattern) return `${what[type]} -m reg ${patternWord(value)}`;
-  // Even in quotes, this word would end the condition.
+  // Even in quotes, a lone `}` would end the condition.
   if (value === '}') return `${what[type]} -m reg ${quoted('^[}]$')}`;
-  // Otherwise it would be read as an option.
+  // A value that starts with `-` would otherwise be read as an option.
   const start = value.startsWith('-') ? '-- ' : '';
   return `${what[type]} -m str ${start}${quoted(value)}`;
 }
 
-/** In the order in which they take effect. */
+/** The configuration lines for a route's settings, in the order in which they take effect. */
 export function sectionLines(settings: RouteSettings): readonly string[] {
   const { sources = [], refusedSources = [], bodyLimitBytes, connectSeconds } = settings;
   const { answerSeconds, redirect, home, rewrite, host, crossOrigin, cookie } = settings;
@@ -172,7 +172,9 @@ const TIMEOUT_LIMIT_MS = 24 * 86_400_000;
 const timeoutLines = (ms: number): readonly string[] =>
   ['server', 'tunnel'].map((what) => `timeout ${what} ${Math.min(ms, TIMEOUT_LIMIT_MS)}ms`);
 
-/** A line of the proxy has room for 64 words. Of several lines with one name, any may match. */
+/**
+ * An HAProxy configuration line has at most 64 words. ACL lines with the same name are ORed, so long lists are split.
+ */
 const RANGES_LIMIT = 50;
 
 const sourceLines = (name: string, ranges: readonly string[]): readonly string[] =>
@@ -281,7 +283,7 @@ function crossOriginLines(wanted: CrossOrigin): readonly string[] {
     'http-request set-var(txn.origin) req.hdr(Origin)',
     `acl may-read var(txn.origin) -m ${isOpen ? 'found' : `reg -i ${patternWord(`^(${pattern})$`)}`}`,
     `http-request return status 204 ${args} if METH_OPTIONS may-read`,
-    // Answer CORS preflight requests here. If they reached the pods, those might allow the request.
+    // The proxy itself answers CORS preflight requests. If they reached the pods, the pods might allow the request.
     'http-request return status 204 if METH_OPTIONS { req.hdr(Access-Control-Request-Method) -m found }',
     ...responseHeaders.map(([name, value]) =>
       name === 'Vary'

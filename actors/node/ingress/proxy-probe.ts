@@ -53,7 +53,7 @@ const HEAD: readonly string[] = [
 export const probeText = (parts: readonly SitePart[]): string =>
   [...HEAD, ...parts.flatMap(({ lines }) => lines), ''].join('\n');
 
-/** The parts that have these lines of `probeText`. */
+/** The configuration parts to which these line numbers of `probeText` belong. */
 export function partsAt(parts: readonly SitePart[], numbers: readonly number[]): SitePart[] {
   let end = HEAD.length;
   return parts.filter(({ lines }) => {
@@ -78,7 +78,7 @@ export async function findRejected(parts: readonly SitePart[], probe: Probe): Pr
     const named = partsAt(batch, numbers ?? []);
     const blamed = numbers !== undefined && batch.length === 1 ? batch : named;
     if (numbers !== undefined && blamed.length === 0) {
-      // If HAProxy fails without any part, none of them is to blame.
+      // If HAProxy also rejects a configuration without any parts, no part is at fault.
       if (size === PARTS_PER_RUN && (await probe(probeText([]))) !== undefined) break;
       size = Math.ceil(batch.length / 2);
       continue;

@@ -12,7 +12,7 @@ import type { ProxyServer } from './proxy-site.ts';
 export interface ServerReachability {
   readonly view: Pick<ObjectView, 'get' | 'getByUid' | 'listSelected'>;
   readonly endpointHealth: EndpointHealth;
-  /** Whether this machine reaches a pod of another one by its address. */
+  /** Whether this machine can reach a pod on another node directly by the pod's address. */
   readonly isDirect: (node: string, address: string) => boolean;
   /** Where this machine serves a port of a Service; undefined while it does not. */
   readonly listenerOf: (

@@ -24,7 +24,7 @@ import type { ProxyStream } from './proxy-streams.ts';
 export interface ProxyServer {
   readonly address: string;
   readonly port: number;
-  /** 1 to 256. */
+  /** The server's load-balancing weight, from 1 to 256. */
   readonly weight: number;
 }
 
@@ -32,7 +32,7 @@ export interface ProxyServer {
 export interface ProxySection {
   readonly name: string;
   readonly lines: readonly string[];
-  /** Whether it carries TCP streams rather than HTTP requests. */
+  /** Whether the backend carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
   /** The options after each server's address. */
   readonly serverOptions: string;
@@ -43,7 +43,7 @@ type Entries = Readonly<Record<string, string>>;
 
 export interface ProxySite {
   readonly sections: readonly ProxySection[];
-  /** Lines that choose sections, where the maps do not. */
+  /** Configuration lines that choose the HAProxy backend for requests that the maps cannot route. */
   readonly choices: readonly (readonly string[])[];
   /** The regular expressions in `choices`, each once. */
   readonly patterns: readonly string[];
@@ -52,7 +52,7 @@ export interface ProxySite {
     readonly hosts: Entries;
     /** Maps a host and path, with a trailing slash, to a section. */
     readonly exact: Entries;
-    /** The same for path prefixes. */
+    /** Maps a host and path prefix to a section (an HAProxy backend). */
     readonly prefix: Entries;
     /** The responses to ACME HTTP-01 challenges, by path. */
     readonly challenges: Entries;
@@ -68,9 +68,9 @@ export interface ProxySite {
 
 /** The mark that identifies a rejected certificate. A new certificate in the same Secret has a different mark. */
 export const certificateMark = (secret: string, pem: string): string => `${secret} ${digest(pem)}`;
-/** The same for a regular expression. */
+/** The mark that identifies a rejected regular expression. */
 export const patternMark = (pattern: string): string => `pattern ${digest(pattern)}`;
-/** The same for a port that the proxy cannot bind. */
+/** The mark that identifies a port that the proxy cannot bind. */
 export const portMark = (port: number): string => `port ${port}`;
 /** The port of a mark; undefined for other kinds of mark. */
 export function portOfMark(mark: string): number | undefined {
@@ -190,7 +190,7 @@ function withServers(
 /** File systems allow 255 bytes, and a file has a suffix while it is written. */
 const FILE_NAME_LIMIT = 200;
 
-/** A Secret's name has one slash, which no file name may have. */
+/** The file name for a Secret's certificate. NAMESPACE/NAME contains a slash, which a file name must not. */
 export function certificateFile(secret: string): string {
   const name = secret.replace('/', '_');
   const isShort = name.length <= FILE_NAME_LIMIT;

@@ -13,7 +13,7 @@ export interface ProxyStream extends HostPort {
   readonly section: string;
 }
 
-/** What the lines depend on. */
+/** The inputs from which the stream configuration is generated. */
 export interface StreamInputs {
   readonly streams: readonly ProxyStream[];
   readonly doors: readonly ListenPort[];

@@ -13,7 +13,7 @@ export interface LoadedSection extends Omit<ProxySection, 'servers'> {
 
 /** The configuration that a proxy is running. */
 export interface LoadedSite extends Omit<ProxySite, 'sections' | 'patterns'> {
-  /** Absent in what release 0.2.0 left running. */
+  /** Absent if release 0.2.0 started the running proxy. */
   readonly patterns?: readonly string[];
   readonly sections: readonly LoadedSection[];
 }
@@ -30,7 +30,7 @@ export interface ProxyUpdate {
   readonly commands: readonly ProxyCommand[] | undefined;
 }
 
-/** In the order in which they are changed. */
+/** The maps, in the order in which they are updated. */
 export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges'] as const;
 
 /** With more commands than this, a reload is faster. */
@@ -92,7 +92,7 @@ const frameOf = ({
   certificates.map(({ secret, port, hosts }) => [secret, port, hosts]),
 ];
 
-/** Few sites have exact paths, so the others skip that lookup. */
+/** Few sites have exact paths, so sites without any skip the lookup in the map of exact paths. */
 export const hasExact = ({ exact }: Pick<ProxySite['maps'], 'exact'>): boolean =>
   Object.keys(exact).length > 0;
 
@@ -104,7 +104,7 @@ function withSpareSlots({ servers, ...section }: ProxySection): LoadedSection {
   return { ...section, slots: Array.from({ length: capacity }, (_, i) => servers[i]) };
 }
 
-/** Servers stay in their slots, and new ones take free ones. Undefined when there are too few. */
+/** Existing servers stay in their slots, and new servers take free slots. Undefined when there are too few slots. */
 function assignSlots(
   slots: LoadedSection['slots'],
   servers: readonly ProxyServer[],
@@ -152,7 +152,7 @@ export const slotName = (index: number): string => `s${index + 1}`;
 /** A semicolon would begin another command. */
 const escaped = (key: string): string => key.replace(/[\\;]/g, String.raw`\$&`);
 
-/** Entries are added before others go, so that no request finds neither. */
+/** New map entries are added before old entries are removed, so that every request finds an entry. */
 function mapCommands(
   name: keyof ProxySite['maps'],
   old: Readonly<Record<string, string>> = {},

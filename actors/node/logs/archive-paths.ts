@@ -22,7 +22,7 @@ export const archivePaths = (directory: string): ArchivePaths => ({
 /** Log replicas: one archive for each other peer whose logs are replicated here. */
 export const replicasIn = (directory: string): string => join(directory, 'copies');
 
-/** In such an archive, the received part of files that the other peer is still writing. */
+/** In a log replica's archive: the directory for the partly received files that the source peer is still writing. */
 export const growingIn = (archive: string): string => join(archive, 'growing');
 
 export interface LogReplicaPaths extends ArchivePaths {
@@ -44,7 +44,7 @@ export const logReplicaPaths = (directory: string, peer: string): LogReplicaPath
   };
 };
 
-/** A log that is still written, or whose container is still here. */
+/** A log that is still being written, or whose container still exists on this machine. */
 export interface LiveLog {
   readonly podUid: string;
   readonly container: string;

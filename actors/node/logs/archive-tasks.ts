@@ -4,7 +4,7 @@ import type { LiveLog } from './archive-paths.ts';
 import type { NamespaceBytes } from './budget.ts';
 import type { PeerLogQuery } from './peer-query.ts';
 
-/** Answered with lines, newest first, and an ResultEnd. */
+/** A log search. The result is the matching lines, newest first, followed by a `ResultEnd`. */
 export interface SearchTask {
   readonly type: 'search';
   readonly directory: string;
@@ -46,7 +46,7 @@ export interface ShrinkTask {
 }
 
 export interface ShrinkReport {
-  /** 0 if the archive is too small for that to help. */
+  /** 0 if the archive is too small for shrinking it to help. */
   readonly deletedBytes: number;
   readonly deletedToMs?: number | undefined;
 }

@@ -6,7 +6,7 @@
 export interface StoredSegment {
   readonly path: string;
   readonly namespace: string;
-  /** The workload. */
+  /** The workload that the segment is charged to. */
   readonly holder: string;
   readonly endedMs: number;
   readonly bytes: number;
@@ -52,7 +52,10 @@ export function largestNamespaces(segments: readonly StoredSegment[]): readonly 
     .map(([namespace, bytes]) => ({ namespace, bytes }));
 }
 
-/** Orders segments so that each next one is from the group that is then the largest. Keeps the order within a group. */
+/**
+ * Orders segments for eviction: each next segment comes from the group that is largest at that point. Keeps the order
+ * within a group.
+ */
 function largestFirst(
   segments: readonly StoredSegment[],
   groupOf: (segment: StoredSegment) => string,
@@ -62,7 +65,7 @@ function largestFirst(
   return segments
     .toReversed()
     .map((segment) => {
-      // The size of the group when this segment is its next one.
+      // The size of the group at the point when this segment is the next to be evicted from it.
       const size = (sizes.get(groupOf(segment)) ?? 0) + sizeOf(segment);
       sizes.set(groupOf(segment), size);
       return { piece: segment, size };

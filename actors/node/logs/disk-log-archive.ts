@@ -51,7 +51,7 @@ export interface DiskLogArchiveOptions {
   readonly log: Logger;
 }
 
-/** While the peer is down, the inbox may grow by a quarter of the budget, on top of the budget. */
+/** While the peer is down, the inbox of uncompressed logs may exceed the archive's budget by a quarter. */
 export const inboxOf = (directory: string, budgetBytes: number): LogInbox | undefined =>
   budgetBytes === 0
     ? undefined

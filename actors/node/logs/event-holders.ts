@@ -3,7 +3,7 @@
 import type { Member } from '../../../mesh/index.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 
-/** Two, so that one may be lost. */
+/** Two peers archive each Event, so that one of them may be lost. */
 const HOLDERS = 2;
 
 export function eventHoldersOf(uid: string, members: readonly Member[]): readonly string[] {

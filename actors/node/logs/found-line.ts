@@ -3,20 +3,20 @@
 import { z } from 'zod';
 
 export const foundLine = z.object({
-  /** RFC 3339 in UTC with nine digits after the second. */
+  /** RFC 3339 in UTC, with nanoseconds. */
   time: z.string(),
-  /** The same in milliseconds, with a fraction. */
+  /** The line's time in milliseconds, with a fraction. */
   atMs: z.number(),
   namespace: z.string(),
   pod: z.string(),
   podUid: z.string(),
   container: z.string(),
   text: z.string(),
-  /** In base64, where the line is not UTF-8. */
+  /** The line in base64, if it is not valid UTF-8. */
   bytes: z.string().optional(),
   /** A context line, next to a matching line. */
   isContext: z.boolean().optional(),
-  /** Not a log line, but a marker that says what is missing here. */
+  /** Not a log line, but a marker that describes lines that are missing at this position. */
   isGap: z.boolean().optional(),
 });
 export type FoundLine = Readonly<z.infer<typeof foundLine>>;

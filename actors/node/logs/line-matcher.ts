@@ -9,21 +9,21 @@ import { literalIn } from './pattern-literal.ts';
 /** The byte offsets of a line in its block. */
 export interface LinePosition {
   readonly start: number;
-  /** Where its text begins, after the timestamp, stream and tag. */
+  /** Where the line's text begins, after the timestamp, stream and tag. */
   readonly text: number;
-  /** Without its line feed. */
+  /** The end of the line, without its line feed. */
   readonly end: number;
 }
 
 export interface LineTest {
   /** Literals that a block must contain, ignoring case, to have a matching line. */
   readonly literals: readonly Uint8Array[];
-  /** Oldest first. */
+  /** The matching lines of a block, oldest first. */
   readonly find: (block: Buffer) => Generator<LinePosition>;
 }
 
 interface Literal {
-  /** In UTF-8, one character for each byte. */
+  /** The literal's UTF-8 bytes, as a string with one character per byte. */
   readonly bytes: string;
   readonly isAnyCase: boolean;
 }
@@ -95,7 +95,7 @@ function* linesWith(
     const position = lineAt(lines, lines.lastIndexOf('\n', at) + 1);
     const isInText = at >= position.text;
     if (isInText) yield position;
-    // A match before the text is only in the timestamp or the stream name.
+    // A match before the line's text lies in the timestamp or the stream name, and does not count.
     at = searched.indexOf(sought, isInText ? position.end + 1 : position.text);
   }
 }

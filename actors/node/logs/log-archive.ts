@@ -15,7 +15,7 @@ export interface LogLosses {
   readonly logs: number;
   /** The age of the newest lines that were evicted for space within the last day. */
   readonly deletedAgeMs: number | undefined;
-  /** The namespaces that took most of the archive then. */
+  /** The namespaces that used most of the log archive when lines were evicted. */
   readonly largest?: readonly NamespaceBytes[];
 }
 
@@ -49,7 +49,7 @@ export interface LogArchive {
    * archive is too small for that to help.
    */
   readonly shrink: () => Promise<number>;
-  /** Lines and the end of an answer, as in `found-line.ts`. */
+  /** Yields the matching lines and then the end marker, as defined in `found-line.ts`. */
   readonly search: (query: PeerLogQuery, live: readonly LiveLog[]) => AsyncIterable<unknown>;
   readonly losses: () => Promise<LogLosses>;
   /** The source for replication and export. Absent if logs are not archived. */

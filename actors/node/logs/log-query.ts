@@ -21,7 +21,7 @@ const LINES_LIMIT = 10_000;
 /** Context lines make the result many times longer. */
 const LINES_WITH_CONTEXT_LIMIT = 1_000;
 const CONTEXT_LIMIT = 20;
-/** All texts and expressions together, in characters. */
+/** The size limit for all search texts and regular expressions together, in characters. */
 const TEXTS_LIMIT = 4_096;
 
 const PARAMETERS = [

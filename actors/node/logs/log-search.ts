@@ -31,7 +31,7 @@ export interface LogSearchDependencies {
   readonly node: string;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'memberNamed' | 'openStream' | 'handleStream'>;
   readonly clock: Pick<Clock, 'setTimer'>;
-  /** Undefined where no pods run. */
+  /** Undefined on a peer that runs no pods. */
   readonly searchHere: SearchHere | undefined;
   /** Undefined if this peer holds no log replicas. */
   readonly replicas?: Pick<HeldLogReplicas, 'search' | 'writtenToMs'> | undefined;
@@ -101,7 +101,7 @@ export function createLogSearch(deps: LogSearchDependencies): LogSearch {
   return {
     search: async (query, nodes, only) => {
       const opening: Promise<OpenAnswer>[] = [];
-      // One more line than is wanted tells whether there are more.
+      // Requesting one line more than the limit shows whether there are more lines.
       const wanted = { ...query, limit: query.limit + 1 };
       const begin = async (asked: string, about: PeerLogQuery): Promise<() => Promise<unknown>> => {
         const opened = open(asked, about);

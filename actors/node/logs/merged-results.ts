@@ -14,16 +14,16 @@ export interface NodeLine extends FoundLine {
 }
 
 export interface MergedResults {
-  /** Oldest first. */
+  /** The merged lines, oldest first. */
   readonly lines: readonly NodeLine[];
-  /** There are older lines. */
+  /** Whether older matching lines exist beyond the limit. */
   readonly isCut: boolean;
   readonly unreachable: readonly { readonly node: string; readonly why: string }[];
   /** Peers whose search timed out, and how far back they got. */
   readonly late: readonly { readonly node: string; readonly searchedToMs: number }[];
 }
 
-/** The most text in one answer. */
+/** The maximum amount of text in one result. */
 const TEXT_LIMIT = 8 * 1024 * 1024;
 
 interface Head {

@@ -6,7 +6,7 @@ export interface PositionedLine {
   readonly log: string;
   /** The file's number, the block, and the offset in the block. */
   readonly place: readonly [number: number, block: number, offset: number];
-  /** Of its text, in bytes. */
+  /** The size of the line's text, in bytes. */
   readonly size: number;
 }
 
@@ -16,7 +16,7 @@ export interface NewestLines<T extends PositionedLine> {
   readonly floorMs: () => number;
   /** Newest first. */
   readonly lines: () => readonly T[];
-  /** Whether there were more. */
+  /** Whether more lines matched than the limit allows. */
   readonly isCut: () => boolean;
 }
 

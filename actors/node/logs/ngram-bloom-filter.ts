@@ -2,7 +2,7 @@
 //
 // Every four consecutive bytes set one bit, ignoring case.
 
-/** 1.6 % of a full block. */
+/** The maximum size of a filter: 1.6 % of a full block. */
 const FILTER_LIMIT_BYTES = 4096;
 const MIN_FILTER_BYTES = 64;
 /** How many bytes of a block share a byte of its filter. */
@@ -50,7 +50,7 @@ export function filterOf(lines: Uint8Array): Uint8Array {
   return filter;
 }
 
-/** False if no line has this text. */
+/** False if no line of the block contains this text; true if a line may. */
 export function mayContain(filter: Uint8Array, text: Uint8Array): boolean {
   const mask = filter.length * 8 - 1;
   let gram = 0;

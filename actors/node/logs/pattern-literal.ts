@@ -4,7 +4,7 @@
 const PLAIN = /[\w !"#%&',/:;<=>@`~-]/;
 const ESCAPED = /[^\w\s]/;
 
-/** The longest such text; empty if none is certain. */
+/** The longest literal that every match of the pattern must contain; empty if there is none. */
 export function literalIn(pattern: string): string {
   // Alternatives and flags change what the rest means.
   if (pattern.includes('|') || pattern.includes('(?')) return '';

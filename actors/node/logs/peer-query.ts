@@ -13,7 +13,7 @@ const requirement = z.object({
 const scoped = z.object({
   /** The namespace's uid. */
   uid: z.string(),
-  /** The pods in it whose logs may be read. Absent for all. */
+  /** The pods in the namespace whose logs may be read. Absent for all pods. */
   pods: z.array(z.string()).optional(),
 });
 
@@ -33,7 +33,7 @@ export const peerLogQuery = z.object({
   selector: z.array(requirement),
   /** Texts that a line must contain. Those without capital letters are matched case-insensitively. */
   contains: z.array(z.string()),
-  /** Texts that it must not have. */
+  /** Texts that a line must not contain. */
   not: z.array(z.string()),
   regexp: z.array(z.string()),
   sinceMs: z.number().optional(),
@@ -41,7 +41,7 @@ export const peerLogQuery = z.object({
   untilMs: z.number().optional(),
   /** How many of the newest lines to return. */
   limit: z.number().int().positive(),
-  /** How many lines before and after each are given as well. */
+  /** How many context lines to return before and after each match. */
   context: z.number().int().nonnegative(),
 });
 export type PeerLogQuery = Readonly<z.infer<typeof peerLogQuery>>;

@@ -12,11 +12,11 @@ export const podRecord = z.object({
   /** The Events of a namespace are stored like the log of a pod. */
   what: z.enum(['logs', 'events']),
   namespace: z.string(),
-  /** Tells a namespace from a later one of the same name. */
+  /** Distinguishes a namespace from a later namespace of the same name. */
   namespaceUid: z.string(),
   name: z.string(),
   labels: z.record(z.string(), z.string()),
-  /** The nearest first: ReplicaSet, Deployment. */
+  /** The pod's chain of owners, nearest first: ReplicaSet, Deployment. */
   owners: z.array(owner),
   /** The pod's logs must not leave this machine. */
   staysHere: z.boolean().optional(),
@@ -76,7 +76,7 @@ export function recordOfEvents(namespace: string, view: View): PodRecord {
 
 export const isOfEvents = (uid: string): boolean => uid.startsWith(EVENTS);
 
-/** Whose budget the logs are charged to: all pods of a workload count as one. */
+/** The workload that the logs are charged to in the archive's budget: all pods of a workload count as one. */
 export const holderOf = ({ namespaceUid, what, owners, name }: PodRecord): string => {
   const { kind, name: by } = owners.at(-1) ?? { kind: what, name };
   return [namespaceUid, kind, by].join('/');

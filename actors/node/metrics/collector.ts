@@ -79,7 +79,7 @@ function describe({ descriptions }: ScrapeCycle, { table, added }: Reading, text
   descriptions.learn(table, text, added.length > 0);
 }
 
-/** Records the samples of a target, or `up` 0. Resolves with the reason for that. */
+/** Records the samples of a target, or `up` = 0 if the scrape fails. Resolves with the reason for a failure. */
 async function record(
   turn: ScrapeCycle,
   target: ScrapeTarget,
@@ -110,7 +110,7 @@ async function scrapeAll(
   const untilMs = clock.monotonicMs() + CYCLE_TIMEOUT_MS;
   const why = `other targets used up the ${CYCLE_TIMEOUT_MS / 1_000} s in which scrapes may begin`;
   const skipped = failed(new SkeinError('unavailable', why));
-  // One body at a time is on the heap.
+  // Responses are parsed one at a time, so that only one body is on the heap.
   const inTurn = createTurns();
   const work = async (): Promise<void> => {
     for (const { target, namespace, done } of order) {

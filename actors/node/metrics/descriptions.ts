@@ -5,7 +5,7 @@ import type { MetricDescription } from '../../promql/leaf.ts';
 import { readDescriptions } from './scrape/scrape-text.ts';
 import type { SeriesTable } from './store/series-head.ts';
 
-/** For all descriptions, in characters. Each namespace has an equal share, and so has this peer. */
+/** The size limit for all descriptions, in characters. Each namespace has an equal share, and so has this peer. */
 const SIZE_LIMIT = 8 * 1024 * 1024;
 /** Shares are computed as if there were at least this many owners. */
 const MIN_OWNERS = 4;
@@ -25,7 +25,10 @@ function trim(descriptions: Map<string, MetricDescription>, share: number): void
 export type Teller = Pick<SeriesTable, 'labels' | 'isOwn'>;
 
 export interface Descriptions {
-  /** Reads the text if it has new series, or if its target is new here, as after a restart. */
+  /**
+   * Parses the HELP and TYPE comments of a scrape if it has new series, or if its target is not known yet, as after a
+   * restart.
+   */
   readonly learn: (table: SeriesTable, text: string, hasNewSeries: boolean) => void;
   /** Forgets the namespaces and targets that reported nothing in this cycle. */
   readonly endTurn: () => void;

@@ -4,7 +4,7 @@ import type { Actor, Context, Result } from '../../../runtime/index.ts';
 import type { Collector } from './collector.ts';
 
 const SCRAPE_INTERVAL_MS = 30_000;
-/** A peer that starts has more important things to do. */
+/** Delays the first scrape, so that it does not slow down the peer's start. */
 const FIRST_SCRAPE_DELAY_MS = 2_000;
 
 export interface MetricsOptions {

@@ -14,7 +14,7 @@ const NEARLY_FULL = 0.8;
 export interface MetricsState {
   readonly diskProblem: string | undefined;
   readonly ownRefused: number;
-  /** The largest first. */
+  /** The usage of each namespace, the largest first. */
   readonly usage: readonly NamespaceUsage[];
   readonly problems: readonly ScrapeProblem[];
 }

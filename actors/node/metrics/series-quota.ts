@@ -12,28 +12,31 @@ import type { Reading, SeriesHead, SeriesTable } from './store/series-head.ts';
 
 export const POD_SERIES_LIMIT = 50_000;
 
-/** Every target keeps these, whatever its namespace uses. */
+/** The health series, which are recorded for every target even if its namespace is over its quota. */
 const isHealth = (text: string): boolean => text === 'up' || text === 'scrape_duration_seconds';
 
 export interface NamespaceUsage {
   readonly namespace: string;
-  /** Recorded in this scrape interval. */
+  /** The number of series recorded in this scrape interval. */
   readonly series: number;
-  /** Exported, and not recorded. */
+  /** The number of series that were exported but not recorded. */
   readonly dropped: number;
 }
 
 export interface Allotment {
   readonly readings: readonly Reading[];
-  /** The largest first. */
+  /** The usage of each namespace, the largest first. */
   readonly usage: readonly NamespaceUsage[];
-  /** The head is far above the limit, and a new one would be much smaller. */
+  /** The in-memory head block is far above the series limit, and a new head block would be much smaller. */
   readonly isCrowded: boolean;
 }
 
-/** For one scrape interval. */
+/** The series quota for one scrape interval. */
 export interface SeriesQuota {
-  /** Drops at once the new series that have no room, so that all readings together stay within the limit. */
+  /**
+   * Submits a scrape result. New series over the quota are dropped at once, so that all results together stay within
+   * the limit.
+   */
   readonly offer: (reading: Reading) => void;
   readonly allot: () => Allotment;
 }
@@ -45,7 +48,7 @@ interface Offered {
 }
 
 interface Account {
-  /** The weight of its series in the head, and of the new ones in `offered`. */
+  /** The weight of the namespace's series in the head block, and of its new series in `offered`. */
   weight: number;
   dropped: number;
   readonly offered: Offered[];
@@ -80,7 +83,9 @@ function forEachLive(
   }
 }
 
-/** The weight that the namespace would record, and the part of it that is not dropped any more. */
+/**
+ * The total weight of the series that the namespace would record, and the part of that weight that cannot be dropped.
+ */
 function demandOf(head: SeriesHead, account: Account): { total: number; fixed: number } {
   let [fixed, others] = [0, 0];
   for (const { added } of account.offered) for (const [text] of added) fixed += weightOf(text);
@@ -91,7 +96,7 @@ function demandOf(head: SeriesHead, account: Account): { total: number; fixed: n
   return { total: fixed + others, fixed };
 }
 
-/** Stops recording the newest series beyond `room`. */
+/** Stops recording the namespace's newest series beyond `capacity`. */
 function dropLive(head: SeriesHead, account: Account, capacity: number): void {
   let left = capacity;
   forEachLive(head, account, (text, values, position) => {

@@ -20,7 +20,7 @@ import { familyOf } from './services/frontends.ts';
 const RETRY_MS = 30_000;
 const RECONCILE_INTERVAL_MS = 30_000;
 
-/** The last line shows that the shell has answered. */
+/** The command that lists the local routes. Its last output line shows that the shell has answered. */
 const READ_LOCAL_ROUTES =
   'ip route show table local dev lo; ip -6 route show table local dev lo; grep -H . /proc/sys/net/ipv6/ip_nonlocal_bind; echo end';
 
@@ -33,7 +33,7 @@ export interface AddedRangesOptions {
   readonly open: OpenServiceRange;
   /** Undefined if Services go through the userspace proxy. */
   readonly rules: Ruleset | undefined;
-  /** Undefined like `rules`. */
+  /** Undefined if Services go through the userspace proxy. */
   readonly shell?: Pick<MachineShell, 'ask'> | undefined;
   readonly memory: AddedRangesMemory;
 }

@@ -14,7 +14,7 @@ export interface NodeHealth {
    * ended.
    */
   readonly isStarting: boolean;
-  /** The uids of its pods that their own peer reports as not ready. */
+  /** The uids of the node's pods that its peer reports as not ready. */
   readonly unready: readonly string[];
 }
 

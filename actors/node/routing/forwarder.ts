@@ -35,7 +35,7 @@ export interface EndpointDialers {
   readonly streams: Pick<PodStreams, 'connect'>;
   /** Connects from this machine to an endpoint that is not a pod. */
   readonly dial: (host: string, port: number) => Promise<Result<Duplex>>;
-  /** The same with datagrams, as a stream of `datagram-stream.ts`. Absent where none are forwarded. */
+  /** Like `dial`, for UDP, as a stream of `datagram-stream.ts`. Absent if UDP is not forwarded. */
   readonly dialDatagrams?: (host: string, port: number) => Promise<Result<Duplex>>;
   /** Connects to pods in other zones. */
   readonly remoteZones: Pick<RemoteZoneRouter, 'zones' | 'connect'>;
@@ -87,7 +87,8 @@ export function createForwarder(
     if (here !== undefined) return here;
     // Only TCP connections go to other zones.
     if (route.protocol !== 'TCP') return undefined;
-    // The pod that it would reach in another zone is unknown here, and so is its address.
+    // The network policy is checked without an address, because the destination pod in another zone is unknown to this
+    // peer.
     if (!mayReach(client, 'TCP', { address: '', port: route.port })) return undefined;
     const { remoteZones } = reach;
     for (const { name } of remoteZones.zones(route).slice(0, ATTEMPTS_LIMIT)) {

@@ -1,4 +1,4 @@
-// Shows the API and the status page what this peer serves.
+// Lists the Service ports that this peer serves, for the API and the status page.
 
 import type { RemoteZoneRouter } from './federation/serving-zones.ts';
 import type { ListeningSocket } from './proxy-listener.ts';

@@ -19,7 +19,7 @@ export interface ProxySocket {
   readonly routeKey: string;
   readonly host: string;
   readonly port: number;
-  /** Whether another port may be used when this one is taken. */
+  /** Whether another port may be used when the requested port is taken. */
   readonly isMovable: boolean;
   readonly protocol: 'TCP' | 'UDP';
   readonly side: Side;

@@ -14,7 +14,7 @@ import type { Candidate, NodeLocation } from './services/endpoint-choice.ts';
 /** The default session affinity timeout, as in Kubernetes. */
 export const DEFAULT_AFFINITY_SECONDS = 10_800;
 
-/** No client has this address. */
+/** A source range that matches no client. */
 const NO_CLIENT_RANGE = '255.255.255.255/32';
 
 /** A ready pod behind a port. */
@@ -23,7 +23,7 @@ export interface PodEndpoint {
   readonly podUid: string;
   /** The port of the pod itself. */
   readonly port: number;
-  /** Its addresses, one for each family, where this machine's kernel reaches them. */
+  /** The pod's addresses, one per IP family, if this machine's kernel can route to them. */
   readonly addresses?: readonly string[];
 }
 
@@ -46,7 +46,7 @@ export interface ExternalAccess {
   readonly sources: readonly string[];
   /** `externalTrafficPolicy: Local`. It does not apply to this machine's own pods and host processes. */
   readonly isLocal: boolean;
-  /** For connections from outside. */
+  /** The endpoints for connections from outside the cluster. */
   readonly endpoints: readonly Endpoint[];
   /** The `healthCheckNodePort`, at which load balancers ask whether this machine has local pods. */
   readonly healthPort: number | undefined;
@@ -71,12 +71,12 @@ export interface Route {
   readonly isSticky: boolean;
   /** The session affinity timeout, counted from the start of a client's last connection. */
   readonly staySeconds: number;
-  /** For connections from inside the cluster. */
+  /** The endpoints for connections from inside the cluster. */
   readonly endpoints: readonly Endpoint[];
   readonly outside: ExternalAccess;
   /** Whether other zones may have pods of the Service, so that a listener is needed even without endpoints here. */
   readonly isShared?: boolean;
-  /** As in services/frontends.ts. */
+  /** Whether a client that one endpoint refuses is sent to another endpoint; see services/frontends.ts. */
   readonly isRetried?: boolean;
 }
 
@@ -177,7 +177,7 @@ function candidatesOf(
 ): readonly Candidate<Endpoint>[] {
   const port = slice.ports?.find(({ name = '' }) => name === portName)?.port;
   if (port === undefined) return [];
-  // This Service also wants pods that are not ready, so reports about them are ignored.
+  // With `publishNotReadyAddresses`, the Service also uses pods that are not ready, so readiness reports are ignored.
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true;
   return slice.endpoints.flatMap((one): Candidate<Endpoint>[] => {
     const { addresses, conditions, nodeName: node, targetRef } = one;

@@ -75,7 +75,7 @@ interface PendingChanges {
   /** The changed Services, as NAMESPACE/NAME. */
   readonly services: Set<string>;
   ofMembers: boolean;
-  /** Whether the actor already has a message about them. */
+  /** Whether the actor's mailbox already has a message about these changes. */
   isNotified: boolean;
 }
 
@@ -265,7 +265,7 @@ function syncKernelRoute(state: RoutingState, key: string): void {
   }: Frontend): ReturnType<Parameters<typeof kernel.put>[2]> => {
     const host = route?.clusterIPs.find((one) => familyOf(one) === familyOf(address));
     if (route === undefined || host === undefined) return undefined;
-    // Both groups of endpoints are the same unless the policy is `Local`.
+    // The endpoints for internal and external clients are the same unless the traffic policy is `Local`.
     const listening = slots.get(`${key}${restName(side, host)}`)?.listening;
     if (listening === undefined) return withoutProxy(route, side, host);
     return { address: host, port: listening.port };
@@ -273,7 +273,7 @@ function syncKernelRoute(state: RoutingState, key: string): void {
   kernel.put(key, route === undefined ? [] : ownedFrontends(state, route), listenerOf);
 }
 
-/** Gives each port that is or was contested to its owner. */
+/** Assigns each port that has or had several claimants to its rightful owner. */
 function reassignPorts(state: RoutingState): void {
   const before = state.contested;
   state.contested = contestedPorts(state);
@@ -300,7 +300,8 @@ function routesNow(
 function close({ slots, refused, kernel }: RoutingState, name: string): void {
   const slot = slots.get(name);
   if (slot?.socket.takes === 'rest') {
-    // The kernel routes connections to this socket until it has the rules written at the end of this refresh.
+    // The kernel still routes connections to this socket until the rules written at the end of this refresh are
+    // applied.
     void Promise.resolve()
       .then(() => kernel?.settled())
       .then(() => slot.listening?.close());

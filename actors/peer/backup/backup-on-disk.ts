@@ -41,7 +41,9 @@ export async function checkBackup(path: string, passphrase: string): Promise<Bac
   return { ...manifest, peers };
 }
 
-/** The shared namespaces whose home the zone was at the time of the backup. Errors: those of `checkBackup`. */
+/**
+ * The shared namespaces for which the zone was the home zone at the time of the backup. Errors: those of `checkBackup`.
+ */
 export async function homeNamespacesIn(
   path: string,
   passphrase: string,

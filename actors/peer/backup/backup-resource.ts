@@ -9,13 +9,16 @@ import { takeBackup } from './backup-source.ts';
 import type { BackupSource } from './backup-source.ts';
 import { refuse } from '../resources/extra-replies.ts';
 
-/** Each backup holds the changes made meanwhile in memory, until the client has read all of it. */
+/**
+ * The maximum number of concurrent backups. Each backup keeps later store changes in memory until the client has read
+ * all of it.
+ */
 const AT_ONCE_LIMIT = 2;
 /** A client that reads nothing for this long is disconnected. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 export interface BackupPorts extends BackupSource {
-  /** The API of a peer that holds the authority, while this one does not. */
+  /** The API address of a peer that holds the cluster's CA keys, while this peer does not. */
   readonly holderApi: () => string | undefined;
   readonly log: Logger;
 }

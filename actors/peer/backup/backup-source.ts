@@ -34,7 +34,7 @@ export interface BackupManifest {
   readonly secretKeys?: readonly { readonly id: string; readonly key: string }[];
   /** The Raft term. */
   readonly term: number;
-  /** The members at that time. */
+  /** The zone's members at the time of the backup. */
   readonly peers: readonly { readonly name: string; readonly addresses: readonly string[] }[];
   /** The claims whose data is in no backup. */
   readonly claims: readonly string[];
@@ -43,7 +43,7 @@ export interface BackupManifest {
 export interface BackupSource {
   readonly parts: Pick<OpenedParts, 'store' | 'objects' | 'zoneLog' | 'secretKeys' | 'mesh'>;
   readonly zone: string;
-  /** Undefined unless this peer holds the authority. */
+  /** The cluster's CA and signing keys. Undefined unless this peer holds them. */
   readonly authority: () => Authority | undefined;
   readonly clock: Clock;
 }
@@ -53,11 +53,11 @@ const BARRIER_MS = 5_000;
 
 export interface Backup {
   readonly label: BackupLabel;
-  /** Encrypted and produced while it is read. */
+  /** The backup's encrypted bytes, generated as they are read. */
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-/** Errors: unavailable (no quorum, or this peer does not hold the authority), invalid (the encryption key). */
+/** Errors: unavailable (no quorum, or this peer does not hold the cluster's CA keys), invalid (the encryption key). */
 export async function takeBackup(
   { parts, zone, authority, clock }: BackupSource,
   lock: BackupLock,

@@ -1,4 +1,4 @@
-// A stream with an idle timeout: its source holds memory, so it ends when nobody reads it.
+// A stream with an idle timeout: its source holds memory, so the stream fails when the client stops reading.
 
 import { Readable } from 'node:stream';
 import type { Clock, Timer } from '../../../runtime/index.ts';

@@ -1,6 +1,6 @@
 // Turns the objects of a backup into manifests that can be created in a running cluster. Pure.
 //
-// Whatever only the server decides is left out, and so are bonds to what is gone: nodes, volumes and owners.
+// Fields that only the server sets are left out, and so are references to nodes, volumes and owners that are gone.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
@@ -10,7 +10,7 @@ import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { unbound } from '../../objects/storage/volume-claims.ts';
 
-/** Controllers create these kinds, or they describe the past. */
+/** Kinds that are never restored: controllers create them, or they describe the past. */
 const NEVER: ReadonlySet<KindId> = new Set(['Event', 'EndpointSlice', 'Endpoints']);
 
 /** Dependencies are created first, and their dependents last. */
@@ -43,7 +43,7 @@ const rankOf = ({ key }: BackedUpObject): number => {
 export const inOrder = (objects: readonly BackedUpObject[]): readonly BackedUpObject[] =>
   [...objects].sort((a, b) => rankOf(a) - rankOf(b));
 
-/** The object as a manifest of a new one. */
+/** Converts a backed-up object to a manifest for creating it again. */
 export function asNew({ key, object }: BackedUpObject): KubernetesObject {
   const {
     metadata,

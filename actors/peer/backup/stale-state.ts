@@ -1,7 +1,7 @@
 // Removes from a restored zone all state that belonged to its old machines. Pure.
 //
 //   records   members ended, their names, seats, keys, room for pods, addresses and locks free
-//   Nodes     gone, and the Events that they told
+//   Nodes     gone, and the Events that they reported
 //   pods      those of a controller are deleted, and it makes others; the rest wait for a node again
 //   volumes   those on a disk of an old machine are gone, and their claims get new ones, which are empty;
 //             a claim whose data is in the backup waits for it

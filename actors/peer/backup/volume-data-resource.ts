@@ -1,6 +1,6 @@
 // The data of a volume as an API resource: reads all files as one tar stream, or writes chunks of such a stream.
 //
-// A pod must have the volume, because that brings it to a machine, and that machine's peer answers.
+// A pod must mount the volume, because that attaches it to a machine. That machine's peer serves the request.
 
 import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
@@ -25,17 +25,17 @@ const KIND = 'VolumeData';
 const FROZEN_TYPE = 'application/octet-stream; frozen=true';
 
 const spec = z.object({
-  /** The pod, and the name that the volume has in it. */
+  /** The pod that mounts the volume, and the volume's name in that pod. */
   pod: z.string(),
   volume: z.string(),
   /** Freezes the containers that use the volume while it is read. */
   freeze: z.boolean().default(false),
-  /** Absent for a read. */
+  /** The chunk to write; absent for a read. */
   piece: z
     .object({
       /** The chunk's offset in the stream. */
       offset: z.number().int().min(0),
-      /** In base64. */
+      /** The chunk's bytes, in base64. */
       data: z.string(),
       isLast: z.boolean(),
     })

@@ -104,7 +104,9 @@ async function writingContainers(
     : ok(ids);
 }
 
-/** Only for peers that hold the cluster's keys: one of them makes the scheduled backups. */
+/**
+ * Serves volume data only to peers that hold the cluster's keys, since one of those peers makes the scheduled backups.
+ */
 export function serveVolumes(
   { mesh, store, objects: { view } }: OpenedParts,
   work: Pick<NodeParts, 'volumes' | 'driver'>,

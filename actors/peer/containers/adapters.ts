@@ -28,7 +28,7 @@ export interface Choice {
   readonly socket?: string;
   /** Whether the user has chosen the drivers. Absent in files of earlier releases. */
   readonly isAsked?: boolean;
-  /** A service that has found no engine yet. */
+  /** Set when the peer runs as a system service and has found no container engine yet. */
   readonly awaitsEngine?: true;
 }
 
@@ -103,7 +103,10 @@ async function whyNoEngine({ sockets }: DriverSettings): Promise<string> {
     : found.error.message;
 }
 
-/** Otherwise a pod with a command would run a program of the machine instead of its image. */
+/**
+ * Runs pods as processes only if they request it. Otherwise a pod with a command would run a host program instead of
+ * its image.
+ */
 const onlyOnRequest = (processes: ContainerDriver, problem: string): ContainerDriver => ({
   ...processes,
   runPod: async (config) => {
@@ -195,8 +198,9 @@ async function choose(
 }
 
 /**
- * A service may have waited for an engine, and the first release treated one with any warning as missing. If no pods
- * run as processes, the engine is used now. Otherwise the user must decide, because these pods would end.
+ * Handles an engine that is found only now: a system service may have waited for one, and the first release treated an
+ * engine with any warning as missing. If no pods run as processes, the engine is used now. Otherwise the user must
+ * decide, because those pods would be stopped.
  */
 async function lateEngine(
   before: Choice,

@@ -18,7 +18,7 @@ import { supervision } from '../supervision.ts';
 
 /** If a stopped peer has not returned after this time, as it does in an upgrade, replacements of its pods start. */
 const RETURN_TIMEOUT_MS = 30_000;
-/** If the mesh has failed, the last facts are never sent. */
+/** The timeout for gossiping this peer's stop. If the mesh has failed, the announcement is never sent. */
 const FAREWELL_TIMEOUT_MS = 500;
 /** Without a quorum, the zone neither grants nor releases a lease. */
 const LEASE_TIMEOUT_MS = 3_000;

@@ -43,7 +43,7 @@ export function evacuations({
         moves: loss.workloads,
         pinned: pinnedTo(view, store.view, zone),
         missingMillis: loss.missingMillis,
-        // Only the zone itself knows its pods.
+        // Only the evacuated zone itself knows which of its pods would stay.
         ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
         writes: Object.entries(charterOf(store.view)?.namespaces ?? {})
           .filter(([, { home }]) => home === zone)

@@ -35,7 +35,7 @@ import { zoneEntry } from './zone-entry.ts';
 
 /** Shorter than the 30 s for which `skein zones join` waits for its answer. */
 const LINK_TIMEOUT_MS = 20_000;
-/** For a link that an earlier start of this peer has asked for. */
+/** The timeout for a federation link that an earlier run of this peer has already requested. */
 const RELINK_TIMEOUT_MS = 5_000;
 const LINK_POLL_INTERVAL_MS = 100;
 

@@ -53,7 +53,7 @@ export function openFederationLinks(
       const stops = [charterKey, ownZoneKey].map((key) =>
         watchAlways(store, key, `${key}\0`, { events: changed, skipped: changed }),
       );
-      // Only voters dial, and a peer that has just started does not know yet that it is one.
+      // Only voters dial other zones, and a peer that has just started does not know yet whether it is a voter.
       stops.push(store.onStatus(changed));
       return () => stops.forEach((stop) => stop());
     },
@@ -61,7 +61,7 @@ export function openFederationLinks(
   });
 }
 
-/** `name` is for a zone without a charter. */
+/** `name` is the zone's name to use while the zone has no charter. */
 function ownState(store: Store, name: string): OwnState {
   const { view } = store;
   const { leader, voters, staleMs } = store.status();

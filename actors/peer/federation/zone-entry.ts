@@ -8,7 +8,7 @@ import type { ZoneEntry } from '../../objects/federation/charter.ts';
 import { clusterKey, parseCluster, parsePeer, peerKey } from '../../zone/pki/records.ts';
 import { currentAddresses, observedAddresses } from '../../zone/federation/charter/own-entry.ts';
 
-/** Errors: unavailable, in a zone without an authority of its own. */
+/** Errors: unavailable, in a zone without its own certificate authority. */
 export function zoneEntry(
   { view, status }: Pick<Store, 'view' | 'status'>,
   mesh: Pick<Mesh, 'member'>,

@@ -103,7 +103,7 @@ function zoneObject(
     spec: {
       cluster: entry?.cluster,
       addresses: withoutWildcards(entry?.addresses ?? []),
-      // With these, clients reach the zone's API through any peer and verify it.
+      // With these fields, clients can reach the zone's API through any peer and verify its certificate.
       ...(entry !== undefined &&
         !isHere && { serverName: serverNameOf(name), apiAuthority: entry.apiAuthority }),
       ...(entry?.isWitness === true && { witness: true }),

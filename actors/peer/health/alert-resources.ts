@@ -58,8 +58,8 @@ const nameCell = (object: Json): string =>
   (object['metadata'] as { readonly name?: string } | undefined)?.name ?? '';
 
 /**
- * A user who may list alerts in a namespace sees the alerts about its objects. Alerts about machines need the right in
- * all namespaces.
+ * A user who may list alerts in a namespace sees the alerts about that namespace's objects. Alerts about machines
+ * require that permission in all namespaces.
  */
 function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResource {
   const listed = (
@@ -141,7 +141,7 @@ function alertObject(
         receiver,
         at: timeText(atMs),
       })),
-      // The alert that this one is reported with.
+      // The causing alert, under which this alert is reported.
       ...(cause !== undefined && { partOf: cause }),
       ...(silenced !== undefined && { silencedBy: silenced }),
     },

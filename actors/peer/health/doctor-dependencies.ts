@@ -11,7 +11,7 @@ import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
-/** Present and former members. */
+/** The membership records of current and former members. */
 export const recordsIn = ({ view }: Pick<Store, 'view'>): readonly PeerRecord[] =>
   view.range(peersPrefix, peersEnd).kvs.map(({ value }) => parsePeer(value));
 

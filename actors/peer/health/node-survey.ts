@@ -1,4 +1,4 @@
-// What a node tells the doctor about its last probe and its local volumes.
+// A node's report to `skein doctor` about its last probe and its local volumes.
 
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import type { ObjectView } from '../../objects/objects.ts';

@@ -1,11 +1,12 @@
-// Detects another process with this peer's identity, as after a machine was cloned, and ends the one that started
+// Detects another process with this peer's identity, as after a machine was cloned, and ends the process that started
 // later.
 //
-//   claim of its own from elsewhere --> who is there? --nobody, another peer--> an earlier life: nothing to do
-//                                          '--this very peer--> the one that began later ends, the other says so
-//   a word with its own signature, from a process that knows of it ---^
+//   a claim with this peer's signature names another address --> check the identity at that address
+//     no answer, or another peer --> the claim is from an earlier run: nothing to do
+//     this peer's identity       --> the process that started later exits, and the other reports the clone
+//   a message with this peer's signature, from a process that knows of this one --> the same
 //
-// The second way is for machines behind one announced address, where each may find only itself
+// The second case is for machines behind one announced address, where each check may reach only the checking machine
 // (`mesh/identity/clone-detection.ts`).
 
 import { askIdentity, generateIdentity } from '../../../mesh/index.ts';
@@ -22,7 +23,10 @@ type Parts = Pick<Prepared, 'identity' | 'startedMs' | 'meshAddress' | 'clock'> 
 const DETECTION_TIMEOUT_MS = 10_000;
 
 export interface CloneWatch {
-  /** Reports addresses at which this peer is said to be, by a claim with its signature or by the member list. */
+  /**
+   * Reports addresses that are attributed to this peer, by a gossip claim with this peer's signature or by the member
+   * list.
+   */
   readonly heard: (addresses: readonly string[]) => void;
   /** Reports that another live process, started at this time, has proven this identity. May be called repeatedly. */
   readonly met: (startedMs: number) => void;
@@ -41,7 +45,7 @@ export function watchForClone(
 
   let metMs: number | undefined;
 
-  /** `places` has the addresses of both processes, for the message. */
+  /** `where` has the addresses of both processes, for the message. */
   const resolveConflict = (otherMs: number, where: string): void => {
     if (otherMs === startedMs || over !== undefined) return;
     const { name } = credentials.current();
@@ -59,7 +63,7 @@ export function watchForClone(
 
   const ask = async (address: string): Promise<void> => {
     const authorityKey = Buffer.from(credentials.current().membershipKey, 'base64');
-    // Uses a new identity, because a peer refuses connections from its own.
+    // Connects with a new identity, because a peer refuses connections from its own identity.
     const found = await askIdentity({ address, identity: generateIdentity(), authorityKey });
     if (found.peer !== identity.peer) return;
     resolveConflict(found.startedMs ?? 0, `at ${meshAddress} and at ${address}`);

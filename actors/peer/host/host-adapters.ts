@@ -201,7 +201,10 @@ export function machinePorts({
   };
 }
 
-/** Looks only at the engine that the peer uses: another one that answers, such as Docker's, does not help its pods. */
+/**
+ * Surveys only the engine that the peer uses: another engine that answers, such as Docker's, does not help the peer's
+ * pods.
+ */
 async function surveyWithEngine(
   driver: string | undefined,
   options: HostOptions,

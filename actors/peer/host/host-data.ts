@@ -50,7 +50,7 @@ export function dataEntries(names: readonly string[]): readonly string[] {
   return names.filter((name) => isOwn(name) || OTHER_ENTRIES.test(name));
 }
 
-/** Allows only one process per data directory. The log has a lock too, but it is taken later. */
+/** Allows only one process per data directory. The Raft log has a lock too, but that lock is taken later. */
 export async function lockData(directory: string): Promise<() => Promise<void>> {
   const disk = nodeDisk();
   try {

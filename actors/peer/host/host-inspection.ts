@@ -8,7 +8,10 @@ import { chooseRanges } from '../../objects/routing/range-choice.ts';
 import { hostLabel, surveyHost, usablePort } from './host-machine.ts';
 import type { HostOptions } from './host-options.ts';
 
-/** Throws `unavailable` when another program has a port, and as `chooseRanges` for those of a new zone. */
+/**
+ * Throws `unavailable` when another program uses one of the peer's ports, and the errors of `chooseRanges` for the
+ * address ranges of a new zone.
+ */
 export async function inspectMachine(options: HostOptions): Promise<readonly Finding[]> {
   await usablePort(options.meshListen, '--mesh-listen');
   await usablePort(options.apiListen, '--api-listen');
@@ -20,7 +23,7 @@ export async function inspectMachine(options: HostOptions): Promise<readonly Fin
     isWitness === true ? undefined : (drivers?.join() ?? 'cri'),
     options,
   );
-  // Without a choice, a peer takes the engine that answers.
+  // If no driver was chosen, a peer uses the container engine if one answers.
   const found = survey.sockets.some(({ answers }) => answers) ? ['cri'] : ['process'];
   const engines = isWitness === true ? [] : (drivers ?? found);
   return diagnoseMachine(name, { ...survey, engines: [...engines] });

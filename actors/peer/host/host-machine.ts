@@ -47,8 +47,8 @@ const HEAP_PART = 0.75;
 const OWN_BYTES = 96 * mebibyte;
 
 /**
- * The memory of this process for the log and the state of its zone. V8 has its own heap limit, which by default is a
- * part of the machine's memory.
+ * The memory that this process may use for its zone's Raft log and state. V8 has its own heap limit, which by default
+ * is a fraction of the machine's memory.
  */
 export function readZoneMemory(): ZoneMemory {
   const allBytes = memoryLimit();
@@ -81,7 +81,7 @@ function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8').trim();
   } catch {
-    // These files only exist on Linux, and not on every one. Elsewhere the field of the Node stays empty.
+    // These files exist only on Linux, and not on every distribution. Elsewhere the field of the Node stays empty.
     return '';
   }
 }
@@ -114,7 +114,10 @@ export function hostLabel(): string {
   return label === '' ? 'peer' : label;
 }
 
-/** The host by which others reach a socket that listens on `host`. For a wildcard, this is the first external address. */
+/**
+ * The host by which other machines reach a socket that listens on `host`. For a wildcard, this is the first external
+ * address.
+ */
 export function reachableHost(host: string): string {
   if (host !== '0.0.0.0' && host !== '::') return host;
   const outward = Object.values(networkInterfaces())
@@ -205,7 +208,7 @@ export function readMachineDns(): DnsConfig {
   return { servers: [], searches: [], options: [] };
 }
 
-/** More bytes cannot be a price. */
+/** The size limit for a price file. */
 const PRICE_BYTES = 32;
 
 /** The price of this machine from a file that holds nothing else. */

@@ -30,8 +30,8 @@ export interface HostOptions {
   readonly dataDirectory: string;
   readonly meshListen: ListenAddress;
   /**
-   * The addresses by which others reach this peer, if they differ from the listen address. If empty, nobody can dial
-   * this peer, and it only dials out.
+   * The addresses by which other peers reach this peer, if they differ from the listen address. If empty, no peer can
+   * dial this peer, and it only dials out.
    */
   readonly announce?: readonly ListenAddress[];
   /** How slow the network between peers may be. Default: `lan`. */
@@ -44,7 +44,7 @@ export interface HostOptions {
   readonly staticPods?: string;
   /** The directory in which device drivers create their sockets, as they do for a kubelet. */
   readonly deviceDrivers?: string;
-  /** What is recorded of requests to the API, and where. Default: lines about changes and refusals in `log`. */
+  /** Which API requests are audited, and where to. Default: changes and refused requests, in the peer log (`log`). */
   readonly audit?: AuditOptions;
   readonly taints: readonly HostTaint[];
   /**
@@ -52,20 +52,23 @@ export interface HostOptions {
    * no engine answers. With both, `cri` comes first, and pods run as processes if their RuntimeClass says so.
    */
   readonly drivers?: readonly DriverName[];
-  /** Started by the unit of `skein install`. Without an engine, only pods that ask for it run as processes. */
+  /**
+   * Whether the systemd unit of `skein install` started the peer. Without an engine, only pods that request it then run
+   * as processes.
+   */
   readonly isService?: boolean;
   /** The engine's unix socket. Default: the usual sockets of containerd and CRI-O. */
   readonly criSocket?: string;
   /**
-   * A witness votes and stores the log of its zone, but runs no pods. It stays a witness for life, so the flag may be
-   * omitted later.
+   * A witness votes and stores the Raft log of its zone, but runs no pods. A peer stays a witness permanently, so the
+   * flag may be omitted later.
    */
   readonly isWitness?: boolean;
   /** False: this peer runs no scheduler and no controllers, so that tests find objects as they left them. */
   readonly hasControllers?: boolean;
   /** The disk space for the logs of deleted pods. Default: 5 %, from 256 MiB to 10 GiB. 0: none are kept. */
   readonly logBudgetBytes?: number;
-  /** How long these logs are retained. Default: as long as there is space. */
+  /** How long the logs of deleted pods are retained. Default: as long as there is space. */
   readonly logKeptMs?: number;
   /** Whether pod logs are replicated to another peer, and this peer stores replicas for others. Default: yes. */
   readonly hasLogCopies?: boolean;
@@ -75,11 +78,11 @@ export interface HostOptions {
   readonly metricsBudgetBytes?: number;
   /** The cost of this machine per hour, as a decimal number. */
   readonly price?: string;
-  /** A file with that cost, which is read each minute. */
+  /** A file with the cost of this machine per hour, which is read each minute. */
   readonly priceFile?: string;
   /**
-   * ADDRESS and token. A peer that is a member already needs neither; with an address it looks for the others there, and
-   * with a token it joins again if its membership is over.
+   * The address of a member and a join token. A peer that is already a member needs neither; given an address it looks
+   * for other members there, and given a token it joins again if its membership has ended.
    */
   readonly join?: { readonly address: string; readonly token?: string };
   /** Federates the zone that this peer creates with the zone of the peer at ADDRESS. */
@@ -89,7 +92,7 @@ export interface HostOptions {
    */
   readonly restore?: {
     readonly file: string;
-    /** Absent if this directory already belongs to a member, which needs none. */
+    /** Absent if the data directory already belongs to a member, which needs no passphrase. */
     readonly passphrase?: string;
   };
   /**
@@ -97,7 +100,10 @@ export interface HostOptions {
    * renewal.
    */
   readonly lifetimes?: Lifetimes;
-  /** The size of the log's files. Default: 64 MB. Tests use smaller ones so that the log changes files more often. */
+  /**
+   * The size of the Raft log's segment files. Default: 64 MB. Tests use smaller segments so that they roll over more
+   * often.
+   */
   readonly segmentBytes?: number;
   readonly log: Logger;
 }
@@ -106,9 +112,9 @@ export interface HostedPeer {
   readonly name: string;
   readonly zone: string;
   readonly peerId: string;
-  /** As HOST:PORT. */
+  /** The peer's mesh address, as HOST:PORT. */
   readonly meshAddress: string;
-  /** As `https://HOST:PORT`. */
+  /** The URL of the peer's API, as `https://HOST:PORT`. */
   readonly api: string;
   /** The address on which the listeners and NodePorts of Services are bound. Undefined at a witness. */
   readonly nodeAddress: string | undefined;
@@ -117,9 +123,9 @@ export interface HostedPeer {
   /** The path of a kubeconfig with an administrator's certificate. */
   readonly kubeconfig: string;
   /**
-   * Resolves when this peer must end. There is no error if it left the cluster. Otherwise it was removed, or a part of
-   * it failed for good. If `isFenced` holds for the error, it must start again at once. So it must if the
-   * error's `details.reason` is `safe-mode`: a normal start is due.
+   * Resolves when this peer must exit: without an error if it left the cluster, and with an error if it was removed or
+   * a component failed permanently. The peer must be restarted at once if `isFenced` holds for the error, or if the
+   * error's `details.reason` is `safe-mode`, which means that a normal start is due.
    */
   readonly ended: Promise<Error | undefined>;
   /** Hands over leadership and closes. Membership, vote and pods stay, but a removed peer also ends its pods. */

@@ -33,7 +33,7 @@ export interface Prepared {
   readonly identity: Identity;
   readonly drivers: HostDrivers;
   readonly logs: HostLogs;
-  /** An address of this machine by which others reach it. */
+  /** An address at which other machines reach this machine. */
   readonly address: string;
   readonly credentials: StoredCredentials;
   readonly meshListen: string;

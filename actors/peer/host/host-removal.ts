@@ -33,7 +33,7 @@ const ADDRESS = '127.0.0.1';
 
 export interface RemovalScope {
   readonly dataDirectory: string;
-  /** The socket of the peer's engine, which may be none of the usual ones. */
+  /** The socket of the peer's container engine, which need not be one of the default sockets. */
   readonly socket: string | undefined;
   readonly log: Logger;
 }
@@ -43,7 +43,7 @@ function valueOf<T>(result: Result<T>): T {
   return result.value;
 }
 
-/** The engines that run, each with the peers that have pods there. Throws if the peer's own engine hangs. */
+/** The running container engines, each with the peers that have pods in it. Throws if the peer's own engine hangs. */
 async function runningEngines({
   socket: own,
 }: RemovalScope): Promise<ReadonlyMap<string, readonly string[]>> {
@@ -60,7 +60,7 @@ async function runningEngines({
   return engines;
 }
 
-/** The ids of all peers that have left something here, also of those whose data directory is gone. */
+/** The ids of all peers that have left files or pods on this machine, including peers whose data directory is gone. */
 export async function peersOnMachine(scope: RemovalScope): Promise<readonly string[]> {
   const names = existsSync(RUNTIME_ROOT) ? readdirSync(RUNTIME_ROOT) : [];
   const owners = [...(await runningEngines(scope)).values()].flat();
@@ -97,7 +97,7 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     await removeDirectory(join(RUNTIME_ROOT, peer));
     await removeDirectory(podWorkDirectory(peer, paths.pods));
   }
-  // Such as a proxy that still has open connections.
+  // Kills the remaining helper processes, such as a proxy that still has open connections.
   killCgroup(HELPERS_CGROUP);
   deleteCgroup(PODS_CGROUP);
   for (const socket of engines.keys()) await createEngineNetwork(socket).remove();
@@ -109,13 +109,16 @@ async function removeNetwork(): Promise<void> {
   const tables = ['ip', 'ip6'].map((family) => `nft delete table ${family} ${TABLE_NAME}`);
   const commands = [...tables, REMOVE_FIREWALL_RULES, CLOSE_SERVICE_RANGES, ...REMOVE_ALL];
   const shell = createShellNetworkLinks(['sh']);
-  // Any of it may be missing, and so may the programs.
+  // Errors are ignored: any of the links and rules may be missing, and so may the programs that remove them.
   const done = await shell.ask(`{ ${commands.join('; ')}; }`);
   shell.close();
   valueOf(done);
 }
 
-/** Detaches the volumes of other machines and storage services, and deletes the data of this peer's own. */
+/**
+ * Detaches volumes that are served by other machines and storage services, and deletes the data of this peer's local
+ * volumes.
+ */
 export async function removeVolumes(peers: readonly string[], scope: RemovalScope): Promise<void> {
   const { volumes, copies } = dataPaths(scope.dataDirectory);
   for (const directory of [volumes, ...peers.map(openVolumeDirectory)]) {
@@ -129,7 +132,7 @@ export async function removeVolumes(peers: readonly string[], scope: RemovalScop
   }
 }
 
-/** Without `isAll`, only the image that Skein has built. */
+/** Without `isAll`, removes only the built-in image that Skein has created. */
 export async function removeEngineImages(scope: RemovalScope, isAll: boolean): Promise<void> {
   for (const socket of (await runningEngines(scope)).keys()) {
     valueOf(await removeImages(socket, isAll && socket === scope.socket));

@@ -1,4 +1,4 @@
-// The API resources that need this machine's keys or credentials. Features bring all others themselves.
+// The API resources that need this machine's keys or credentials. All other resources are provided by features.
 
 import { ok } from '../../../runtime/index.ts';
 import { backups } from '../backup/backup-resource.ts';

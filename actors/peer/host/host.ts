@@ -75,7 +75,7 @@ async function run(prepared: Prepared): Promise<HostedPeer> {
   let server: ApiServer | undefined;
   try {
     server = await serveApi(prepared, admission, peer);
-    // What follows waits for a quorum, and a peer that is stopped meanwhile has not crashed.
+    // The rest of the start waits for a quorum, and a peer that is stopped during that wait must not count as crashed.
     crashRecord.ready();
     const whenRegistered = async (): Promise<void> => {
       const failure = await Promise.race([peer.registered.then(() => undefined), end.ended]);
@@ -118,7 +118,7 @@ function createMember(
       void end.endMembership(why);
     },
   });
-  // A clone runs the same pods, so this peer ends its own.
+  // A clone runs the same pods, so a peer that exits because of a clone also stops its pods.
   const twin = watchForClone(
     prepared,
     (why) => void end.endMembership(why).then(() => admission.stop()),

@@ -54,8 +54,8 @@ export function memberPorts(
     services: {
       ...machine.services,
       claimAddress: async (address) => {
-        // A peer holds only one address. If it claims another, it either lost the previous one to another peer of the
-        // zone, or claims it again.
+        // A peer holds only one node address. If it claims an address again, it has either lost the previous address to
+        // another peer of the zone, or is claiming the same address.
         releaseAddress?.();
         releaseAddress = await claimAddress(address);
         return releaseAddress !== undefined;
@@ -84,7 +84,7 @@ export function memberPorts(
       options.log.error('an actor of this peer failed permanently', { path, why: error.message });
       if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
       end.fail(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
-      // The start may wait for something that can never happen now.
+      // The peer's start may be waiting for something that can no longer happen, so admission is stopped.
       admission.stop();
     },
   };

@@ -2,7 +2,10 @@
 
 export const RUNTIME_ROOT = '/run/skein';
 
-/** The entries beside the directories of pods with secret volumes. Removing those of former pods must spare them. */
+/**
+ * The entries of the runtime directory other than pods' directories of secret volumes. The cleanup of former pods must
+ * not remove them.
+ */
 export const RUNTIME_ENTRIES = {
   /** The addresses that the CNI plugin host-local has given to pods. */
   addresses: 'addresses',

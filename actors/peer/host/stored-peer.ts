@@ -1,4 +1,4 @@
-// What a data directory says of its peer, read without starting that peer.
+// Reads a peer's identity and membership from its data directory, without starting the peer.
 
 import { existsSync } from 'node:fs';
 import { loadIdentity, parseToken } from '../../../mesh/index.ts';
@@ -13,7 +13,7 @@ export interface StoredPeer {
   /** Undefined until a peer has started in the directory. */
   readonly id: string | undefined;
   readonly choice: Choice | undefined;
-  /** `ended`: it was removed or found to be a clone, and may join again. After `left` it cannot. */
+  /** `ended`: the peer was removed or found to be a clone, and may join again. After `left` it cannot. */
   readonly state: 'new' | 'member' | 'ended' | 'left';
   /** Present in the states `member` and `ended`. */
   readonly membership?: Pick<Credentials, 'cluster' | 'zone' | 'name' | 'isWitness'> & {

@@ -22,7 +22,7 @@ export interface HostProxyOptions {
   readonly peer: string;
   readonly paths: Pick<ReturnType<typeof dataPaths>, 'ingress'>;
   readonly clock: Clock;
-  /** Where the peer itself listens. */
+  /** The ports on which the peer itself listens. */
   readonly ownPorts: readonly number[];
   /**
    * Whether this is a load balancer address. The proxy does not bind these: the kernel forwards them to the machine's
@@ -50,7 +50,10 @@ export function createHostProxy(options: HostProxyOptions): HttpProxy {
   });
 }
 
-/** All addresses at which others may reach this machine. Link-local ones need an interface name, and are left out. */
+/**
+ * All addresses at which external clients may reach this machine. Link-local addresses need an interface name, and are
+ * left out.
+ */
 function outerAddresses(nodeAddress: string): readonly string[] {
   const found = Object.entries(networkInterfaces())
     .filter(([name]) => !INNER_LINKS.test(name))

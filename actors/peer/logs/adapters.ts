@@ -7,13 +7,13 @@ import type { LogArchive } from '../../node/logs/log-archive.ts';
 import type { LogInbox } from '../../objects/logs/log-inbox.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-/** A fraction of the file system, within limits that suit small and large disks. */
+/** The default budget is this fraction of the file system, within limits that suit small and large disks. */
 const SHARE = 0.05;
 const LEAST_BYTES = 256 * 1024 ** 2;
 const DEFAULT_LIMIT_BYTES = 10 * 1024 ** 3;
 
 export interface HostLogs {
-  /** Where drivers put the logs of their pods. Undefined where these are deleted. */
+  /** Where drivers move the logs of removed containers. Undefined if those logs are deleted instead. */
   readonly inbox: LogInbox | undefined;
   readonly open: () => LogArchive;
 }

@@ -16,7 +16,10 @@ import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { timeText } from '../resources/extra-replies.ts';
 
-/** A query lists the namespaces that the user may read, unless that is all of them. */
+/**
+ * The limit on namespaces in a query. A query lists the namespaces that the user may read, unless the user may read
+ * all.
+ */
 const NAMESPACES_LIMIT = 1_000;
 /** A search holds its slot until its lines, up to 8 MiB, are sent. */
 const SLOTS = { what: 'log searches', slots: 6, slotsPerUser: 2 };

@@ -10,7 +10,7 @@ import {
 import type { MetricsPorts } from '../peer-ports.ts';
 import type { HostOptions } from '../host/host-options.ts';
 
-/** A fraction of the file system, within limits that suit small and large disks. */
+/** The default budget is this fraction of the file system, within limits that suit small and large disks. */
 const SHARE = 0.02;
 const LEAST_BYTES = 64 * 1024 ** 2;
 const DEFAULT_LIMIT_BYTES = 1.5 * 1024 ** 3;

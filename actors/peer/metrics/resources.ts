@@ -40,7 +40,7 @@ interface Metered {
 
 interface MeteredKind<K extends 'Node' | 'Pod'> {
   readonly kind: K;
-  /** Empty for a pod without a node. */
+  /** The name of the object's node; empty for a pod that is not scheduled. */
   readonly nodeOf: (object: Stored<K>) => string;
   /** Undefined if its node has no data for it yet. */
   readonly metered: (object: Stored<K>, usage: NodeUsage) => Metered | undefined;

@@ -21,7 +21,10 @@ export interface Upkeep {
   readonly server: ApiServer;
   /** Rejects if the peer ends before it is registered. */
   readonly whenRegistered: () => Promise<void>;
-  /** Gets the functions that stop what is started here, even if the start fails halfway. */
+  /**
+   * Collects the stop functions of everything that is started, so that they can be called even if the start fails
+   * halfway.
+   */
   readonly stops: (() => void)[];
 }
 

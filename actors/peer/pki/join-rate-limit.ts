@@ -1,13 +1,13 @@
 // Limits how many machines join at once: the next is admitted when an earlier one has started.
 //
-// A newcomer costs every member a handshake and the leader a copy of the log. When too many come together, all fall
-// behind, suspect each other, and nobody gets ready. A machine that waits costs nothing.
+// A joining machine costs every member a handshake, and the leader a copy of the Raft log. If too many join together,
+// all peers fall behind and suspect each other, and none becomes ready. A machine that waits costs nothing.
 
 import type { JoinRequest } from '../../../mesh/index.ts';
 import { failed, SkeinError, wait } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 
-/** This many may be joining at once, or in a large zone this fraction of its size. */
+/** This many machines may be joining at once, or in a large zone this fraction of the zone's size. */
 const SLOTS = 4;
 const SHARE = 1 / 8;
 /** A machine that has not started after this time has failed, and its slot is freed. */

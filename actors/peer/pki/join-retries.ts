@@ -5,9 +5,11 @@ import type { Clock, Logger, Random, Result, SkeinError } from '../../../runtime
 
 /** How often the member may drop the connection, or its store may time out. */
 const FAILURES_LIMIT = 8;
-/** How long a machine waits for its turn behind others. */
+/** How long a joining machine waits for its turn behind other machines. */
 const JOIN_TIMEOUT_MS = 600_000;
-/** The longest first backoff. Each later one may be longer by as much, with jitter. */
+/**
+ * The maximum of the first backoff. The maximum grows by this amount with each attempt; the actual backoff is random.
+ */
 const PAUSE_MS = 1_000;
 const LONGEST_PAUSE_MS = 8_000;
 

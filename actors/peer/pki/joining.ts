@@ -59,7 +59,7 @@ import type { OpenedParts } from '../peer-parts.ts';
 import type { MeshPorts } from '../peer-ports.ts';
 
 const RETRY_MS = 200;
-/** A peer that is on no member list logs this at most once per interval, not at every dial. */
+/** How often a peer that is on no member list logs that fact, instead of at every dial. */
 const STRANGER_NOTE_MS = 600_000;
 
 /**
@@ -97,7 +97,7 @@ export interface HostAdmission
   ) => Promise<Result<void>>;
   /** The keys of the cluster, while this peer holds them. */
   readonly authority: () => Authority | undefined;
-  /** The other peers that hold them, best first. */
+  /** The other peers that hold the cluster's keys, best first. */
   readonly holders: () => readonly PeerId[];
   readonly createToken: (request: TokenRequest) => Promise<Result<NewToken>>;
   readonly tokens: () => readonly TokenSummary[];
@@ -213,8 +213,8 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
   };
 
   /**
-   * The member list on this peer may be older than its last admission. If the certificate is newer than the end, the
-   * peer is a member again.
+   * The member list on this peer may predate this peer's latest join. If its certificate is newer than the end of its
+   * membership, the peer is a member again.
    */
   const selfEnded = ({ endedAtMs = 0, endedBy }: PeerRecord): void => {
     const { membership, membershipKey } = kept.current();
@@ -279,7 +279,7 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
   const claimsOf = (token: string, authorities: readonly PublicAuthority[]) =>
     readAccountToken(token, verifyBy(authorities), clock.wallMs());
 
-  /** Runs what needs the open log, and refuses until the log is open. */
+  /** Runs an operation that needs the Raft log, and refuses it until the log is open. */
   const atWork = <T>(
     ask: (at: NonNullable<typeof working>) => Promise<Result<T>>,
   ): Promise<Result<T>> => (working === undefined ? Promise.resolve(starting()) : ask(working));

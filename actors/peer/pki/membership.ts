@@ -101,10 +101,9 @@ function checked(existing: Credentials, request: MembershipRequest): Credentials
 }
 
 /**
- * A member starts with the credentials that it has. Even if its certificate has expired, a zone that knows it admits
- * it.
- * With an address and a token, it first asks there whether it is still a member. If not, it joins again with the same
- * key, name and log. The zone makes it discard the log if that is no longer valid.
+ * A member starts with its stored credentials. Even if its certificate has expired, a zone that knows the peer admits
+ * it. Given an address and a token, the peer first asks at that address whether it is still a member. If not, it joins
+ * again with the same key, name and Raft log. The zone makes it discard the Raft log if the log is no longer valid.
  */
 async function resumeMembership(
   existing: Credentials,
@@ -147,7 +146,9 @@ async function resumeMembership(
 /** Transient errors, after which the zone may still know this peer. */
 const mayPass: readonly string[] = ['unavailable', 'timeout', 'overloaded'];
 
-/** Why the membership is over. Undefined if the peer at the address admits this one or does not answer. */
+/**
+ * Why this peer's membership has ended. Undefined if the member at the address accepts this peer or does not answer.
+ */
 async function whyOver(
   existing: Credentials,
   request: MembershipRequest,

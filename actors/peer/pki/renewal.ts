@@ -27,7 +27,7 @@ export interface RenewalDependencies {
   readonly identity: Identity;
   readonly credentials: StoredCredentials;
   readonly admission: Pick<JoiningService, 'renew' | 'signClient'>;
-  /** The authorities that sign now. */
+  /** The certificate authorities that currently sign certificates. */
   readonly cluster: () => TrustedCluster;
   readonly clock: Clock;
   readonly random: Random;
@@ -91,7 +91,8 @@ function membershipOf({
       if (!read.ok) return read;
       const membership = base64(renewed.value.membership);
       const apiKey = base64(apiKeyOf(apiAuthority));
-      // Stored together, because a peer that joins through this one verifies each with the others.
+      // These values are stored together, because a peer that joins through this peer verifies each of them against the
+      // others.
       const known = { membership, membershipKey, apiAuthority, apiKey };
       await kept.change((credentials) => ({ ...credentials, ...known }));
       return ok(undefined);

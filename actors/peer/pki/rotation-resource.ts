@@ -12,7 +12,7 @@ export interface RotationPorts {
   readonly requestRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
 }
 
-/** There is one at a time, and any name is accepted. */
+/** There is at most one rotation at a time, and any name refers to it. */
 export function authorityRotations(ports: RotationPorts): ExtraResource {
   const respond = (name: string) =>
     reply({

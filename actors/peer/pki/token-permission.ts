@@ -4,7 +4,10 @@ import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import type { AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { ApiHandler } from '../../api/api-server.ts';
 
-/** The peer that asks for a signature passes on its user's token, because its own word is not trusted. */
+/**
+ * A peer that asks for a token to be signed passes on its user's bearer token, because the peer's own claim about the
+ * user is not trusted.
+ */
 export async function mayMakeTokens(
   gateway: ApiHandler,
   proof: string,

@@ -1,4 +1,4 @@
-// The zone's eviction policy as an API resource. There is one, named `zone`.
+// The zone's eviction policy as an API resource: a single object named `zone`.
 
 import { ok } from '../../../runtime/index.ts';
 import { zoneSettings } from '../resources/zone-settings.ts';

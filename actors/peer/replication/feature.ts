@@ -46,6 +46,9 @@ export const replicationFeature: Feature = {
   },
 };
 
-/** No other peer marks lost nodes while this one leads, so these actors also run in safe mode, unless they caused it. */
+/**
+ * No other peer marks lost nodes while this peer leads, so the node lifecycle actors also run in safe mode, unless
+ * their crash caused safe mode.
+ */
 const hasNodeLifecycleCrashed = ({ safeMode }: PeerOptions): boolean =>
   /\b(node-lifecycle|silence)\b/.test(safeMode?.cause ?? '');

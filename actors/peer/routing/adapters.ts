@@ -14,7 +14,7 @@ import { openUdpPathProbes } from '../../node/routing/pod-network/udp-path-probe
 import type { MachinePodNetwork } from '../../node/routing/pod-network/open-pod-network.ts';
 import { RUNTIME_ROOT, runtimePath } from '../host/runtime-directory.ts';
 
-/** `socket` is that of its container engine. */
+/** `socket` is the socket of the machine's container engine. */
 export function hostPodNetwork(socket: string, identity: Identity): MachinePodNetwork {
   const engine = createEngineNetwork(socket);
   const links = createShellNetworkLinks(['sh']);

@@ -81,7 +81,7 @@ function callerNamed(
 ): Caller | Refused {
   const address = plainAddress(from);
   const at = address && podsAt(view, formatAddress(address));
-  // If engines have networks of their own, a pod on each machine may have this address.
+  // If engines have their own CNI networks, pods on different machines may have the same address.
   if (at !== undefined && at.length !== 1) return { called: from, ...partyAt(view, from) };
   const called = at?.[0] ?? from.replace(/^pods?\//, '');
   const [name = '', namespace = home] = called.split('/').toReversed();
@@ -95,7 +95,7 @@ function callerNamed(
   return { code: 'not-found', why };
 }
 
-/** The pods that have this address to themselves, as NAMESPACE/POD. */
+/** The pods whose own IP is this address, as NAMESPACE/POD. */
 const podsAt = (view: ObjectView, address: string): readonly string[] =>
   view
     .list('Pod')

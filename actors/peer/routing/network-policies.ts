@@ -19,7 +19,7 @@ import { supervision } from '../supervision.ts';
 
 /** If a pod's rules are not in place after this time, its start fails with that reason and is retried. */
 const RULES_TIMEOUT_MS = 20_000;
-/** The most policies that get an Event at a time. */
+/** The maximum number of over-budget policies that get an Event at a time. */
 const REPORTED_LIMIT = 20;
 
 /**

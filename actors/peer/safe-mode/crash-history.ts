@@ -5,7 +5,10 @@ const CRASHES_LIMIT = 3;
 /** Safe mode first lasts this long, and twice as long after each normal start that crashes again. */
 const RETRY_MS = 60_000;
 const RETRY_LIMIT_MS = 900_000;
-/** Safe mode runs these actors too, and they are busy so often that a kill from outside may hit their turn. */
+/**
+ * Safe mode runs these actors too, and they are busy so often that an external kill is likely to happen while one of
+ * them handles a message.
+ */
 const ESSENTIAL = /^(mesh|zone-log)(\/\S+)?$/;
 
 /** Stored while a peer runs, and removed when it stops cleanly. */
@@ -14,13 +17,15 @@ export interface RunRecord {
   readonly phase: 'starting' | 'ready' | 'stable' | 'safe' | 'retry';
   /** The crashes in a row before this run. */
   readonly crashes: number;
-  /** What the last of them was processing, or why it ended. */
+  /** What the last crashed run was processing, or why it ended. */
   readonly cause?: string;
 }
 
 /** What a run that did not stop cleanly has left behind. */
 export interface CrashEvidence {
-  /** The actor whose turn it was, and what it added, as `ACTOR: OBJECT`. Empty between turns. */
+  /**
+   * The actor that was handling a message, and the detail that it recorded, as `ACTOR: OBJECT`. Empty between messages.
+   */
   readonly processing: string;
   /** A failure that the peer or V8 recorded. */
   readonly error: string | undefined;
@@ -34,8 +39,9 @@ export interface SafeMode {
 }
 
 /**
- * A kill from outside is no crash, and a killed peer cannot tell. So a run counts if it left an error, never became
- * ready, or died within a turn. Runs of the last kind count together only if they died of the same thing.
+ * An external kill is not a crash, but a killed peer cannot record the difference. So a run counts as crashed if it
+ * left an error, never became ready, or died while an actor handled a message. Runs of the last kind count together
+ * only if they have the same cause.
  */
 export function nextRun(last: RunRecord | undefined, evidence: CrashEvidence): RunRecord {
   const fresh = { phase: 'starting', crashes: 0 } as const;

@@ -15,16 +15,19 @@ export interface CrashRecord {
   readonly safeMode: SafeMode | undefined;
   /** Undefined if the last run ended cleanly. */
   readonly crashesBefore: number | undefined;
-  /** Defined after an unclean end. It costs two writes for each turn, until this run is stable. */
+  /**
+   * Records which message is being handled; set only after an unclean shutdown. It costs two writes per actor message,
+   * until this run is stable.
+   */
   readonly processing: Processing | undefined;
   readonly ready: () => void;
-  /** This run ends because of a fault of its own. */
+  /** Records that this run ends because of an internal failure. */
   readonly failed: (why: string) => void;
   /** Call this when the peer has stopped. */
   readonly close: () => void;
 }
 
-/** A full or failing disk is reported by the log, and must not stop the peer here. */
+/** A full or failing disk is reported by the Raft log, and must not stop the peer here. */
 function attempt<T>(work: () => T): T | undefined {
   try {
     return work();

@@ -47,14 +47,14 @@ export const safeModeActor: Actor<Message, SafeModeOptions, SafeModeOptions> = {
         );
         break;
       case 'marked':
-        // The view may have been old, and a Node may be edited.
+        // The Node is marked again periodically, because the view may have been stale, and a user may edit the Node.
         ctx.after('mark', CHECK_INTERVAL_MS, { type: 'mark' });
     }
     return state;
   },
 };
 
-/** Nothing restarts a container now, so Services must leave out the pods that have none running. */
+/** Nothing restarts a container in safe mode, so Services must leave out the pods that have no running container. */
 async function reportRunning(state: SafeModeOptions): Promise<Result<void>> {
   const { driver, objects, node, reportRunning: tellRunning } = state;
   const opened = await driver.open();

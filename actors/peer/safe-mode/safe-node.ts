@@ -1,4 +1,5 @@
-// What a node runs in safe mode instead of its work. It starts and stops no pod, and writes no kernel rule.
+// What a node runs in safe mode instead of its normal actors. It neither starts nor stops pods, and writes no kernel
+// rules.
 
 import { allocateNodeAddresses } from '../../node/containers/node-status/node-registration.ts';
 import { endpointHealthActor } from '../../node/metrics/telemetry/endpoint-health-actor.ts';

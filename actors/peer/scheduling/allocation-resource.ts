@@ -31,7 +31,7 @@ const cellOf =
   ({ status }: Readonly<Record<string, unknown>>): string =>
     (status as Record<string, Record<string, string>>)[part]?.[name] ?? '';
 
-/** One for each node, with the node's name. Binding checks the same record again, so a stale view does no harm. */
+/** One object per node, with the node's name. Binding checks the same record again, so a stale view does no harm. */
 export function allocations({ objects, store }: AllocationDependencies): ExtraResource {
   const objectOf = (node: Stored<'Node'>): unknown => {
     const name = node.metadata?.name ?? '';

@@ -30,7 +30,7 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
   deployments: explainDeployment,
 };
 
-/** The most events in an answer; the newest count. */
+/** The maximum number of Events in a response; the newest are kept. */
 const EVENTS_LIMIT = 50;
 
 /** The name of an explanation is `pods.NAME`. */
@@ -133,7 +133,7 @@ interface ExplainedEvent {
   readonly count: number;
 }
 
-/** The oldest first. A message that several pods share appears once. */
+/** The Events about the objects, oldest first. A message that several pods share appears once. */
 function eventsAbout(
   view: ObjectView,
   namespace: string,

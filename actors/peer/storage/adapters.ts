@@ -25,7 +25,7 @@ export function createHostVolumeDisk(
   });
 }
 
-/** For network and block volumes. */
+/** Creates the mounter for network and block volumes. */
 export const createHostVolumeMounts = (
   driver: ContainerDriver,
   peerId: string,
@@ -50,8 +50,8 @@ export const openVolumeDirectory = (peerId: string): string => `/var/lib/skein-v
 const TMPFS_MAGIC = 0x01021994;
 
 /**
- * A directory in memory for secrets, on a tmpfs that the machine already has. Undefined if there is none that only
- * root can change.
+ * A directory for secret volumes, on a tmpfs that the machine already has. Undefined if there is no tmpfs directory
+ * that only root can change.
  */
 function memoryDirectory(peerId: string): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return undefined;

@@ -1,4 +1,4 @@
-// Decides whether the zone's format level may rise: all its peers must support the new one. Pure.
+// Decides whether the zone's format level may rise: all of its peers must support the new level. Pure.
 //
 //   peers replaced one by one     the zone stays at its level: each peer may go back to its old program
 //   `skein upgrade finish`        one key in the log: from then on what is new is used, and older programs are refused
@@ -46,7 +46,7 @@ export function finishing(view: StoreView, level: number): Transaction {
   return { compare: [...compare, noneCame], success };
 }
 
-/** Only a user who may finish upgrades raises the level, and only to one that the leader supports. */
+/** Only a user who may finish upgrades can raise the format level, and only to a level that the leader supports. */
 export const levelRule: RecordRule = {
   prefix: levelKey,
   refuse: ({ before, value, isPinned }, { behalf }) => {

@@ -25,7 +25,7 @@ const RUN_OPTIONS = { timeoutMs: 10_000 };
 const LEASE_MS = 600_000;
 const MEDIA_TYPE = 'application/vnd.oci.image';
 
-/** Gives the image this name. Errors: unsupported (the engine is not containerd), unavailable. */
+/** Imports the built-in image under this name. Errors: unsupported (the engine is not containerd), unavailable. */
 export type ImportBuiltInImage = (name: string) => Promise<Result<void>>;
 
 /** Recognises the image under any name, by the entrypoint in its verbose CRI status. */

@@ -3,7 +3,7 @@
 import { ok } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 
-/** The most queries at once. */
+/** The maximum number of concurrent queries. */
 const CONCURRENCY_LIMIT = 16;
 
 /** Stops at the first failure. */

@@ -13,7 +13,10 @@ const V2 = { file: 'cgroup.freeze', on: '1', off: '0', state: 'cgroup.events' };
 const IS_FROZEN = /^(FROZEN|frozen 1)$/m;
 const POLL_INTERVAL_MS = 10;
 
-/** Arguments: seconds, the value that freezes, the value that thaws, and the files. The end of its input also thaws. */
+/**
+ * The watchdog script. Arguments: the timeout in seconds, the value that freezes, the value that thaws, and the cgroup
+ * files. It also thaws when its stdin closes.
+ */
 const WATCHDOG = `
 seconds=$1 on=$2 off=$3; shift 3
 trap 'for file; do echo "$off" >"$file"; done' EXIT; trap 'exit 1' HUP INT TERM
@@ -21,7 +24,7 @@ for file; do echo "$on" >"$file" || exit; done
 timeout "$seconds" cat`;
 
 export interface Freeze {
-  /** Throws if the containers were thawed before, because the time was up. */
+  /** Throws if the containers were already thawed because the timeout expired. */
   readonly thaw: () => Promise<void>;
 }
 

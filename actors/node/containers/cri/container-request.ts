@@ -104,7 +104,7 @@ export function containerRequest(
   };
 }
 
-/** What can be changed while the container runs. */
+/** The resource limits, which can be changed while the container runs. */
 export const requestedLimits = (resources: ContainerResources): Given<LinuxContainerResources> => ({
   cpuShares: resources.cpuShares,
   cpuQuota: resources.cpuQuotaUs,

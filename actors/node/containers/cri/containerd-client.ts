@@ -93,7 +93,7 @@ const WRITE_ACTION = { write: 1, commit: 2 } as const;
 const WRITE_CHUNK_BYTES = 1 << 20;
 
 export interface ContainerdClient {
-  /** Errors: not-found, already-exists, unsupported (this is no containerd), unavailable. */
+  /** Errors: not-found, already-exists, unsupported (the engine is not containerd), unavailable. */
   readonly call: (name: keyof typeof CALLS, request: object) => Promise<Result<unknown>>;
   readonly read: (digest: string, offset: number) => AsyncIterable<Uint8Array>;
   /** Stores a blob under a lease. Errors: those of `call`. */

@@ -19,8 +19,8 @@ type CallName = keyof CriCalls;
 
 export interface CriClient {
   /**
-   * Errors: not-found, invalid, unauthorized, unsupported (the engine lacks this call), unavailable (it is down,
-   * silent or refuses). Without a limit (Infinity), the call waits as long as the engine is reachable.
+   * Errors: not-found, invalid, unauthorized, unsupported (the engine lacks this call), unavailable (the engine is
+   * down, does not respond or refuses). With a timeout of Infinity, the call waits as long as the engine is reachable.
    */
   readonly call: <Name extends CallName>(
     name: Name,
@@ -70,7 +70,7 @@ export const decodeCri = (message: string, bytes: Uint8Array): unknown => {
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 
-/** `answerLimitMs` applies to calls without a limit of their own. */
+/** `callTimeoutMs` applies to calls without a timeout of their own. */
 export function createCriClient(socket: string, callTimeoutMs = CALL_TIMEOUT_MS): CriClient {
   const client = new Client(`unix://${socket}`, credentials.createInsecure(), {
     'grpc.max_receive_message_length': MESSAGE_BYTES,
@@ -113,7 +113,8 @@ export function createCriClient(socket: string, callTimeoutMs = CALL_TIMEOUT_MS)
         }
       });
       stream.on('error', (error: ServiceError) => end(engineError(path, error, 0)));
-      // CRI-O ends the stream like this when its events are disabled; an engine that stops ends it with an error.
+      // CRI-O ends the stream without an error when its events are disabled; an engine that stops ends it with an
+      // error.
       const none = 'the container engine does not support container events';
       stream.on('end', () => end(new SkeinError('unsupported', none)));
       return () => {

@@ -44,9 +44,9 @@ export interface CriDriverOptions {
   readonly nodeAddress?: string;
   /** The timeout for simple queries to the engine. Default 10 s. */
   readonly responseTimeoutMs?: number;
-  /** Default 10 MiB. */
+  /** The size at which a log file is rotated. Default 10 MiB. */
   readonly logFileBytes?: number;
-  /** The most files of one log, with the newest. Default 5. */
+  /** The maximum number of files per container log, including the current file. Default 5. */
   readonly logFiles?: number;
   /** How often log sizes are checked. A log that grows fast may exceed its size in between. Default 10 s. */
   readonly logLookMs?: number;
@@ -169,8 +169,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       const graceful = stop && fencedStopOf(part, uid, stop, options.socket);
       const set = await fences.set(uid, remainingMs, { ...idsOf(part, uid), graceful }, isHere);
       if (set.ok || set.error.code !== 'unsupported') return set;
-      // If no processes are visible, either they are hidden from this peer or the sandbox has just ended. So that is
-      // checked first.
+      // If no processes are visible, either they are hidden from this peer or the sandbox has just ended. So the
+      // sandbox's state is checked first.
       const seen = await table.sandboxes.inspect(held.id);
       if (!seen.ok) return seen;
       return seen.value?.sandbox.state === 'ready' ? set : notHere(`the sandbox of pod ${uid}`);

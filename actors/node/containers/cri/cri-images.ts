@@ -67,7 +67,8 @@ export function createCriImages(
       const imported = await importBuiltIn(image);
       return imported.ok ? find(image) : imported;
     },
-    // Pulls with different credentials are not shared, so that a pod cannot get an image that only another may pull.
+    // Pulls with different credentials are not shared, so that a pod cannot get an image that only another pod may
+    // pull.
     pull: (image, credentials) =>
       pulling(JSON.stringify([image, credentials]), () => pull(image, credentials)),
     content,

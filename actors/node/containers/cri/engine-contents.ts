@@ -25,8 +25,8 @@ export const podOwners = (socket: string): Promise<Result<readonly string[]>> =>
   });
 
 /**
- * Removes the built-in image, with every name that it has. With `isAll`, also the other images of pods, unless another
- * program still has pods in the engine. Docker's images are not among them.
+ * Removes the built-in image under all of its names. With `isAll`, also removes the other pod images, unless another
+ * program still has pods in the engine. Docker's images are never removed.
  */
 export const removeImages = (socket: string, isAll: boolean): Promise<Result<void>> =>
   withClient(socket, async ({ call }) => {

@@ -7,7 +7,10 @@ import { decodeCri } from './cri-client.ts';
 import type { ContainerEventResponse } from './messages.generated.ts';
 
 export interface ExitListening {
-  /** The id of an exited container or sandbox, which may belong to others. Its status may change a little later. */
+  /**
+   * Called with the id of an exited container or sandbox, which may not belong to this peer. The engine may update its
+   * status slightly later.
+   */
   readonly exited: (id: string) => void;
   /** `unsupported` means that this engine has no events; after other errors, listen again once it answers. */
   readonly ended: (error: SkeinError) => void;
@@ -35,8 +38,8 @@ const containerd = protobuf.Root.fromJSON({
 });
 
 /**
- * containerd's own events come first. Before release 2.0, each CRI event only reaches one listener, and a kubelet
- * might miss it.
+ * containerd's native events are preferred. Before containerd 2.0, each CRI event reaches only one listener, so a
+ * kubelet on the same engine might miss it.
  */
 const SOURCES: readonly Source[] = [
   {
@@ -53,7 +56,7 @@ const SOURCES: readonly Source[] = [
         readonly containerId: string;
         readonly id: string;
       };
-      // The ends of exec commands have ids of their own, and are ignored.
+      // Exits of exec processes have ids of their own, and are ignored.
       return exit.id === exit.containerId ? exit.id : undefined;
     },
   },
@@ -67,7 +70,7 @@ const SOURCES: readonly Source[] = [
   },
 ];
 
-/** Returns a function that stops it. */
+/** Returns a function that stops listening. */
 export function listenForExits(client: CriClient, listening: ExitListening): () => void {
   let stop = (): void => undefined;
   const from = (index: number): void => {

@@ -22,7 +22,7 @@ const BACKOFF_FACTOR = 1.25;
 const SETTLE_MS = { first: 2, most: 500, all: 30_000 } as const;
 
 export interface EngineFollower {
-  /** A container will end soon, so without events the list is checked sooner. */
+  /** Signals that a container is about to exit. If the engine sends no events, the next relist then happens sooner. */
   readonly expect: () => void;
   readonly stop: () => void;
 }
@@ -94,7 +94,10 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
   };
 }
 
-/** Queries the engine for a container or sandbox. Those of others are not in the table. */
+/**
+ * Queries the engine for whether a container or sandbox has ended. Containers and sandboxes of other owners are not in
+ * the table.
+ */
 async function isShownEnded(table: EngineTable, id: string): Promise<boolean> {
   if (table.sandboxes.get(id) !== undefined) {
     const refreshed = await table.sandboxes.inspect(id);

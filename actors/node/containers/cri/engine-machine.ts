@@ -20,7 +20,7 @@ const HIDDEN = [
   '/sys/firmware',
   '/sys/devices/virtual/powercap',
 ];
-/** Only there while SELinux is enabled, even if it does not enforce its rules. */
+/** This file exists only while SELinux is enabled, in enforcing or permissive mode. */
 const SELINUX = '/sys/fs/selinux/enforce';
 const PROCESSORS = '/sys/devices/system/cpu';
 

@@ -31,13 +31,13 @@ interface CniPaths {
 }
 
 export interface EngineNetwork {
-  /** False if the engine has a configuration that Skein did not write, which it then keeps. */
+  /** False if the engine has a CNI configuration that Skein did not write. Such a configuration is left in place. */
   readonly isFree: () => Promise<Result<boolean>>;
   /** Whether pods get a network now, whoever configured it. */
   readonly isReady: () => Promise<boolean>;
-  /** Resolves when the engine uses it. The same text again changes nothing. */
+  /** Resolves once the engine uses the CNI configuration. Passing the same configuration again changes nothing. */
   readonly configure: (configuration: string) => Promise<Result<void>>;
-  /** Makes sure that this directory of host-local has the addresses of all running pods. */
+  /** Ensures that this state directory of the CNI plugin host-local reserves the addresses of all running pods. */
   readonly reserveAddresses: (directory: string) => Promise<Result<void>>;
   /** Removes Skein's configuration, even if the engine does not answer now. */
   readonly remove: () => Promise<void>;
@@ -124,7 +124,7 @@ async function unlinkPlugins([own]: readonly string[]): Promise<void> {
   }
 }
 
-/** Whether there is no configuration but the one that this program writes. */
+/** Whether the directory contains no CNI configuration other than Skein's. */
 function isOurs(directory: string): boolean {
   const names = existsSync(directory) ? readdirSync(directory) : [];
   const others = names.filter((name) => /\.(conf|conflist|json)$/.test(name));

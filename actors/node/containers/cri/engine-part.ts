@@ -13,7 +13,7 @@ export interface CriDependencies {
   readonly client: CriClient;
   readonly table: EngineTable;
   readonly fences: PodFences;
-  /** Marks the pods of this peer among all in the engine. */
+  /** The label value that distinguishes this peer's pods from other pods in the engine. */
   readonly owner: string;
   /** The directory of the logs, which the engine writes. */
   readonly logs: string;

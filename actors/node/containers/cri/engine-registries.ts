@@ -18,7 +18,7 @@ const DUMP_TIMEOUT_MS = 10_000;
 /** Runs `config dump` with the program and the config file of a running containerd. */
 export async function dumpConfig(pid: number): Promise<RegistryConfig> {
   const [argv0 = '', ...flags] = (await readFile(`/proc/${pid}/cmdline`, 'utf8')).split('\0');
-  // In another PID namespace, the number belongs to another program.
+  // In another PID namespace, the same pid belongs to another program.
   if (basename(argv0) !== 'containerd') throw new Error(`process ${pid} is not containerd`);
   const file = /(?:^|\0)--?c(?:onfig)?[=\0]([^\0]+)/.exec(flags.join('\0'))?.[1];
   const config = file === undefined ? [] : ['--config', resolve(`/proc/${pid}/cwd`, file)];
@@ -63,7 +63,7 @@ export function createRegistryCheck(
       const isNamed = config.registries.some((name) => name === '*' || name === registry);
       return isNamed || (await hasHostsOverride(config, registry));
     } catch {
-      // An unknown configuration, such as that of CRI-O, may select any source.
+      // A configuration that cannot be read, such as CRI-O's, may redirect pulls to any mirror.
       return true;
     }
   };

@@ -62,7 +62,9 @@ function exitOf(engine: EngineStatus): ContainerExit {
 const reasonOf = ({ reason, exitCode }: EngineStatus): string =>
   reason === '' ? (exitCode === 0 ? 'Completed' : 'Error') : reason;
 
-/** An instance that disappeared while it ran: others removed it, or the engine lost its records. */
+/**
+ * The status of an instance that disappeared while running: another program removed it, or the engine lost its records.
+ */
 export const vanished = (status: ContainerStatus, nowMs: number): ContainerStatus => ({
   ...status,
   state: 'exited',

@@ -40,7 +40,7 @@ const UPGRADE_TIMEOUT_MS = 10_000;
 const KILL_TIMEOUT_MS = 10_000;
 const COMMAND_PROTOCOL = 'v4.channel.k8s.io';
 const FORWARD_PROTOCOL = 'portforward.k8s.io';
-/** The most text that is read about the end of a command or a connection. */
+/** The maximum size of the error stream that is read after a command or a connection ends. */
 const ERROR_TEXT_LIMIT_BYTES = 64 * 1024;
 
 export function createEngineStreams(client: CriClient): EngineStreams {

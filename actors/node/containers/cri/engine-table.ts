@@ -28,9 +28,9 @@ export interface HeldContainer {
 
 export interface EngineTable {
   readonly sandboxes: SandboxTable;
-  /** Lists everything of this owner, and queries the details of what changed. */
+  /** Lists all sandboxes and containers of this peer, and queries the details of those that changed. */
   readonly refresh: () => Promise<Result<void>>;
-  /** The same for one container; undefined when the engine does not have it. */
+  /** Refreshes the entry of one container; undefined when the engine does not have the container. */
   readonly inspect: (id: string) => Promise<Result<HeldContainer | undefined>>;
   readonly container: (id: string) => HeldContainer | undefined;
   /** Sorted by name, then by attempt. */
@@ -73,7 +73,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     }
     if (exit?.signal !== SIGKILL) return status;
     const group = sandboxes.of(podUid).at(-1)?.sandbox.config.cgroupParent;
-    // Called for every exit, so that an earlier kill is not taken as the reason for the next one.
+    // Called for every exit, so that an earlier OOM kill is not taken as the reason for the next exit.
     const ranOut = await groups.ranOutOfMemory(group);
     return ranOut ? { ...status, exit: { ...exit, reason: 'OOMKilled' } } : status;
   };
@@ -98,8 +98,8 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
       containers.delete(id);
       return;
     }
-    // If the engine was made to forget a running container, its processes may be left. They must end before the next
-    // instance starts.
+    // If a running container was removed from the engine's records, its processes may remain. They must end before the
+    // next instance starts.
     if (known.status.state === 'running') killContained([id]);
     enter({ ...known, status: vanished(known.status, Date.now()) });
   };
@@ -147,7 +147,7 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     sandboxes,
     inspect: (id) => inspect(id),
     refresh: async () => {
-      // Containers that are created after the query are not in its answer, but still exist.
+      // Containers that are created after the list request are missing from its response, but still exist.
       const before = {
         sandboxes: sandboxes.ids(),
         containers: new Set(containers.keys()),

@@ -20,7 +20,7 @@ export interface FoundEngine {
   readonly socket: string;
   /** Name and version, such as `containerd 1.6.20`. */
   readonly name: string;
-  /** False conditions that do not prevent pods from running. */
+  /** The engine's status conditions that are false but do not prevent pods from running. */
   readonly warnings: readonly string[];
 }
 

@@ -52,7 +52,7 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
 
   const show = async (podUid: string, image: string): Promise<string> => {
     const name = image.replace(':', '-');
-    // First, because a directory whose snapshot name is unknown could never be closed.
+    // The snapshot name is resolved first, because a view whose snapshot name is unknown could never be closed.
     const snapshot = await snapshotOf(podUid, name);
     // Other users of the machine must not reach an image's setuid-root programs.
     await mkdir(join(directory, podUid, name), { recursive: true, mode: 0o700 });
@@ -98,14 +98,15 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
 async function partOf(root: string, subPath: string): Promise<string> {
   const found = await realpath(join(root, subPath)).catch(() => '');
   if (found === root || found.startsWith(`${root}/`)) return found;
-  // One error for both cases, so that it does not reveal which files the machine has.
+  // A missing path and a path outside the image give the same error, so that the error does not reveal which files the
+  // machine has.
   throw new SkeinError(
     'invalid',
     `its subPath "${subPath}" does not exist, or is a link that points outside the image`,
   );
 }
 
-/** The snapshotter that unpacks what is pulled. Its directory is named after it. */
+/** The snapshotter that unpacks pulled images. Its name is taken from the name of its directory. */
 async function snapshotterOf({ call }: Pick<CriClient, 'call'>): Promise<string> {
   const [first] = valueOf(await call('ImageFsInfo', {})).imageFilesystems;
   const path = first?.fsId?.mountpoint ?? '';

@@ -8,13 +8,13 @@ import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 
 export interface LogLimits {
   readonly logFileBytes: number;
-  /** Including the newest. */
+  /** The maximum number of files per container log, including the current file. */
   readonly logFiles: number;
   /** How often log sizes are checked. */
   readonly logLookMs: number;
 }
 
-/** Checks the logs of running containers. Returns a function that stops it. */
+/** Periodically checks the log sizes of running containers. Returns a function that stops the checks. */
 export function startLogRotation(
   limits: LogLimits,
   statuses: () => readonly ContainerStatus[],
@@ -42,9 +42,9 @@ export function startLogRotation(
 }
 
 /**
- * Moves a log that is too large aside, and asks the engine to open a new one. If the engine fails, the log is missing
- * until the next check asks again. It is not moved back, since it could then replace a new one that the engine opens
- * late.
+ * Renames a log file that is too large, and asks the engine to open a new file. If the engine fails, the log is missing
+ * until the next check asks again. The old file is not renamed back, since it could replace a new file that the engine
+ * opens late.
  */
 export async function rotateLog(
   path: string,

@@ -24,17 +24,17 @@ import type { FencedPod } from './fence/fence-files.ts';
 import { containedProcesses, seesAllProcesses } from './fence/pod-processes.ts';
 
 const PROGRAM = 'dist/program/fence.js';
-/** A container that was killed within this time after the fence acted counts as killed by it. */
+/** A container that was killed within this time after the fence fired counts as killed by the fence. */
 const KILLING_MS = 10_000;
 const SIGKILL = 9;
 
-/** The ids in the names of the cgroups of a pod's processes. */
+/** The container and sandbox ids, which appear in the cgroup paths of a pod's processes. */
 export type PodIds = Pick<FencedPod, 'containerIds' | 'sandboxIds'>;
 
 export interface PodFences {
   /**
-   * Resolves once a running fence process knows the deadline. Rejects with `unsupported` if it could probably not kill
-   * the pod; `isHere` says whether the pod's cgroup is on this machine.
+   * Resolves once a running fence process has the deadline. Rejects with `unsupported` if the fence probably could not
+   * kill the pod; `isHere` is whether the pod's cgroup is on this machine.
    */
   readonly set: (
     uid: string,
@@ -43,12 +43,12 @@ export interface PodFences {
     isHere: () => Promise<boolean>,
   ) => Promise<Result<void>>;
   /**
-   * Call this around each start of a container, so that the fence process knows it in advance. Fails once the
-   * graceful stop before the deadline has begun.
+   * Call this around each start of a container, so that the fence process knows of the container in advance. Fails once
+   * the graceful stop before the deadline has begun.
    */
   readonly starting: (uid: string, ids: PodIds) => Result<void>;
   readonly started: (uid: string) => void;
-  /** Whether the fence stopped the container with this exit. */
+  /** Whether this container exit was caused by the fence. */
   readonly didStop: (uid: string, exit: ContainerExit) => boolean;
   readonly forget: (uid: string) => void;
 }

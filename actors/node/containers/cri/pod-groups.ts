@@ -13,32 +13,35 @@ import { PODS_CGROUP, systemdPathOf, systemdSliceOf } from '../manifest/pod-cgro
 import type { CriClient } from './cri-client.ts';
 
 const SYSTEMD_TIMEOUT_MS = 10_000;
-/** As long as the creation of a pod may take. */
+/** The same timeout as for creating a pod sandbox. */
 const NAME_TIMEOUT_MS = 120_000;
 
 /** Cgroups are named by their path, as in `PodConfig`. */
 export interface PodCgroups {
-  /** The engine's name for the group. Waits for an engine that hangs, because a pod with a wrong name cannot start. */
+  /**
+   * The engine's name for the cgroup. Waits for an unresponsive engine, because a pod with a wrong cgroup name cannot
+   * start.
+   */
   readonly name: (path: string | undefined) => Promise<Result<string | undefined>>;
   /** Sets the CPU weight of the pod's group, after the engine has created it. */
   readonly weigh: (path: string | undefined, cpuShares: number | undefined) => Promise<void>;
-  /** Whether the group exists on this machine; an engine elsewhere creates it there. */
+  /** Whether the cgroup exists on this machine. It does not if the engine runs on another machine. */
   readonly isHere: (path: string | undefined) => Promise<boolean>;
   /**
    * Whether the kernel has OOM-killed a process of the cgroup since the last call. The pod's cgroup is used, because
    * the container's own may be deleted before the engine reads it, especially with systemd.
    */
   readonly ranOutOfMemory: (path: string | undefined) => Promise<boolean>;
-  /** Call this when the pod's containers are gone, because engines do not delete the given group. */
+  /** Call this when the pod's containers are gone, because engines do not delete the pod's parent cgroup. */
   readonly remove: (path: string | undefined) => Promise<void>;
 }
 
 export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
   let known: boolean | undefined;
   const asking = createSingleFlight<Result<boolean>>();
-  /** The number of reported kills by path. */
+  /** The number of OOM kills already reported, by cgroup path. */
   const reportedKills = new Map<string, number>();
-  /** Many pods start at once and share one query; a caller with a longer limit makes its own. */
+  /** Many pods start at once and share one query; a caller with a longer timeout sends its own query. */
   const askSystemd = async (limitMs?: number): Promise<Result<boolean>> => {
     if (known !== undefined) return ok(known);
     const result = await asking(String(limitMs), () => usesSystemd(client, limitMs));
@@ -55,7 +58,7 @@ export function createPodCgroups(client: Pick<CriClient, 'call'>): PodCgroups {
     name: async (path) => {
       const result = await askSystemd(NAME_TIMEOUT_MS);
       if (!result.ok) return result;
-      // With systemd, containerd cannot start a pod without a group.
+      // With the systemd cgroup driver, containerd cannot start a pod without a parent cgroup.
       return ok(result.value ? systemdSliceOf(path ?? PODS_CGROUP) : path);
     },
     weigh: async (path, cpuShares) => {
@@ -97,7 +100,10 @@ async function usesSystemd(
   return ok(/"systemdCgroup":\s*true/i.test(Object.values(status.value.info).join('\n')));
 }
 
-/** A peer in a container may have no access to systemd. Then groups keep their default weight, and empty ones stay. */
+/**
+ * A peer in a container may have no access to systemd. Then cgroups keep their default CPU weight, and empty slices are
+ * not removed.
+ */
 async function systemctl(...args: readonly string[]): Promise<void> {
   await runProgram('systemctl', args, { timeoutMs: SYSTEMD_TIMEOUT_MS });
 }

@@ -133,12 +133,12 @@ export function createPodSandboxes(
     },
     stop,
     remove: async (uid) => {
-      // Refreshed first, so that also containers that this peer has not seen are removed.
+      // The table is refreshed first, so that containers that this peer has not seen yet are removed too.
       const seen = await table.refresh();
       if (!seen.ok) return seen;
       const stopped = await stop(uid);
       if (!stopped.ok) return stopped;
-      // Before the engine forgets the containers, so that a restarted peer still finds what is left to do.
+      // Logs are archived before the engine forgets the containers, so that a restarted peer can still finish that.
       for (const { status } of table.containers()) {
         if (status.podUid === uid) handOverAll(status.logPath, letGo(status));
       }

@@ -51,7 +51,7 @@ export function parseConfigDump(toml: string): RegistryConfig {
   return configOf(configPath, names);
 }
 
-/** The directories that containerd tries for a registry, in order. The first that exists counts. */
+/** The directories that containerd tries for a registry, in order. The first that exists is used. */
 export const hostDirectories = ({ directories }: RegistryConfig, registry: string): string[] =>
   directories.flatMap((root) =>
     [registry.replace(/:(\d+)$/, '_$1_'), registry, '_default'].map((name) => `${root}/${name}`),
@@ -60,7 +60,10 @@ export const hostDirectories = ({ directories }: RegistryConfig, registry: strin
 const HOST_LINE = /^(?:server\s*=\s*|\[host\.)["']([^"']*)["']\]?$/;
 const TRANSPORT_LINE = /^(capabilities|skip_verify|ca)\s*=/;
 
-/** False only if the file says no more than how to connect to the registry itself. */
+/**
+ * Whether a hosts.toml overrides the registry. False only if the file contains nothing but connection settings for the
+ * registry itself.
+ */
 export const overridesRegistry = (hostsToml: string, registry: string): boolean =>
   hostsToml
     .split('\n')

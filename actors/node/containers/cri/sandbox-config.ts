@@ -16,7 +16,7 @@ export const LABEL = {
   podNamespace: 'io.kubernetes.pod.namespace',
   podUid: 'io.kubernetes.pod.uid',
   container: 'io.kubernetes.container.name',
-  /** The peer that created it, because an engine may also run pods of others. */
+  /** The peer that created the sandbox, because an engine may also run pods of other peers or programs. */
   owner: 'skein.dev/owner',
 } as const;
 

@@ -33,10 +33,10 @@ export function provideSandboxImage(
   let hasCreatedSandbox = false;
   let isStopped = false;
   let retry: NodeJS.Timeout | undefined;
-  /** A successful pull gives the name back to the configured image. */
+  /** A successful pull points the name at the real sandbox image again, instead of the built-in image. */
   const pullAgain = async (image: string): Promise<void> => {
     const found = await client.call('ImageStatus', { image: { image }, verbose: true });
-    // An operator has imported or removed it meanwhile.
+    // An operator has imported or removed the sandbox image meanwhile.
     if (found.ok && !isBuiltInImage(found.value.info)) return;
     const pulled = found.ok
       ? await client.call('PullImage', { image: { image } }, Infinity)
@@ -54,7 +54,10 @@ export function provideSandboxImage(
     pullLater(image);
     return true;
   };
-  /** containerd 2 does not name its sandbox image, but an earlier run of the peer may have replaced it. */
+  /**
+   * containerd 2 does not report the name of its sandbox image, but an earlier run of the peer may have replaced that
+   * image with the built-in image.
+   */
   const resumeRetries = async (): Promise<void> => {
     const listed = await client.call('ListImages', {});
     for (const { id, repoTags, uid } of listed.ok ? listed.value.images : []) {
@@ -64,7 +67,7 @@ export function provideSandboxImage(
       if (found.ok && isBuiltInImage(found.value.info)) pullLater(image, 0);
     }
   };
-  /** Other errors are left to the request that follows. */
+  /** Other errors are ignored here; the sandbox request that follows reports them. */
   const pullOrReplace = async (): Promise<void> => {
     const name = await sandboxImageName(client);
     if (!name.ok) return;

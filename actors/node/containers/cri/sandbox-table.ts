@@ -19,7 +19,7 @@ import { podConfigOf } from './sandbox-config.ts';
 
 export interface HeldSandbox {
   readonly id: string;
-  /** The newest sandbox of a pod counts; older ones only contain ended containers. */
+  /** The newest sandbox of a pod is the current one; older sandboxes only contain exited containers. */
   readonly attempt: number;
   readonly sandbox: PodSandbox;
 }
@@ -34,7 +34,7 @@ export interface SandboxTable {
   ) => Promise<Result<void>>;
   readonly get: (id: string) => HeldSandbox | undefined;
   readonly ids: () => ReadonlySet<string>;
-  /** Oldest first. */
+  /** The sandboxes of a pod, oldest first. */
   readonly of: (podUid: string) => readonly HeldSandbox[];
   /** The newest sandbox of each pod. */
   readonly pods: () => readonly PodSandbox[];
@@ -139,6 +139,6 @@ function heldOf(
   };
 }
 
-/** A pod with an address of its own serves each port under its own number. */
+/** A pod with its own address needs no port mapping: each port is served at its declared number. */
 const servedPorts = ({ ports }: PodConfig): PodSandbox['ports'] =>
   ports.map((port) => ({ ...port, servedPort: port.containerPort }));

@@ -3,7 +3,7 @@
 import { hash32 } from '../../../kinds/values/stable-hash.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 
-/** The number of ids that programs expect. */
+/** The number of user ids per pod, which is what programs expect. */
 const COUNT = 65_536;
 /** systemd leaves these ids to containers. The ranges are more than enough for the pods of one machine. */
 const FIRST = 8;

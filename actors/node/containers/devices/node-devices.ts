@@ -165,9 +165,9 @@ const isMeant = (requests: readonly string[], request: string): boolean =>
   requests.some((one) => one === request || one.startsWith(`${request}/`));
 
 interface WantedClaim {
-  /** With the pod among its users. */
+  /** The claim's record, with the pod added to its users. */
   readonly record: ClaimRecord;
-  /** The drivers of its devices. */
+  /** The DRA drivers of the claim's devices. */
   readonly drivers: readonly string[];
 }
 

@@ -5,7 +5,7 @@ import type { Result } from '../../../../runtime/index.ts';
 import { addressesOf } from './container-driver.ts';
 import type { ContainerDriver, PodSandbox } from './container-driver.ts';
 
-/** Resolves once containers may start at these addresses, or with why they may not. */
+/** Resolves once containers may start at these addresses, or with an error that explains why they may not. */
 export type Announce = (uid: string, addresses: readonly string[]) => Promise<Result<void>>;
 
 /** `listed` is called each time the engine has listed its pods. */
@@ -48,7 +48,8 @@ export function createAnnouncingDriver(
       removePod: async (uid) => {
         const removed = await engine.removePod(uid);
         if (!removed.ok) return removed;
-        // Not earlier, since the pod may still be listed until then, and would be announced again.
+        // The entry is deleted only after the removal. Until then the engine may still list the pod, which would be
+        // announced again.
         lastAnnounced.delete(uid);
         ended(uid);
         return removed;

@@ -5,13 +5,19 @@ export interface Mount {
   readonly hostPath: string;
   readonly containerPath: string;
   readonly isReadOnly: boolean;
-  /** Whether only pods use it, so that on a machine with SELinux it may get the pod's label. Default false. */
+  /** Whether only pods use the host path, so that it may be relabelled with the pod's SELinux label. Default false. */
   readonly isOwned?: boolean;
-  /** Whether it is a block device, which the container gets as such. Only engines can do that. */
+  /**
+   * Whether the host path is a block device, which is passed to the container as a device. Only container engines
+   * support this.
+   */
   readonly isDevice?: boolean;
-  /** Whether its files keep their owners in a pod with a user namespace, since they cannot be mapped. Default false. */
+  /**
+   * Whether the files keep their owners in a pod with a user namespace, because the mount cannot be id-mapped. Default
+   * false.
+   */
   readonly keepsOwners?: boolean;
-  /** Whether later mounts on one side appear on the other. Default `none`. */
+  /** Mount propagation between the machine and the container. Default `none`. */
   readonly propagation?: 'none' | 'to-container' | 'both';
 }
 
@@ -19,7 +25,7 @@ export interface Mount {
 export interface ImageMount {
   /** The image's id in the driver's image store. */
   readonly image: string;
-  /** The name in the manifest. */
+  /** The image name in the manifest. */
   readonly imageName: string;
   /** Relative, and without `..`; empty for the whole image. */
   readonly subPath: string;
@@ -28,13 +34,13 @@ export interface ImageMount {
 
 /** Limits and weights in cgroup units. */
 export interface ContainerResources {
-  /** 1,024 for each core; at least 2. */
+  /** CPU shares: 1,024 for each core; at least 2. */
   readonly cpuShares?: number;
   /** The CPU time per period; without it there is no limit. */
   readonly cpuQuotaUs?: number;
   readonly cpuPeriodUs?: number;
   readonly memoryLimitBytes?: number;
-  /** From -1000 to 1000; the higher, the sooner it is killed when memory runs out. */
+  /** From -1000 to 1000; the higher the value, the sooner the container is OOM-killed. */
   readonly oomScoreAdjust?: number;
 }
 
@@ -49,7 +55,7 @@ export interface SelinuxLabel {
 /** The user and the rights of the processes. For missing values, the image or the engine decides. */
 export interface ContainerSecurity {
   readonly user?: number;
-  /** Used instead of `user`, when only the image knows its number. */
+  /** Used instead of `user` when the user name must be resolved to a uid inside the image. */
   readonly userName?: string;
   readonly group?: number;
   readonly supplementalGroups?: readonly number[];
@@ -77,11 +83,11 @@ export interface ContainerConfig {
   readonly image: string;
   /** The name in the manifest, which engines use to decide whether a signature is needed. */
   readonly imageName?: string;
-  /** The program, with variables expanded; empty for the image's own. */
+  /** The program, with variables expanded; empty to use the image's entrypoint. */
   readonly command: readonly string[];
   /**
-   * The program's arguments. If they are missing, the image's own are used, but only together with the image's
-   * program.
+   * The program's arguments. If they are absent, the image's default arguments apply, but only if `command` is empty
+   * too.
    */
   readonly args?: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -91,18 +97,18 @@ export interface ContainerConfig {
   readonly stdin?: boolean;
   /** Whether standard input closes after the first client has detached. Default false. */
   readonly stdinOnce?: boolean;
-  /** Whether it has a terminal. Default false. */
+  /** Whether the container has a terminal. Default false. */
   readonly tty?: boolean;
   readonly mounts?: readonly Mount[];
   /** Only for drivers that have images. */
   readonly imageMounts?: readonly ImageMount[];
-  /** Devices by their CDI names, such as `example.com/gpu=gpu-0`. Only engines know them. */
+  /** Devices by their CDI names, such as `example.com/gpu=gpu-0`. Only container engines support them. */
   readonly devices?: readonly string[];
   readonly resources?: ContainerResources;
   readonly security?: ContainerSecurity;
-  /** Such as `SIGUSR1`; without it, the image's own or SIGTERM. */
+  /** Such as `SIGUSR1`. Default: the image's stop signal, or else SIGTERM. */
   readonly stopSignal?: string;
-  /** The id of the running instance whose processes it can see, for ephemeral containers. */
+  /** For an ephemeral container: the id of the running instance whose pid namespace it joins. */
   readonly target?: string;
   /**
    * Only for a single writer, which starts only once the end of its predecessor is certain. Each successor gets a

@@ -23,11 +23,11 @@ export interface ServedPort extends PodPort {
 export interface PodSandbox {
   readonly config: PodConfig;
   /**
-   * `lost`: it ended by itself, and its containers may continue until `stopPod`. `stopped`: nothing of it runs, and
-   * its address may be used by another pod.
+   * `lost`: the sandbox ended unexpectedly, and its containers may keep running until `stopPod`. `stopped`: nothing in
+   * the sandbox runs, and another pod may use its address.
    */
   readonly state: 'ready' | 'lost' | 'stopped';
-  /** Empty when it is stopped. */
+  /** Empty when the sandbox is stopped. */
   readonly address: string;
   /** On a machine with IPv4 and IPv6, the address in the other family. */
   readonly otherAddress?: string;
@@ -40,15 +40,15 @@ export interface PodSandbox {
 
 export type PodAddresses = Pick<PodSandbox, 'address' | 'otherAddress'>;
 
-/** None when it is stopped. */
+/** The pod's addresses; empty when its sandbox is stopped. */
 export const addressesOf = ({ address, otherAddress }: PodAddresses): readonly string[] =>
   address === '' ? [] : [address, ...(otherAddress === undefined ? [] : [otherAddress])];
 
 /** How an instance ended. */
 export interface ContainerExit {
-  /** 128 plus the signal's number, if a signal ended it. */
+  /** 128 plus the signal's number, if a signal ended the container. */
   readonly exitCode: number;
-  /** The number of the signal that ended it; 0 for none. */
+  /** The number of the signal that ended the container; 0 for none. */
   readonly signal: number;
   /** One of Kubernetes' reasons: Completed, Error, StartError, OOMKilled, ContainerStatusUnknown, DeadlineExceeded. */
   readonly reason: string;
@@ -59,17 +59,19 @@ export interface ContainerExit {
 
 /** The state of an instance in the engine. */
 export interface ContainerStatus {
-  /** Only the driver knows its format. */
+  /** An opaque id whose format only the driver knows. */
   readonly id: string;
   readonly podUid: string;
   readonly name: string;
   readonly attempt: number;
   readonly state: 'created' | 'running' | 'exited';
-  /** 0 until it has started. */
+  /** 0 until the container has started. */
   readonly startedAtMs: number;
   /** Present exactly when `state` is exited. */
   readonly exit?: ContainerExit;
-  /** The newest file of its log in CRI format; older ones are beside it, with a number at the end. */
+  /**
+   * The container's current log file, in CRI format. Rotated files are in the same directory, with a numeric suffix.
+   */
   readonly logPath: string;
   /** The image name in the manifest at the time of creation. Absent if it is not known or there is none. */
   readonly imageName?: string;
@@ -78,7 +80,7 @@ export interface ContainerStatus {
 /** The result of a command in a container. */
 export interface CommandEnd {
   readonly exitCode: number;
-  /** The beginning of its output. */
+  /** The beginning of the command's output. */
   readonly output: string;
 }
 
@@ -86,13 +88,13 @@ export interface CommandEnd {
 export interface ContainerUsage {
   readonly podUid: string;
   readonly name: string;
-  /** CPU time since its start; it only grows. */
+  /** CPU time since the container started; never decreases. */
   readonly cpuMs: number;
   /** Memory without page cache that can be freed. */
   readonly memoryBytes: number;
-  /** The bytes that it has written outside of volumes; absent when they are not counted. */
+  /** The bytes that the container has written outside of volumes; absent when the driver does not measure them. */
   readonly diskBytes?: number;
-  /** Absent when they are not counted. */
+  /** The number of processes; absent when the driver does not count them. */
   readonly pids?: number;
 }
 
@@ -105,7 +107,10 @@ export interface WildcardListener {
 
 /** What the driver supports on this machine. */
 export interface DriverCapabilities {
-  /** `own`: each pod has an address. `mapped`: all share one, and each declared port is served at another one. */
+  /**
+   * `own`: each pod has an address. `mapped`: all pods share one address, and each declared port is mapped to a
+   * different port.
+   */
   readonly addresses: 'own' | 'mapped';
   /** Whether exec supports a terminal. */
   readonly tty: boolean;
@@ -124,7 +129,7 @@ export interface ContainerDriver {
   readonly capabilities: DriverCapabilities;
   /** Absent when containers are programs of the machine: images are then ignored, and a command is required. */
   readonly images?: ImageStore;
-  /** For a combination of several drivers: returns the one for pods with this handler. */
+  /** For a combination of several drivers: returns the driver for pods with this runtime handler. */
   readonly forHandler?: (runtimeHandler: string | undefined) => ContainerDriver;
   /** The engine's name and version, such as `containerd://1.7.2`; absent when this program runs the pods itself. */
   readonly engine?: () => Promise<Result<string>>;
@@ -134,11 +139,14 @@ export interface ContainerDriver {
   /** Resolves with the id of the instance. */
   readonly createContainer: (config: ContainerConfig) => Promise<Result<string>>;
   /**
-   * Resolves once it runs or has failed to start; then its status is `exited` with StartError. An instance is started
-   * at most once, no matter how often this is called.
+   * Resolves once the container runs or has failed to start; after a failure its status is `exited` with StartError. An
+   * instance is started at most once, no matter how often this is called.
    */
   readonly startContainer: (id: string) => Promise<Result<void>>;
-  /** Sends SIGTERM to all of its processes, and SIGKILL after the grace period. Resolves once it has exited. */
+  /**
+   * Sends SIGTERM to all processes of the container, and SIGKILL after the grace period. Resolves once the container
+   * has exited.
+   */
   readonly stopContainer: (id: string, graceMs: number) => Promise<Result<void>>;
   /** Changes a running instance's resources, and its pod's CPU weight. Does nothing if limits are not enforced. */
   readonly resizeContainer: (
@@ -150,18 +158,21 @@ export interface ContainerDriver {
   readonly removeContainer: (id: string) => Promise<Result<void>>;
   /** Kills the remaining processes and releases the address; exit codes and logs stay. */
   readonly stopPod: (uid: string) => Promise<Result<void>>;
-  /** Stops the pod if necessary, and removes everything of it. */
+  /** Stops the pod if necessary, and removes its sandboxes, containers and files. */
   readonly removePod: (uid: string) => Promise<Result<void>>;
   readonly pods: () => Promise<Result<readonly PodSandbox[]>>;
   /** Sorted by attempt for each container. */
   readonly containers: (podUid?: string) => Promise<Result<readonly ContainerStatus[]>>;
-  /** Reports every start and exit from now on. Returns a function that stops it. */
+  /** Reports every container start and exit from now on. Returns a function that stops watching. */
   readonly watch: (changed: (status: ContainerStatus) => void) => () => void;
-  /** Reports once every sandbox that ends by itself from now on. Returns a function that stops it. */
+  /** From now on, reports each sandbox that ends unexpectedly, once. Returns a function that stops watching. */
   readonly watchSandboxes: (lost: (sandbox: PodSandbox) => void) => () => void;
   /** Runs a command with the container's user, environment and directory. */
   readonly exec: (id: string, options: ExecOptions) => Promise<Result<ExecSession>>;
-  /** Runs a command to its end, but not longer than `limitMs`. Absent if `kill` of `exec` can end the command. */
+  /**
+   * Runs a command to completion, but not longer than `limitMs`. Absent if the driver's `exec` sessions can kill their
+   * command.
+   */
   readonly run?: (
     id: string,
     command: readonly string[],
@@ -185,7 +196,7 @@ export interface ContainerDriver {
     ids: readonly string[],
     timeoutMs: number,
   ) => Promise<{ readonly thaw: () => Promise<void> }>;
-  /** For all running containers. */
+  /** The resource usage of all running containers. */
   readonly usage: () => Promise<readonly ContainerUsage[]>;
   /**
    * The bytes that the pod has written outside of its volumes and that `usage` does not include: logs, and a directory
@@ -194,9 +205,9 @@ export interface ContainerDriver {
   readonly diskUsage?: (podUid: string) => Promise<number>;
   readonly wildcardListeners: () => Promise<readonly WildcardListener[]>;
   /**
-   * Kills the pod after this time, even if this peer is down; time during suspension counts. From the beginning of
-   * `graceful` on, `startContainer` fails until another deadline is set. Undefined removes the deadline. Must fail with
-   * `unsupported` unless something surely kills the pod.
+   * Kills the pod after this time, even if this peer is down; time in suspend counts. Once the `graceful` stop has
+   * begun, `startContainer` fails until another deadline is set. Undefined removes the deadline. Must fail with
+   * `unsupported` unless the kill is guaranteed.
    */
   readonly setDeadline: (
     uid: string,

@@ -16,7 +16,7 @@ export type StopHook =
 export interface GracefulStop {
   /** The stop begins this long before the deadline. Once it has begun, a new deadline does not cancel it. */
   readonly withinMs: number;
-  /** By container name. */
+  /** The preStop hooks, by container name. */
   readonly hooks: Readonly<Record<string, StopHook>>;
 }
 

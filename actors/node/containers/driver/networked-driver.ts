@@ -3,7 +3,7 @@
 import type { Result } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from './container-driver.ts';
 
-/** `pass` resolves once there is one. */
+/** `pass` resolves once the machine has a pod network. */
 export function createNetworkedDriver(
   driver: ContainerDriver,
   pass: () => Promise<Result<void>>,

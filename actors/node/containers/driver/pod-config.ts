@@ -4,7 +4,7 @@ import type { SelinuxLabel } from './container-config.ts';
 
 /** A port that a container declares. */
 export interface PodPort {
-  /** Empty when the manifest names none. */
+  /** Empty when the manifest gives the port no name. */
   readonly name: string;
   readonly containerPort: number;
 }
@@ -44,8 +44,8 @@ export interface PodSecurity {
 }
 
 /**
- * The driver stores it, so that a restarted peer knows whose sandbox it is. Drivers ignore what they do not support;
- * for missing values the engine's defaults apply.
+ * The configuration of a pod's sandbox. The driver stores it, so that a restarted peer knows which pod a sandbox
+ * belongs to. Drivers ignore unsupported fields; for missing values the engine's defaults apply.
  */
 export interface PodConfig {
   readonly uid: string;
@@ -53,9 +53,9 @@ export interface PodConfig {
   readonly namespace: string;
   readonly hostname: string;
   readonly ports: readonly PodPort[];
-  /** The grace period of its processes, for a peer that finds the pod deleted from the zone. */
+  /** The pod's grace period, stored for the case that a restarted peer finds the pod deleted from the zone. */
   readonly graceMs: number;
-  /** The handler of its RuntimeClass. */
+  /** The handler of the pod's RuntimeClass. */
   readonly runtimeHandler?: string;
   /** By default the pod has a network and an IPC namespace, and each container a pid namespace. */
   readonly namespaces?: PodNamespaces;
@@ -64,9 +64,9 @@ export interface PodConfig {
   readonly sysctls?: Readonly<Record<string, string>>;
   /** The cgroup that contains the whole pod. */
   readonly cgroupParent?: string;
-  /** The CPU weight of that cgroup: 1,024 for each core that the pod requests; at least 2. */
+  /** The CPU weight of the pod's cgroup: 1,024 for each core that the pod requests; at least 2. */
   readonly cpuShares?: number;
   readonly security?: PodSecurity;
-  /** The machine's user ids for a pod with a user namespace: the first one and their number. The driver chooses them. */
+  /** The range of host user ids for a pod with a user namespace. The driver chooses the range. */
   readonly userIds?: { readonly first: number; readonly count: number };
 }

@@ -7,7 +7,7 @@ import type { CommandEnd, ContainerDriver } from './container-driver.ts';
 /** How much of the output is kept. */
 const OUTPUT_CHARACTERS = 1_024;
 
-/** Error: timeout, if the limit or the signal comes first. */
+/** Error: timeout, if the time limit expires or the abort signal fires before the command ends. */
 export async function runCommand(
   driver: Pick<ContainerDriver, 'exec' | 'run'>,
   id: string,

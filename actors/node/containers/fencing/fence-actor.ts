@@ -31,7 +31,7 @@ import type { HeldLease } from './writer-lease.ts';
 
 export type FenceMessage =
   | { readonly type: 'look' }
-  /** A container of this pod is about to start; `settle` is called when it may. */
+  /** A container of this pod is about to start; `settle` is called when the start is allowed or refused. */
   | { readonly type: 'guard'; readonly uid: string; readonly settle: Settle }
   /** The peer stops: the actor sets no more deadlines and lets nothing start. */
   | { readonly type: 'retire'; readonly settle: (held: HeldLease | undefined) => void }
@@ -45,10 +45,13 @@ interface FenceState {
   readonly args: FenceArgs;
   readonly held: HeldLease | undefined;
   readonly isAsking: boolean;
-  /** Whether this run of the peer has had a current view. Before that, the zone may have released a pod unnoticed. */
+  /**
+   * Whether this run of the peer has had an up-to-date view of the store. Until then, the zone may have moved a pod off
+   * this node without the peer knowing.
+   */
   readonly hasCaughtUp: boolean;
   readonly isRetired: boolean;
-  /** Starts that wait for the zone; at most one for each container here. */
+  /** Container starts that wait for the zone's confirmation; at most one per container on this node. */
   readonly waiting: readonly {
     readonly uid: string;
     readonly settle: Settle;
@@ -59,7 +62,7 @@ interface FenceState {
 type ActorContext = Context<FenceMessage>;
 
 const RETRY_MS = 250;
-/** The usual renewals resume when this much is left of an extension. */
+/** Regular renewals resume when this much time is left of the extended lease for a restart. */
 const EXTENSION_LEFT_MS = 60_000;
 const BARRIER_TIMEOUT_MS = 3_000;
 /** If the zone does not answer, a start fails after this time and is tried again. */
@@ -116,7 +119,8 @@ function reconcile(state: FenceState, ctx: ActorContext): FenceState {
   if (state.isRetired) return state;
   ctx.after('look', RENEW_INTERVAL_MS, { type: 'look' });
   const { args, held } = state;
-  // A renewal would replace the long deadlines by short ones, while this run may still crash like the last.
+  // A renewal would replace the extended deadlines with short ones, while this run of the peer may still crash like the
+  // previous run.
   const isExtended =
     args.sinceBootMs() < (args.extension?.killAtMs ?? -Infinity) - EXTENSION_LEFT_MS;
   if (isExtended && held === undefined && state.waiting.length === 0) return state;
@@ -156,7 +160,8 @@ async function requestLease(
     const taken = await takeLease(args, ttlMs);
     return taken.ok ? ok(heldLease(taken.value, fenceKey(node), askedAtMs)) : taken;
   }
-  // After a change of the policy, a new lease goes under the free key, and the old one is left to expire.
+  // After a change of the policy, the new lease is stored under the node's unused lease key, and the old lease is left
+  // to expire.
   const freeKey = leaseKeys(node).find((key) => store.view.get(key) === undefined);
   if (
     held.ttlMs !== ttlMs &&
@@ -170,7 +175,9 @@ async function requestLease(
   return renewed.ok ? ok(heldLease(renewed.value, held.key, askedAtMs)) : renewed;
 }
 
-/** The starts that continue to wait; the others are refused with the reason. */
+/**
+ * Refuses the container starts that have waited too long, with the reason, and returns the starts that keep waiting.
+ */
 function withoutTimedOut({ waiting }: FenceState, ctx: ActorContext): FenceState['waiting'] {
   const sinceMs = ctx.clock.monotonicMs() - START_TIMEOUT_MS;
   const sentence =
@@ -216,7 +223,7 @@ function handleLeaseResult(
   return admitStarts(next, ctx);
 }
 
-/** Ends the lease of a restart as soon as no deadline relies on it, so that a failover is fast again. */
+/** Revokes the extended lease for a restart as soon as no deadline relies on it, so that failover is fast again. */
 async function revokeOnceArmed(
   { store }: FenceArgs,
   extension: number,
@@ -236,7 +243,7 @@ function isLocalWriter(args: FenceArgs, uid: string): boolean {
   return pod !== undefined && needsNoLease(args, pod);
 }
 
-/** Proceeds with the starts for which the zone has confirmed enough. */
+/** Lets the waiting container starts proceed whose preconditions the zone has confirmed. */
 function admitStarts(state: FenceState, ctx: ActorContext): FenceState {
   const { args, held, hasCaughtUp, isRetired } = state;
   const waiting = state.waiting.filter(({ uid, settle }) => {
@@ -256,8 +263,8 @@ function admitStarts(state: FenceState, ctx: ActorContext): FenceState {
 }
 
 /**
- * Lets a pod start once it is certain to be killed at its deadline, or once the zone knows that it is not. `held` is
- * undefined for a pod that needs no lease.
+ * Lets a pod start once it is certain to be killed at its deadline, or once the zone has recorded that the pod is not
+ * fenced. `held` is undefined for a pod that needs no lease.
  */
 async function mayStart(
   args: FenceArgs,

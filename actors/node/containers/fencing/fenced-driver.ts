@@ -1,4 +1,5 @@
-// Wraps a driver for single writers: starts one only with a deadline, and gives it a fencing token for its storage.
+// Wraps a driver for single writers: starts such a pod only with a deadline, and gives it a fencing token for its
+// storage.
 
 import { failed, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
@@ -17,8 +18,8 @@ export function createFencedDriver(
   guard: (uid: string) => Promise<Result<void>>,
 ): ContainerDriver {
   /**
-   * The data of each container from the time when this run created it. What the zone says later may already be about
-   * its successor.
+   * Each container's pod and fencing token, as of its creation by this run of the peer. Later data from the store may
+   * already describe the pod's successor.
    */
   const made = new Map<string, Pick<ContainerConfig, 'podUid' | 'fencingToken'>>();
   const fence = (engine: ContainerDriver): ContainerDriver => {

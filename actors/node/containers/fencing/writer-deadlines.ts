@@ -1,4 +1,4 @@
-// The single writers of this node: which of them need a deadline, and how it is set or lifted.
+// The single writers of this node: which of them need a deadline, and how a deadline is set or lifted.
 
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { hasLevelFeature } from '../../../../consensus/index.ts';
@@ -31,11 +31,11 @@ export interface FenceArgs extends LeaseSource {
   readonly driver: Pick<ContainerDriver, 'setDeadline' | 'containers'>;
   /** Milliseconds on a clock that continues during suspension; only differences have a meaning. */
   readonly sinceBootMs: () => number;
-  /** The lease of a restart that this run obtained because the runs before it crashed. */
+  /** The extended lease for a restart, which this run of the peer obtained because earlier runs crashed. */
   readonly extension?: HeldLease | undefined;
 }
 
-/** The most time that may pass until the engine reads the clock itself. */
+/** The longest delay allowed between computing the remaining time and the driver reading the clock. */
 const SLACK_MS = 50;
 
 export const uidOf = ({ metadata }: Readonly<Pod>): string => metadata?.uid ?? '';
@@ -50,8 +50,8 @@ export const leasedWriters = (args: FenceArgs): readonly Stored<'Pod'>[] =>
   writersHere(args).filter((pod) => !isExemptFromLease(pod));
 
 /**
- * Whether the pod runs without a lease, or may as soon as the zone knows. A pod that also writes to a movable volume may
- * not, because such a volume moves when the lease ends.
+ * Whether the pod runs without a lease, or may do so once the zone has recorded it as unfenced. A pod that also writes
+ * to a movable volume always needs the lease, because such a volume moves when the lease ends.
  */
 export const needsNoLease = ({ objects, store }: FenceArgs, pod: Stored<'Pod'>): boolean =>
   isExemptFromLease(pod) ||
@@ -59,7 +59,10 @@ export const needsNoLease = ({ objects, store }: FenceArgs, pod: Stored<'Pod'>):
     localVolumesOf(objects.view, pod).some(isProvisionedHere) &&
     !writesToMovableVolume(objects.view, pod));
 
-/** Commits that nothing kills the pod if its node is lost, so that the zone never replaces it by itself. */
+/**
+ * Commits that the pod is unfenced (nothing kills it if its node is lost), so that the zone never replaces the pod
+ * automatically.
+ */
 export async function commitUnfenced(
   { objects, node, peer }: FenceArgs,
   pod: Stored<'Pod'>,
@@ -76,7 +79,10 @@ export async function commitUnfenced(
   return written.ok ? ok(undefined) : written;
 }
 
-/** Lifts the deadline, but only after the commit: until then the zone takes a missing lease as proof that the pod ended. */
+/**
+ * Lifts the pod's deadline, but only after the pod is committed as unfenced: until then the zone takes a missing lease
+ * as proof that the pod ended.
+ */
 export async function liftDeadline(
   args: FenceArgs,
   pod: Stored<'Pod'>,

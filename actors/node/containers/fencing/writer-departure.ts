@@ -20,7 +20,10 @@ import type { HeldLease } from './writer-lease.ts';
 export const SHUTDOWN_GRACE_MS = 60_000;
 const POLL_INTERVAL_MS = 100;
 
-/** Gives the writers two minutes. Their deadlines move only after the zone has committed the longer lease. */
+/**
+ * Extends the single writers' deadlines by two minutes. The deadlines move only after the zone has committed the longer
+ * lease.
+ */
 export async function extendForRestart(
   args: FenceArgs,
   held: HeldLease | undefined,
@@ -41,8 +44,8 @@ export async function extendForRestart(
 }
 
 /**
- * After an unclean end, moves the writers' deadlines before the peer does anything that may crash it again. In a crash
- * loop it obtains the lease of a restart, and resolves with it.
+ * After an unclean shutdown, postpones the single writers' deadlines before the peer does anything that may crash it
+ * again. In a crash loop, obtains the extended lease for a restart and resolves with that lease.
  */
 export async function renewAfterCrash(
   args: FenceArgs,

@@ -14,12 +14,15 @@ import { extensionKey, fenceKey, leaseKeys } from '../../../kinds/pod/single-wri
 import type { FenceHolder } from '../../../kinds/pod/single-writer.ts';
 
 export const RENEW_INTERVAL_MS = 1_000;
-/** Pods run on for two minutes of it; the rest is their graceful stop and the margin. */
+/**
+ * The extended lease for a restart. Pods keep running for two minutes; the rest is for their graceful stop and the
+ * safety margin.
+ */
 export const RESTART_LEASE_MS = 140_000;
 
 /** The time that a busy keeper needs to kill a pod. */
 const KILL_MS = 500;
-/** For two clocks that are each wrong by 5 %. */
+/** The allowance for clock drift: two clocks that are each off by 5 %. */
 const DRIFT = 0.1;
 const GRACEFUL_STOP_MS = 4_000;
 /** A lease of this length has no time to spare for a graceful stop. */
@@ -30,11 +33,14 @@ export interface HeldLease extends Lease {
   readonly key: string;
   /** When the pods must be dead unless the lease is renewed. */
   readonly killAtMs: number;
-  /** Their graceful stop begins at most this long before. */
+  /** The pods' graceful stop begins at most this long before `killAtMs`. */
   readonly stopWithinMs: number;
 }
 
-/** The leader starts the term after the request was sent. Counting from `askedAtMs` means that pods end in time. */
+/**
+ * The leader starts the lease's TTL after the request was sent. Counting from `askedAtMs` therefore ends the pods
+ * before the lease expires.
+ */
 export const heldLease = ({ id, ttlMs }: Lease, key: string, askedAtMs: number): HeldLease => ({
   id,
   ttlMs,
@@ -91,7 +97,7 @@ export async function takeLease(source: LeaseSource, ttlMs: number): Promise<Res
   return putLease(source, fenceKey(node), ttlMs, 0);
 }
 
-/** Commits a new lease under the key, if its last change has this revision: 0 for a free key. */
+/** Commits a new lease under the key, if the key was last changed at the given revision (0 for an unused key). */
 export async function putLease(
   { store, node, peer }: LeaseSource,
   key: string,

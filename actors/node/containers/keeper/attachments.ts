@@ -26,7 +26,7 @@ export interface Attachments {
   readonly end: () => void;
 }
 
-/** `stdin` is undefined when the container has no input; data for it is then dropped. */
+/** `stdin` is undefined when the container has no input; input from clients is then dropped. */
 export function createAttachments(
   pid: number,
   stdin: Writable | undefined,

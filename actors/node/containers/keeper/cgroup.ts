@@ -33,12 +33,12 @@ const tryTo = (act: () => void): boolean => {
   }
 };
 
-/** Creates a group such as `/skein/podX/main_0`, with its parents. Throws when this user may not. */
+/** Creates a cgroup such as `/skein/podX/main_0`, with its parents. Throws if this user lacks permission. */
 export function makeCgroup(path: string, resources: ContainerResources): void {
   for (const tree of trees()) mkdirSync(join(tree, path), { recursive: true });
   if (isUnified()) passControllersDown(dirname(path));
   const { memoryLimitBytes } = resources;
-  // In v1 the memory limit may never exceed the memory+swap limit, so that must be raised first.
+  // In cgroup v1 the memory limit may never exceed the memory+swap limit, so the memory+swap limit is raised first.
   if (memoryLimitBytes !== undefined && !isUnified()) limitSwap(path, memoryLimitBytes);
   for (const [file, value] of isUnified() ? unifiedLimits(resources) : oldLimits(resources)) {
     const [name = ''] = file.split('.');
@@ -61,7 +61,7 @@ function limitSwap(path: string, memoryLimitBytes: number): void {
   tryTo(() => writeFileSync(join(memoryTree(), path, file), String(swap)));
 }
 
-/** Sets the CPU weight of a group, if this user may. */
+/** Sets the CPU weight of a cgroup, if this user has permission. */
 export const setCgroupWeight = (path: string, cpuShares: number): boolean =>
   tryTo(() => makeCgroup(path, { cpuShares }));
 
@@ -133,7 +133,10 @@ export function killCgroup(path: string): void {
   });
 }
 
-/** The directory of this process's own group in a hierarchy; the root in a container that sees only its own part. */
+/**
+ * The directory of this process's own cgroup in a hierarchy. In a container that sees only its own subtree, this is the
+ * root.
+ */
 function ownGroupIn(tree: string): string {
   const controller = tree === ROOT ? '' : tree.slice(ROOT.length + 1);
   const line = readFileSync('/proc/self/cgroup', 'latin1')
@@ -169,7 +172,8 @@ function numberIn(file: string, pattern: RegExp): number {
 }
 
 /**
- * Removes a group and its children from all hierarchies, since engines use more of them. A group with processes stays.
+ * Removes a cgroup and its children from all hierarchies, since engines use more hierarchies than Skein does. A cgroup
+ * with processes stays.
  */
 export function deleteCgroup(path: string): void {
   const all =

@@ -11,7 +11,7 @@ import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 /** A program of util-linux that can set what Node's spawn cannot. */
 const SETPRIV = '/usr/bin/setpriv';
 
-/** `options` must make it a process group of its own. Throws like spawn when the program cannot be started. */
+/** `options` must give the child its own process group. Throws like `spawn` when the program cannot be started. */
 export function spawnConfined(
   args: readonly string[],
   config: Pick<ProcessConfig, 'environment' | 'group' | 'oomScoreAdjust' | 'rights'>,
@@ -23,7 +23,7 @@ export function spawnConfined(
     if (flags.length === 0) {
       return spawn(args[0]!, args.slice(1), { ...options, ...rights?.user });
     }
-    // Checked here, because setpriv would otherwise report it as output of the container.
+    // Checked in advance, because setpriv would report a missing program only as output of the container.
     assertRunnable(args[0]!, config.environment['PATH'] ?? '', String(options.cwd));
     return spawn(SETPRIV, [...flags, '--', ...args], {
       ...options,
@@ -75,7 +75,7 @@ function assertRunnable(program: string, searched: string, directory: string): v
       accessSync(path, constants.X_OK);
       if (statSync(path).isFile()) return;
     } catch {
-      // Not in this directory; the next one may have it.
+      // The program is not in this directory; try the next directory of PATH.
     }
   }
   throw Object.assign(new Error(`${program} not found`), { code: 'ENOENT' });

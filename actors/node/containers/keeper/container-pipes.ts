@@ -12,7 +12,7 @@ import type { KeeperConfig, ProcessConfig } from './keeper-protocol.ts';
 
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
-/** The keeper's ends. */
+/** The keeper's ends of a container's pipes. */
 export interface ContainerPipes {
   /** Undefined when the container has no input, or has closed it. */
   readonly stdin: Writable | undefined;
@@ -23,7 +23,10 @@ export interface ContainerPipes {
 /** The container's ends, as `spawn` takes them. */
 export type ContainerEnds = ['ignore' | number, number, number];
 
-/** Calls `start` with new pipes, whose ends are open until it returns. Throws when they cannot be made. */
+/**
+ * Creates the pipes and calls `start` with the container's ends, which stay open until `start` returns. Throws when the
+ * pipes cannot be created.
+ */
 export function withNewPipes<T>(
   directory: string,
   config: ProcessConfig,

@@ -42,9 +42,12 @@ export interface ContainerProcess {
   /** Sends SIGTERM now and SIGKILL after `graceMs`; a later call can only shorten that time. */
   readonly stop: (graceMs: number) => void;
   readonly kill: () => void;
-  /** Runs the hook and sends the stop signal, and kills it after `withinMs`. Its exit names the deadline as the reason. */
+  /**
+   * Runs the preStop hook, sends the stop signal, and kills the container after `withinMs`. The exit's reason is the
+   * deadline.
+   */
   readonly expire: (withinMs: number, hook: StopHook | undefined) => void;
-  /** Undefined when it has not started. */
+  /** Undefined when the container has not started. */
   readonly attach: (output: AttachedOutput, stdin: boolean) => Attachment | undefined;
 }
 
@@ -55,8 +58,8 @@ export interface SupervisedInstance {
 }
 
 /**
- * `exited` is called once, even if the container could not be started. If the disk can take it, the exit is stored
- * first.
+ * `exited` is called once, even if the container could not be started. The exit is written to disk first, unless that
+ * write fails.
  */
 export function superviseContainerProcess(
   keeper: KeeperConfig,
@@ -107,7 +110,7 @@ export function superviseContainerProcess(
     clearTimeout(killTimer);
     const isStarved =
       ending.exitCode !== 0 && config.group !== undefined && memoryKills(config.group.path) > 0;
-    // As in any container, the end of the first process ends all others.
+    // As in any container, the exit of the first process ends all other processes.
     kill(-pid, 'SIGKILL');
     killStrays(containerId(keeper.podUid, instance));
     await restOfOutput(pipes);
@@ -162,12 +165,13 @@ function restOfOutput(pipes: ContainerPipes): Promise<void> {
     };
     for (const name of OUTPUTS) pipes[name].once('close', poll);
     poll();
-    // After a pause of the keeper, this timer is due before waiting output was read, so that is read first.
+    // If the keeper was paused, this timer fires before pending output is read. `setImmediate` lets the output be read
+    // first.
     setTimeout(() => setImmediate(resolve), OUTPUT_WAIT_MS).unref();
   });
 }
 
-/** Repeated while the disk is full, because a keeper that gave up would end its whole pod. */
+/** The write is retried while the disk is full, because a keeper that failed would end its whole pod. */
 function recordExit(path: string, exit: ContainerExit): void {
   try {
     writeRecord(path, exit);

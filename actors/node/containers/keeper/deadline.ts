@@ -9,7 +9,7 @@ import { uptime } from 'node:os';
 export const sinceBootMs = (): number => uptime() * 1_000;
 
 export interface Deadline {
-  /** Sets the deadline by `sinceBootMs`; undefined removes it. */
+  /** Sets the deadline, on the `sinceBootMs` clock; undefined removes it. */
   readonly set: (atMs: number | undefined) => void;
   /** True after the deadline, until another one is set: nothing may be started meanwhile. */
   readonly hasPassed: () => boolean;

@@ -29,7 +29,7 @@ export interface DetachedProgram {
   readonly directory: string;
 }
 
-/** Resolves once the program reports its start, or ends because another one is already running. */
+/** Resolves once the program reports its start, or exits because another instance of it is already running. */
 export async function launchDetached(plan: DetachedProgram): Promise<Result<void>> {
   try {
     return await waitForStart(plan, start(plan));

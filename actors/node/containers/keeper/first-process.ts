@@ -16,8 +16,8 @@ import { createTerminal } from './script-terminal.ts';
 import { INSTANCE_VARIABLE } from './stray-processes.ts';
 
 /**
- * Only its parent is notified when a process exits, so other keepers poll this often. Without /proc, each poll runs
- * `ps`.
+ * Only the parent is notified when a process exits, so a keeper that adopted a process polls this often. Without /proc,
+ * each poll runs `ps`.
  */
 const POLL_INTERVAL_MS = process.platform === 'linux' ? 100 : 1_000;
 
@@ -36,7 +36,7 @@ export const UNKNOWN_ENDING: Ending = {
 
 export interface FirstProcess {
   readonly startedAtMs: number;
-  /** Undefined when it could not be started. */
+  /** Undefined when the process could not be started. */
   readonly running: { readonly pid: number; readonly pipes: ContainerPipes } | undefined;
   readonly ended: Promise<Ending>;
 }
@@ -91,7 +91,10 @@ export function leftFirstProcess(directory: string): FirstProcess | undefined {
   return { startedAtMs: started.startedAtMs, running, ended };
 }
 
-/** Runs a further command in the container. It has the container's mark, so it ends with the container. */
+/**
+ * Runs an additional command in the container. The command has the container's marker variable in its environment, so
+ * it is killed with the container.
+ */
 export const runBeside = (
   keeper: KeeperConfig,
   config: ProcessConfig,
@@ -130,7 +133,7 @@ function spawnGroup(
 
 function recordStart(directory: string, pid: number, startedAtMs: number): void {
   const identity = identityOf(pid);
-  // It may have ended already; then its exit status counts.
+  // The process may have exited already; then its exit status is reported instead.
   if (identity === undefined) return;
   try {
     writeRecord(join(directory, 'started.json'), {
@@ -138,7 +141,7 @@ function recordStart(directory: string, pid: number, startedAtMs: number): void 
       startedAtMs,
     } satisfies StartRecord);
   } catch {
-    // The disk is full. The container runs anyway, and is found by the mark in its environment.
+    // The disk is full. The container runs anyway, and can be found by the marker variable in its environment.
   }
 }
 

@@ -28,12 +28,12 @@ export interface Instances {
   readonly inherit: (mayGoOn: boolean) => void;
   /** Starts the instance unless it was started before, by this keeper or an earlier one. */
   readonly start: (instance: string) => void;
-  /** `ended` is called once it has exited. */
+  /** `ended` is called once the instance has exited. */
   readonly stop: (instance: string, graceMs: number, ended: () => void) => void;
-  /** Throws when it is not running. */
+  /** Throws when the instance is not running. */
   readonly attach: (instance: string, output: AttachedOutput, stdin: boolean) => Attachment;
   readonly killAll: (ended: () => void) => void;
-  /** Stops all because of the deadline, which is `withinMs` away. */
+  /** Stops all instances because of the pod's deadline, which is `withinMs` away. */
   readonly expireAll: (stop: GracefulStop) => void;
   readonly list: () => readonly InstanceStatus[];
   readonly runningCount: () => number;
@@ -90,7 +90,8 @@ export function createInstances(
       const directory = directoryOf(instance);
       const process = readRecord(join(directory, 'config.json')) as ProcessConfig | undefined;
       if (process === undefined) throw new Error(`no instance "${instance}" was created`);
-      // Only the process that created the claim may start the instance, even if it died before it could report that.
+      // Only the process that created the claim file may start the instance, even if that process died before it could
+      // report the start.
       if (!claimRecord(join(directory, 'claim.json'), identityOf(globalThis.process.pid))) return;
       const first = startFirstProcess(
         config,

@@ -14,7 +14,7 @@ export const KEEPER_LINE_BYTES = 1024 * 1024;
 /** Distinguishes a process from a later one with the same pid. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** In the system's own unit; only compare it for equality. */
+  /** The process's start time in an OS-specific unit; only compare it for equality. */
   readonly startTime: string;
   readonly bootId: string;
 }
@@ -25,14 +25,14 @@ export interface KeeperConfig {
   readonly podUid: string;
   readonly logFileBytes: number;
   readonly logFiles: number;
-  /** Where old files of logs go. Absent where they are deleted. */
+  /** Where rotated log files are moved. Absent if they are deleted instead. */
   readonly logInbox?: LogInbox;
-  /** Undefined for the user of the keeper. */
+  /** Undefined to run as the keeper's user. */
   readonly user?: { readonly uid: number; readonly gid: number };
 }
 
 export interface ProcessRights {
-  /** Absent for the pod's user. */
+  /** Absent to run as the pod's user. */
   readonly user?: { readonly uid: number; readonly gid: number };
   readonly groups?: readonly number[];
   /** Whether `no_new_privs` is set, so that setuid programs gain no rights. */
@@ -42,9 +42,9 @@ export interface ProcessRights {
 /** The file `config.json` of an instance: what to start. The peer writes it. */
 export interface ProcessConfig {
   readonly rights?: ProcessRights;
-  /** Its cgroup and the limits; absent when the machine does not allow one. */
+  /** The container's cgroup and its limits; absent when the machine does not allow creating cgroups. */
   readonly group?: { readonly path: string; readonly resources: ContainerResources };
-  /** If the machine forbids so low a value, the keeper's value is used. */
+  /** If the machine does not permit a value this low, the container inherits the keeper's OOM score adjustment. */
   readonly oomScoreAdjust?: number;
   readonly command: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -78,7 +78,7 @@ export type KeeperRequest =
       readonly id: number;
       readonly type: 'start';
       readonly instance: string;
-      /** The pod's deadline, if it has one; after that the start is refused. */
+      /** The pod's deadline, if it has one. After the deadline, the start is refused. */
       readonly deadlineAtMs?: number;
       readonly graceful?: GracefulStop | undefined;
     }
@@ -89,19 +89,21 @@ export type KeeperRequest =
       readonly graceMs: number;
     }
   | { readonly id: number; readonly type: 'list' }
-  /** By a clock that continues during suspension, see deadline.ts; undefined removes the deadline. */
+  /**
+   * Sets the deadline, on a clock that keeps counting during suspend (see deadline.ts); undefined removes the deadline.
+   */
   | {
       readonly id: number;
       readonly type: 'deadline';
       readonly atMs?: number;
-      /** A keeper of 0.2.0 ignores it. */
+      /** A keeper of release 0.2.0 ignores this field. */
       readonly graceful?: GracefulStop | undefined;
     }
   /** Kills all containers and ends the keeper. */
   | { readonly id: number; readonly type: 'end' }
   /**
-   * After this, the connection carries the streams of one instance: `output` to the peer, and the three messages below
-   * from it.
+   * After this request, the connection carries the streams of one instance: `output` messages to the peer, and
+   * `AttachedInput` messages from the peer.
    */
   | {
       readonly id: number;

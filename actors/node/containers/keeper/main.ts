@@ -23,7 +23,7 @@ import { identityOf, isAlive } from './process-identity.ts';
 import { claimRecord, readRecord, readRecordIfWhole } from './record-file.ts';
 import { logUncaughtErrors, logToStandardError } from './stray-errors.ts';
 
-/** A keeper without containers and requests ends after this time; the next start creates another. */
+/** A keeper without containers and requests exits after this time; the next container start launches a new keeper. */
 const IDLE_TIMEOUT_MS = 60_000;
 
 /** The grace period for containers when the keeper gets SIGTERM, as at a shutdown of the machine. */
@@ -64,12 +64,12 @@ setDeadline(inheritedMs);
 for (const name of readdirSync('.')) if (name === KEEPER_SOCKET) unlinkSync(name);
 const server = createServer(serve);
 server.on('error', (error) => {
-  // After the start, the error is about a single connection.
+  // Once the server is listening, an error concerns only a single connection.
   if (!server.listening) throw error;
 });
 server.listen(KEEPER_SOCKET, () => {
   logUncaughtErrors(logToStandardError);
-  // The starting process waits for this byte. If it has died meanwhile, the keeper continues.
+  // The process that launched the keeper waits for this byte. If that process has died meanwhile, the keeper continues.
   try {
     writeSync(1, 'r');
     closeSync(1);
@@ -89,7 +89,10 @@ process.on('SIGTERM', () => {
 });
 watchIdleness();
 
-/** True for the only keeper that may run for this generation; false when it or an older one is still running. */
+/**
+ * True if this keeper wins the claim for its generation; false while a keeper of the same or an older generation is
+ * still running.
+ */
 function claimPod(): boolean {
   const older = readRecordIfWhole(claimName(generation - 1)) as ProcessIdentity | undefined;
   if (older !== undefined && isAlive(older)) return false;

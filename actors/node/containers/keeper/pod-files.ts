@@ -5,10 +5,13 @@ export const KEEPER_SOCKET = 'keeper.sock';
 /** Exists while the pod has a deadline, and identifies its watchdog process. */
 export const WATCHDOG_RECORD = 'fuse.json';
 
-/** Also the mark in the environment of the container's processes. */
+/** The container id, which is also the value of the marker variable in the environment of the container's processes. */
 export const containerId = (podUid: string, instance: string): string => `${podUid}/${instance}`;
 
-/** The claim of the only keeper of this generation. The next generation may start when that process has ended. */
+/**
+ * The name of the claim file that only one keeper per generation can create. The next generation may start when that
+ * keeper has exited.
+ */
 export const claimName = (generation: number): string => `keeper.${generation}.claim`;
 
 /** Undefined when `name` is not the name of a claim. */

@@ -12,15 +12,17 @@ export const noTerminal = `no terminal on this machine: ${terminalProgram} is mi
 
 const isLinux = process.platform === 'linux';
 
-/** The command to run instead. On Linux, script takes a shell command, on BSD separate words. */
+/**
+ * Wraps a command so that it runs in a terminal. On Linux, script(1) takes a shell command, on BSD separate arguments.
+ */
 export const createTerminal = (command: readonly string[]): readonly string[] =>
   isLinux
     ? [terminalProgram, '-qefc', `exec ${command.map(quoted).join(' ')}`, '/dev/null']
     : [terminalProgram, '-q', '/dev/null', ...command];
 
 /**
- * script needs a moment to create its terminal, on a busy machine seconds, but clients send the size at once. So
- * setting it is tried this often, with this pause.
+ * script(1) needs a moment to create its terminal (seconds on a busy machine), but clients send the size at once. So
+ * setting the size is retried this many times.
  */
 const RESIZE_TRIES = 200;
 const RESIZE_RETRY_MS = 50;
@@ -31,7 +33,7 @@ const RESIZE_RETRY_MS = 50;
  */
 const wanted = new Map<number, readonly [columns: number, rows: number] | undefined>();
 
-/** `pid` is that of the command above. */
+/** `pid` is the pid of the script(1) process that `createTerminal`'s command started. */
 export function resizeTerminal(pid: number, columns: number, rows: number): void {
   if (!isLinux) return;
   const isUnderWay = wanted.has(pid);
@@ -80,7 +82,7 @@ function childrenOf(pid: number): readonly string[] {
       readFileSync(`/proc/${pid}/task/${task}/children`, 'latin1').trim().split(' '),
     );
   } catch {
-    // script has ended.
+    // The script(1) process has exited.
     return [];
   }
 }

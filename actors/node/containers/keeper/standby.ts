@@ -1,5 +1,5 @@
-// A shell that waits for the end of this process's pipe, and so acts when this process is killed. If the shell is
-// killed, another is started.
+// The standby: a shell that waits for EOF on a pipe from this process, and so can act when this process is killed. If
+// the shell is killed, another is started.
 
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -17,9 +17,12 @@ while read -r line; do
 done`;
 
 export interface StandbyPlan {
-  /** What the shell runs then. `$told` is the last line that it was sent, and `"$@"` starts this program again. */
+  /**
+   * The script that the shell runs when this process dies. `$told` is the last line that the shell received, and `"$@"`
+   * starts this program again.
+   */
   readonly script: string;
-  /** The arguments of that start. */
+  /** The arguments with which the shell starts this program again. */
   readonly words: readonly string[];
   /** Called for each new shell; without a pid if it could not be started. */
   readonly started?: (pid: number | undefined) => void;

@@ -7,7 +7,7 @@
 
 import { writeSync } from 'node:fs';
 
-/** This includes rejected promises that nobody handles. `tell` must not throw. */
+/** Also handles unhandled promise rejections. `report` must not throw. */
 export function logUncaughtErrors(report: (error: Error) => void): void {
   process.on('uncaughtException', (error) => {
     report(error);

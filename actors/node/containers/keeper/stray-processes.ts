@@ -12,7 +12,10 @@ export const INSTANCE_VARIABLE = 'SKEIN_INSTANCE';
  */
 const ROUNDS = 8;
 
-/** Kills every process whose mark starts with `mark`. Works only on Linux; elsewhere only the process group is killed. */
+/**
+ * Kills every process whose SKEIN_INSTANCE variable starts with `mark`. Works only on Linux; elsewhere only the process
+ * group is killed.
+ */
 export function killStrays(mark: string): void {
   if (process.platform !== 'linux') return;
   for (let round = 0; round < ROUNDS; round++) {
@@ -22,7 +25,10 @@ export function killStrays(mark: string): void {
   }
 }
 
-/** The pids of running processes with this mark, or one below it: `POD_UID/` finds all of a pod. */
+/**
+ * The pids of running processes whose SKEIN_INSTANCE variable is `mark` or a path below it: `POD_UID/` finds all
+ * processes of a pod.
+ */
 export function markedProcesses(mark: string): readonly number[] {
   const wanted = `${INSTANCE_VARIABLE}=${mark}`;
   const found: number[] = [];
@@ -37,7 +43,10 @@ export function markedProcesses(mark: string): readonly number[] {
   return found;
 }
 
-/** Sends a signal to a process or, with a negative number, to a group. It is no error if that has ended already. */
+/**
+ * Sends a signal to a process or, with a negative pid, to a process group. A target that has already exited is not an
+ * error.
+ */
 export function kill(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
@@ -49,8 +58,8 @@ export function kill(pid: number, signal: NodeJS.Signals): void {
 }
 
 /**
- * While a process starts another program (exec), it has no environment for some microseconds, or longer on a busy
- * machine. So it is read again this often.
+ * During exec, a process has no environment for some microseconds, or longer on a busy machine. So the environment is
+ * read up to this many times.
  */
 const READ_ATTEMPTS = 200;
 const READ_RETRY_MS = 1;
@@ -74,6 +83,6 @@ function hasNoEnvironment(pid: string): boolean {
   // Indexes into proc(5)'s fields, minus 3: size 23, end of the code 27, start and end of the environment 50 and 51.
   const fields = statFields(pid);
   const [size = '0', code, begin, end] = [20, 24, 47, 48].map((at) => fields?.[at]);
-  // The kernel fills in the environment before it says where the code ends.
+  // During exec, the kernel sets the environment's addresses before the end address of the code.
   return size === '0' || (begin === end && end !== '0' && code !== '0');
 }

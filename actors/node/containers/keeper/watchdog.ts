@@ -1,4 +1,4 @@
-// The watchdog (`Watchdog`): a shell that enforces a pod's deadline if its keeper is killed.
+// The watchdog: a shell that enforces a pod's deadline if its keeper is killed.
 //
 //   keeper --the deadline and the process groups, sent at each change--> its standby shell
 //   keeper killed --> the shell starts the next keeper, and tells it the deadline
@@ -25,9 +25,9 @@ while read -r now _ < /proc/uptime && [ "\${now%.*}\${now#*.}0" -lt "$due" ]; do
 for group in \${told#*:}; do kill -s KILL -- "-$group"; done`;
 
 export interface Watchdog {
-  /** The deadline by `sinceBootMs`; without one there is no watchdog. */
+  /** Sets the deadline, on the `sinceBootMs` clock. Without a deadline, no watchdog runs. */
   readonly set: (atMs: number | undefined) => void;
-  /** Updates the list of running groups. */
+  /** Sends the current list of running process groups to the watchdog. */
   readonly tell: () => void;
 }
 
@@ -35,8 +35,8 @@ export interface Watchdog {
 export const hadWatchdog = (): boolean => existsSync(WATCHDOG_RECORD);
 
 /**
- * `groups` returns the pids of the group leaders; `words` are the next keeper's arguments before the deadline. The
- * first `set` ends the previous keeper's watchdog.
+ * `groups` returns the pids of the process group leaders; `args` are the next keeper's arguments before the deadline.
+ * The first `set` ends the previous keeper's watchdog.
  */
 export function createWatchdog(groups: () => readonly number[], args: readonly string[]): Watchdog {
   let earlier = readRecordIfWhole(WATCHDOG_RECORD) as ProcessIdentity | undefined;

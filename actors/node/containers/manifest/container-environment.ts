@@ -18,7 +18,7 @@ import { resourceField } from './resource-fields.ts';
 import { serviceVariables } from './service-variables.ts';
 import { ENVIRONMENT_LIMIT, expandVariables } from './variable-expansion.ts';
 
-/** The node of a pod, and the objects with its settings. */
+/** A pod's node, and the objects from which the pod's environment variables are read. */
 export interface PodContext {
   readonly nodeName: string;
   readonly hostIP: string;

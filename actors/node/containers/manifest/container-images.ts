@@ -35,7 +35,7 @@ export function volumeImagesOf(
   });
 }
 
-/** The next image to check or pull. The container's own is last, because only that one can change meanwhile. */
+/** The next image to check or pull. The container's own image is last, because only that image can change meanwhile. */
 export const nextImageOf = (
   pod: Stored<'Pod'>,
   container: Container | undefined,

@@ -35,7 +35,7 @@ import { declaredPorts } from '../pod/prober.ts';
 export interface PodNode extends NodeMemory {
   readonly name: string;
   readonly hostIP: string;
-  /** HOST:PORT of the API of its peer. */
+  /** HOST:PORT of the API server of the node's peer. */
   readonly api?: string | undefined;
   /** The domain of Services and of pods with a subdomain, such as `cluster.local`. */
   readonly clusterDomain: string;
@@ -48,15 +48,17 @@ export interface PodNode extends NodeMemory {
 /** What must exist before a container can be created. */
 export interface ContainerInputs {
   readonly node: PodNode;
-  /** The objects with its settings. */
+  /** The objects from which the container's environment variables are read. */
   readonly objects: Pick<ObjectView, 'get' | 'list'>;
   readonly sandbox: Pick<PodSandbox, 'address' | 'otherAddress' | 'ports'>;
   readonly mounts: readonly Mount[];
   /** Undefined when the driver runs programs of the machine. */
   readonly image: HeldImage | undefined;
-  /** Needed if it has image volumes. */
+  /** Required if the container has image volumes. */
   readonly volumeImages?: VolumeImages;
-  /** The id of the instance whose processes it should see; undefined for normal containers. */
+  /**
+   * For an ephemeral container: the id of the instance whose pid namespace it joins. Undefined for other containers.
+   */
   readonly target: string | undefined;
 }
 

@@ -7,7 +7,7 @@ import { qosClassOf } from '../../../kinds/pod/pod-status.ts';
 import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
 import type { ContainerResources } from '../driver/container-config.ts';
 
-/** The facts about the machine that are needed here. */
+/** The machine's memory, which is needed to compute OOM scores. */
 export interface NodeMemory {
   /** The whole memory, not only the part for pods. */
   readonly memoryBytes: number;

@@ -14,7 +14,9 @@ import { containersOf } from '../pod/pod-state.ts';
 /** The directory of the machine's seccomp profiles for pods. */
 const SECCOMP_DIRECTORY = '/var/lib/skein/seccomp';
 
-/** What the sandbox must know about all containers. Undefined if the pod requests nothing of it. */
+/**
+ * The security settings that the sandbox needs for all of the pod's containers. Undefined if the pod sets none of them.
+ */
 export function podSecurityOf(pod: Stored<'Pod'>): PodSecurity | undefined {
   // This field exists since Kubernetes 1.31, and is missing in the type declarations.
   const whole: PodSecurityContext & { readonly supplementalGroupsPolicy?: string } =
@@ -112,7 +114,10 @@ function seccompOf(profile: SecurityContext['seccompProfile']): ContainerSecurit
   }
 }
 
-/** The container's own profile, or that of its annotation, or the pod's. */
+/**
+ * The AppArmor profile: from the container's securityContext, else from its annotation, else from the pod's
+ * securityContext.
+ */
 function apparmorOf(pod: Stored<'Pod'>, container: Container): ContainerSecurity['apparmor'] {
   const noted = pod.metadata?.annotations?.[`${APPARMOR_ANNOTATION}${container.name}`];
   const profile =

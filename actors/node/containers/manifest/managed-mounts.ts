@@ -46,7 +46,7 @@ export async function managedMounts(
     }
     return written;
   };
-  // Programs of the machine see the machine's own files.
+  // Containers that run as host processes see the machine's own /etc/hosts.
   if (driver.images !== undefined) {
     const isNodes = pod.spec?.hostNetwork === true;
     const text = hostsFile(

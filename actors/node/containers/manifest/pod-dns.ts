@@ -19,8 +19,8 @@ const NAME_CHARACTERS_LIMIT = 253;
 const NOTHING: DnsConfig = { servers: [], searches: [], options: [] };
 
 /**
- * `node` has the machine's own settings. Without servers these are unknown, and the engine's default (undefined) is
- * used.
+ * `node` has the machine's own DNS settings. If they list no servers, they count as unknown, and the engine's default
+ * (undefined) is used.
  */
 export function dnsConfigOf(
   pod: Stored<'Pod'>,

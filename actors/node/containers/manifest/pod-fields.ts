@@ -4,7 +4,7 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
-/** Fields with the same text for all uses; undefined for other paths. */
+/** The fields whose value is the same in an environment variable and in a file; undefined for other paths. */
 export function podField(pod: Stored<'Pod'>, path: string): string | undefined {
   const { metadata } = pod;
   const keyed = /^metadata\.(labels|annotations)\['([^']+)'\]$/.exec(path);

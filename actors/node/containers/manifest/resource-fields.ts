@@ -13,8 +13,8 @@ export type Allocatable = Readonly<Record<string, string>>;
 const FIELDS = /^(requests|limits)\.(cpu|memory|ephemeral-storage|hugepages-.+)$/;
 
 /**
- * The amount, rounded up to whole divisors. `container` is the one that asks; a file must name a container. Without a
- * limit, a container may use all that the node has, so that is returned. Errors: invalid.
+ * The amount, rounded up to whole divisors. `container` is the container whose variable is resolved; a downward API
+ * file must name a container. Without a limit, the node's allocatable amount is returned. Errors: invalid.
  */
 export function resourceField(
   pod: Stored<'Pod'>,

@@ -5,7 +5,10 @@ import { API_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
-/** The Services in the pod's namespace, unless enableServiceLinks is false, and always the API's. */
+/**
+ * The variables for the Services in the pod's namespace, unless enableServiceLinks is false, and always for the
+ * `kubernetes` Service.
+ */
 export function serviceVariables(
   pod: Stored<'Pod'>,
   objects: Pick<ObjectView, 'get' | 'list'>,

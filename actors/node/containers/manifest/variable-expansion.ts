@@ -1,12 +1,15 @@
 // Expands `$(NAME)` in commands, arguments and variables, by Kubernetes' rules. Pure.
 
-/** For a container's variables and command together, in characters. Linux starts no program with more than 6 MiB. */
+/**
+ * The size limit for a container's variables and command together, in characters. Linux starts no program with more
+ * than 6 MiB.
+ */
 export const ENVIRONMENT_LIMIT = 8 * 2 ** 20;
 
 /**
- * Replaces `$(NAME)` by the value of a known variable; unknown ones stay as they are. `$$` becomes `$`, so `$$(NAME)`
- * gives the text `$(NAME)`. Any other `$` stays. Undefined if the values come to more than `limit` characters: each
- * variable may double the one before it. `onUnknown` is told the references that stay.
+ * Replaces `$(NAME)` by the value of a known variable; unknown references stay as they are. `$$` becomes `$`, so
+ * `$$(NAME)` gives the text `$(NAME)`. Any other `$` stays. Undefined if the values exceed `limit` characters: each
+ * variable may be twice as long as the previous one. `onUnknown` is called with the unresolved references.
  */
 export function expandVariables(
   text: string,

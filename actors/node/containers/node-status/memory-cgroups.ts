@@ -14,7 +14,9 @@ import { podsMemoryLimit } from './memory-reservation.ts';
 import type { MemoryBudget, PodsMemory } from './memory-reservation.ts';
 
 const SYSTEMD_TIMEOUT_MS = 10_000;
-/** The group of engines with the systemd cgroup driver. systemd would undo a write to its files. */
+/**
+ * The pods' parent cgroup for engines with the systemd cgroup driver. systemd would undo a direct write to its files.
+ */
 const PODS_SLICE = systemdPathOf(PODS_CGROUP);
 
 export interface CgroupHost {
@@ -90,8 +92,8 @@ function podGroups(host: CgroupHost): readonly PodsGroup[] {
 }
 
 /**
- * How much more memory pods may use before the kernel OOM-kills one at their shared limit. Infinity if they have no
- * cgroup.
+ * How much more memory pods may use before they reach their shared limit and the kernel OOM-kills a process. Infinity
+ * if they have no cgroup.
  */
 export const podsMemoryLeft = (host: CgroupHost = thisMachine): number =>
   Math.min(...podGroups(host).map((one) => one.limitBytes - one.usedBytes + one.activeCacheBytes));
@@ -102,7 +104,8 @@ export async function enforceMemoryBudget(
   host: CgroupHost = thisMachine,
 ): Promise<void> {
   if (!host.isRoot()) return;
-  // In a container, the root has a limit. That of the peer's own group is ignored: other peers may share the pods' group.
+  // In a container, the root cgroup has a limit. The limit of the peer's own cgroup is ignored, because other peers may
+  // share the pods' cgroup.
   const machineBytes = Math.min(host.totalBytes(), limitOf(host, '/'));
   for (const { group, ...memory } of podGroups(host)) {
     const limitBytes = podsMemoryLimit(machineBytes, budget, memory);
@@ -113,7 +116,10 @@ export async function enforceMemoryBudget(
   await protectService(budget.reservedBytes, host);
 }
 
-/** Only cgroup v2 has protected memory. It covers no more than the peer uses, so it need never shrink. */
+/**
+ * Only cgroup v2 has memory protection. The kernel protects no more than the peer actually uses, so the value never
+ * needs to be lowered.
+ */
 async function protectService(reservedBytes: number, host: CgroupHost): Promise<void> {
   const group = host.serviceGroup();
   const protectedBytes =

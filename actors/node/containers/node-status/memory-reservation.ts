@@ -12,7 +12,7 @@ export const BASE_RESERVATION_BYTES = 256 * MIB;
 const IDLE_BYTES = 128 * MIB;
 /** A peer holds each stored byte as text, in indexes, parsed, and as garbage that is not collected yet. */
 const MEMORY_PER_STATE_BYTE = 8;
-/** The reservation shrinks only when the need could grow by this factor within the smaller step. */
+/** Hysteresis: the reservation shrinks only if the required memory times this factor still fits in the smaller step. */
 const SHRINK_MARGIN = 1.25;
 
 /** The steps from the base (256, 384, 512, 768 MiB and so on) to the first one that covers `needBytes`. */
@@ -25,8 +25,8 @@ function stepsUpTo(needBytes: number): readonly number[] {
 }
 
 /**
- * The Node's allocatable memory. `current` is its present value, which stays while it suits the state. So a state that
- * hovers around a step causes no writes, and a restart changes nothing.
+ * The Node's allocatable memory. `current` is its present value, which is kept while it suits the size of the zone's
+ * state. So a size that hovers around a step causes no writes, and a restart changes nothing.
  */
 export function allocatableMemory(
   { allocatable }: Pick<Machine, 'allocatable'>,
@@ -35,7 +35,7 @@ export function allocatableMemory(
 ): string {
   const fullBytes = quantityUnits(allocatable.memory);
   const allocatableAt = (step: number): string => {
-    // Pods keep at least half.
+    // Pods keep at least half of the allocatable memory.
     const extraBytes = Math.min(step - BASE_RESERVATION_BYTES, fullBytes / 2);
     return extraBytes === 0
       ? allocatable.memory
@@ -53,7 +53,10 @@ export function allocatableMemory(
 export interface MemoryBudget {
   /** The part of the machine's memory that pods must leave to the peer and the machine's daemons. */
   readonly reservedBytes: number;
-  /** What the pods on the node have requested, plus the threshold for evictions. Their limit is never lower. */
+  /**
+   * The memory requests of the node's pods, plus the eviction threshold. The limit of the pods' cgroup is never lower
+   * than this.
+   */
   readonly promisedBytes: number;
 }
 
@@ -74,11 +77,13 @@ export function memoryBudget(
 export interface PodsMemory {
   /** Infinity without a limit. */
   readonly limitBytes: number;
-  /** Without inactive page cache. */
+  /** The memory in use, without inactive page cache. */
   readonly usedBytes: number;
 }
 
-/** A lower limit must leave this much above the usage, or a tenth of it: well more than the threshold for evictions. */
+/**
+ * A lowered limit must stay this far above the usage, or a tenth of the usage: well more than the eviction threshold.
+ */
 const HEADROOM_BYTES = 256 * MIB;
 
 /** The next limit of the pods' cgroup. It rises at once, but falls only when the running pods fit below it easily. */

@@ -12,7 +12,10 @@ import { keptFree } from '../pressure/thresholds.ts';
 /** Quantities in the same form as in a Node's status. */
 export interface NodeCapacity {
   readonly capacity: Amounts;
-  /** The capacity, minus what the machine and this peer need and what must stay free, while the state is small. */
+  /**
+   * The capacity minus the reservation for the machine and this peer, and minus the eviction thresholds. Applies while
+   * the zone's state is small.
+   */
   readonly allocatable: Amounts;
 }
 
@@ -25,7 +28,10 @@ export interface MachineLoad {
 /** The same limit as in Kubernetes. */
 export const PODS_LIMIT = 110;
 
-/** Reserved for the peer and the machine's own daemons, like the base of memory; at most a tenth of a small machine. */
+/**
+ * CPU reserved for the peer and the machine's own daemons, like the base memory reservation; at most a tenth of a small
+ * machine.
+ */
 const RESERVED_CPU_MILLIS = 100;
 
 /** `directory` is on the disk that pods write to. */
@@ -128,7 +134,7 @@ function availablePercentOnMac(): number {
   return macMemory.percent;
 }
 
-/** The memory that is available without swapping. Only the free memory would count page cache as used. */
+/** The memory that is available without swapping. The free memory alone would count page cache as used. */
 export function availableMemory(): number {
   if (process.platform === 'darwin') return (totalmem() * availablePercentOnMac()) / 100;
   if (process.platform !== 'linux') return freemem();

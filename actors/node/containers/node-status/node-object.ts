@@ -10,7 +10,7 @@ import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { advertised, withPressures } from './node-report.ts';
 
-/** Quantities of these three, and of other resources such as ephemeral-storage. */
+/** Quantities of cpu, memory and pods, and of other resources such as ephemeral-storage. */
 export type Amounts = Readonly<Record<'cpu' | 'memory' | 'pods', string>> &
   Readonly<Record<string, string>>;
 
@@ -37,7 +37,7 @@ export interface NodeSelf {
   readonly labels: Readonly<Record<string, string>>;
   readonly taints: readonly Taint[];
   readonly drivers: readonly string[];
-  /** The `host:port` of its API. */
+  /** The `host:port` of the peer's API server. */
   readonly api: string;
   readonly price?: string | undefined;
   readonly nodeAddress: string;
@@ -46,7 +46,7 @@ export interface NodeSelf {
   readonly machine: Machine;
   /** The total space for local volumes. */
   readonly localStorageBytes: number;
-  /** Addresses of its networks that no Service can have. */
+  /** Addresses in the machine's networks that must not be assigned to a Service. */
   readonly reserved: readonly string[];
 }
 
@@ -56,7 +56,9 @@ export const LOOPBACK_RANGE_KEY = 'skein.dev/loopback-range';
 /** Keeps new pods away from a peer in safe mode. Its next normal start removes the taint. */
 export const SAFE_MODE_TAINT: Taint = { key: 'skein.dev/safe-mode', effect: 'NoSchedule' };
 
-/** The Node of a starting peer. What others manage stays unchanged: cordon, other labels, NotReady. */
+/**
+ * The Node of a starting peer. Fields that users or controllers manage stay unchanged: cordon, other labels, NotReady.
+ */
 export function nodeObject(
   self: NodeSelf,
   existing: Stored<'Node'> | undefined,
@@ -118,7 +120,7 @@ function ownLabels(self: NodeSelf): Readonly<Record<string, string>> {
   };
 }
 
-/** The peer's taints replace those with the same key and effect; others stay. */
+/** The peer's taints replace existing taints with the same key and effect; other taints stay. */
 function taintsOf(self: NodeSelf, existing: Stored<'Node'> | undefined): { taints?: Taint[] } {
   const isOwn = ({ key, effect }: Taint): boolean =>
     [...self.taints, SAFE_MODE_TAINT].some((own) => own.key === key && own.effect === effect);
@@ -134,7 +136,7 @@ function conditionsOf(
 ): NonNullable<NonNullable<Node['status']>['conditions']> {
   const known = existing?.status?.conditions;
   if (known !== undefined && findCondition(known, 'Ready') !== undefined) return [...known];
-  // Before the first check, the machine is assumed to have enough of everything.
+  // Before the first check, the machine is assumed to be under no resource pressure.
   const now = timestamp(nowMs);
   return [
     ...withPressures([], new Set(), nowMs),

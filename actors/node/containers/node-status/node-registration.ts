@@ -23,7 +23,10 @@ export interface RegistrationOptions {
   readonly hasLoopbackRange: boolean;
   /** The machine's address, if its pods have a network of their own; otherwise everything stays on loopback. */
   readonly machineAddress: string | undefined;
-  /** Reserves a range on this machine, in case peers of other clusters run here too; false when it is taken. */
+  /**
+   * Reserves an address range on this machine, in case peers of other clusters also run on it; false when the range is
+   * taken.
+   */
   readonly claim: (nodeAddress: string) => Promise<boolean>;
   readonly signal: AbortSignal;
 }
@@ -41,8 +44,9 @@ export interface NodeAddresses {
 }
 
 /**
- * Finds the addresses of this peer. A known peer keeps its own, even while it is partitioned; a new one allocates a
- * range through the Raft log, so that no two peers of a zone share one. Resolves with undefined when aborted.
+ * Finds the addresses of this peer. A known peer keeps its addresses, even while it is partitioned; a new peer
+ * allocates a range through the Raft log, so that no two peers of a zone share a range. Resolves with undefined when
+ * aborted.
  */
 export async function allocateNodeAddresses(
   options: RegistrationOptions,

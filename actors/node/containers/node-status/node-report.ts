@@ -65,7 +65,7 @@ export function withPressures(
   return [...next];
 }
 
-/** Keeps new pods away while there is a shortage. Taints of others stay. */
+/** The taints that keep new pods away while the node is under pressure. Unrelated taints stay. */
 function pressureTaints(
   taints: readonly Taint[],
   pressures: ReadonlySet<Pressure>,
@@ -81,7 +81,7 @@ function pressureTaints(
   return [...remaining, ...added];
 }
 
-/** As in Kubernetes: the largest images, and only some names of each. */
+/** As in Kubernetes, the Node status lists only the largest images, and only some names of each. */
 const IMAGES_LIMIT = 50;
 const NAMES_LIMIT = 5;
 
@@ -97,13 +97,16 @@ export const reportedImages = (images: readonly HeldImage[]): ContainerImage[] =
 export interface NodeReport {
   /** Undefined until the machine was checked. */
   readonly pressures: ReadonlySet<Pressure> | undefined;
-  /** Undefined when there are none, or when they are not known yet. */
+  /** Undefined when the driver uses no images, or when the images are not known yet. */
   readonly images: readonly HeldImage[] | undefined;
   /** The engine's name and version; undefined when there is none, or when it is not known yet. */
   readonly engine?: string | undefined;
   /** The engine does not answer: running containers continue, but new ones could not start. */
   readonly isEngineAway?: boolean;
-  /** Undefined until it is known; `standing` is undefined if this machine has no Ingress to serve. */
+  /**
+   * Undefined until the ingress readiness is known. The inner `ingress` is undefined if this machine has no Ingress to
+   * serve.
+   */
   readonly ingress?: { readonly ingress: IngressReadiness | undefined };
 }
 
@@ -125,7 +128,9 @@ type Quantities = Readonly<Record<string, string>>;
 
 const isExtended = (resource: string): boolean => resource.includes('/');
 
-/** The extended resources, such as `example.com/gpu`, which others have written into a Node's capacity. */
+/**
+ * The extended resources, such as `example.com/gpu`, which users or controllers have written into a Node's capacity.
+ */
 export const advertised = (capacity: Quantities = {}): Quantities =>
   Object.fromEntries(Object.entries(capacity).filter(([name]) => isExtended(name)));
 
@@ -147,7 +152,7 @@ function withIngress(
     : withCondition<NodeCondition>(conditions, readinessCondition(ingress), timestamp(nowMs));
 }
 
-/** The updated Node; equal to the old one when nothing has changed. */
+/** The updated Node; equal to `node` when nothing has changed. */
 export function reportedNode<N extends Node>(node: N, report: NodeReport, nowMs: number): N {
   const { pressures, images, engine, isEngineAway = false } = report;
   const info = node.status?.nodeInfo;

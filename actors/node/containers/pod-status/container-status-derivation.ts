@@ -37,7 +37,7 @@ export function containerStatus(
   };
 }
 
-/** The resources and volumes that it was given. */
+/** The resources and volume mounts that the container was given. */
 function partsOf(
   pod: Stored<'Pod'>,
   { name, role }: ContainerLifecycle,

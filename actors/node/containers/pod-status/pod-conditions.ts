@@ -13,7 +13,7 @@ import { hasSucceeded } from '../pod/restart-rules.ts';
 /** A condition of this project: True when a process of the pod listens on more than the pod's address. */
 export const WILDCARD_CONDITION = 'skein.dev/WildcardListener';
 
-/** Conditions of others stay unchanged. */
+/** Conditions that the node does not manage stay unchanged. */
 export function conditionsOf(
   pod: Stored<'Pod'>,
   life: PodLifecycle,
@@ -41,7 +41,7 @@ type ConditionState = Pick<PodCondition, 'status' | 'reason' | 'message'>;
 
 const TRUE: ConditionState = { status: 'True' };
 
-/** Tells controllers that count failures that this one was not the pod's own fault. */
+/** The condition that shows controllers which count failures that a failure was not the pod's own fault. */
 const DISRUPTED: ConditionState = {
   status: 'True',
   reason: 'TerminationByKubelet',
@@ -70,7 +70,7 @@ function initializedState(life: PodLifecycle, phase: PodPhase): ConditionState {
   return { status: 'False', reason: 'ContainersNotInitialized', message };
 }
 
-/** Readiness gates: conditions that others must set to True before the pod is ready. */
+/** Readiness gates: conditions that other controllers must set to True before the pod is ready. */
 function readinessGatesState({ spec, status }: Stored<'Pod'>): ConditionState {
   const missing = (spec?.readinessGates ?? []).flatMap(({ conditionType }) => {
     const now = findCondition(status?.conditions, conditionType)?.status;

@@ -21,7 +21,7 @@ export function phaseOf(pod: Stored<'Pod'>, life: PodLifecycle): PodPhase {
   return isInitialized(life) && mains.every(hasBegun) ? 'Running' : 'Pending';
 }
 
-/** Whether any instance of it has run, with its postStart hook. */
+/** Whether any instance of the container has started and completed its postStart hook. */
 function hasBegun({ run, attempt, last }: ContainerLifecycle): boolean {
   const isBeginning =
     run.type === 'starting' || (run.type === 'running' && run.hook?.kind === 'postStart');

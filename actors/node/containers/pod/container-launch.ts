@@ -94,7 +94,7 @@ async function configOf(
   return config.ok && names.length > 0 ? ok({ ...config.value, devices: names }) : config;
 }
 
-/** The container whose processes an ephemeral one should see. */
+/** The target container, whose processes an ephemeral container should see. */
 const targetOf = ({ pod }: Launching, name: string): string | undefined =>
   pod.spec?.ephemeralContainers?.find((one) => one.name === name)?.targetContainerName;
 

@@ -198,7 +198,7 @@ function stepRunning(
 /** The delay before an image change takes effect. A change that is reverted within this time restarts nothing. */
 const SETTLE_MS = 1_000;
 
-/** Waits before a container with an old image is replaced. Undefined when it has waited long enough. */
+/** Delays the replacement of a container whose image has changed in the spec. Undefined when the delay is over. */
 function settle(
   container: ContainerLifecycle,
   run: RunningContainer,
@@ -242,7 +242,10 @@ function stopAlone(
 /** After a hook or a long wait for other containers, a container still has at least this long to end by itself. */
 const MIN_GRACE_MS = 2_000;
 
-/** The next step for a container that must stop: its preStop hook, then the signal, once its turn has come. */
+/**
+ * The next step for a container that must stop: its preStop hook, then the stop signal once the shutdown order allows
+ * it.
+ */
 export function stepStopping(container: ContainerLifecycle, nowMs: number, isTurn = true): Step {
   const { run, name } = container;
   if (run.type !== 'running' || run.stop === undefined) return keep(container);

@@ -31,7 +31,7 @@ const warning = (reason: string, message: string, container: string): PodEventMe
   container,
 });
 
-/** The Events for a pod's event; `life` is the state before it. */
+/** The Kubernetes Events to report for a lifecycle event of a pod; `life` is the state before that event. */
 export function messagesOfEvent(
   pod: Stored<'Pod'>,
   life: PodLifecycle,
@@ -92,7 +92,7 @@ function messagesOfProbe({
     : [warning('ProbeWarning', `${probe} warning: ${outcome.warning}`, name)];
 }
 
-/** The Events for an action. */
+/** The Kubernetes Events to report for a container action. */
 export function messagesOfAction(action: ContainerAction): readonly PodEventMessage[] {
   if (action.type === 'tell') {
     const { reason, why, name } = action;

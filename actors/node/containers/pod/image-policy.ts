@@ -8,8 +8,8 @@ import type { Refusal } from './pod-state.ts';
 type Problem = Pick<Refusal, 'reason' | 'message'>;
 
 /**
- * `pull` means that the image must be pulled, and undefined that the present one can be used. Otherwise explains why
- * it is not available.
+ * Returns `pull` if the image must be pulled, undefined if the local image can be used, and otherwise why the image is
+ * not available.
  */
 export function pullProblem(
   { image, policy }: WantedImage,

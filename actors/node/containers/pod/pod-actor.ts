@@ -166,7 +166,7 @@ function perform(state: PodState, action: PodAction, ctx: ActorContext): void {
   }
 }
 
-/** Runs an effect that returns the resulting event; `broken` makes one if it throws. */
+/** Runs an effect that returns the resulting event; if the effect throws, `broken` creates the event. */
 function answer(
   ctx: ActorContext,
   effect: (signal: AbortSignal) => Promise<PodEvent>,

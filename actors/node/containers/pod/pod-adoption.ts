@@ -55,8 +55,8 @@ const isTooWeak = (pod: Stored<'Pod'>, { config }: PodSandbox): boolean =>
   podSecurityOf(pod)?.isPrivileged === true && config.security?.isPrivileged !== true;
 
 /**
- * The state of a container after its pod got a new sandbox: init containers run again, and others if their policy
- * allows it.
+ * The state of a container after its pod got a new sandbox: init containers run again, and other containers do if their
+ * restart policy allows it.
  */
 export function renewed(pod: Stored<'Pod'>, container: ContainerLifecycle): ContainerLifecycle {
   const { run, role } = container;
@@ -73,8 +73,8 @@ export function interrupted(pod: Stored<'Pod'>, container: ContainerLifecycle): 
 }
 
 /**
- * Each init container starts only after the ones before it. So these were done, even if their exits have been deleted
- * since.
+ * Init containers run in order. So all init containers before one that has started are done, even if their exit records
+ * have been deleted since.
  */
 function initializedOf(containers: readonly ContainerLifecycle[]): number {
   const hasBegun = ({ run }: ContainerLifecycle): boolean =>
@@ -187,7 +187,7 @@ function dropAbsent(
   ) as ContainerLifecycle['probes'];
 }
 
-/** The state of the present instance according to the driver; `endedAtMs` is when it ended, if it did. */
+/** The state of the current instance according to the driver; `endedAtMs` is when the instance exited, if it did. */
 export function runOf(status: ContainerStatus, endedAtMs: number): ContainerRun {
   const { id, startedAtMs, imageName } = status;
   switch (status.state) {

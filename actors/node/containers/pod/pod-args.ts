@@ -26,7 +26,7 @@ export interface PodArgs {
   readonly prober: Prober;
   /** Absent when pods have no volumes. */
   readonly volumes?: PodVolumes | undefined;
-  /** Absent when no driver of devices can be here. */
+  /** Absent if this machine cannot have device (DRA) drivers. */
   readonly devices?: PodDevices | undefined;
   /** Absent when containers get no files besides their volumes. */
   readonly files?: PodFiles | undefined;
@@ -37,6 +37,6 @@ export interface PodArgs {
   readonly parent: ActorRef<PodReport>;
   /** The pod was already being deleted when this peer took it over: it is not started, and its running containers end. */
   readonly isEnding: boolean;
-  /** Why the pod cannot run here. It then fails without a start. */
+  /** Why the pod cannot run on this node. The pod then fails without being started. */
   readonly refusal?: Ending['failure'];
 }

@@ -24,9 +24,9 @@ export type PodEvent =
   /** The sandbox has ended without a request from this peer. */
   | { readonly type: 'sandbox-lost'; readonly sandbox: PodSandbox }
   | { readonly type: 'sandbox-stopped' }
-  /** Stopping it has failed and must be repeated. */
+  /** The stop request has failed and must be repeated. */
   | { readonly type: 'sandbox-lingers' }
-  /** Undefined when it is not here. */
+  /** The result of an image lookup. The image is undefined when it is not on this machine. */
   | {
       readonly type: 'image-found';
       readonly name: string;
@@ -60,12 +60,12 @@ export type PodEvent =
       readonly id: string;
       readonly kind: HookKind;
       readonly problem: string | undefined;
-      /** What users should know of a hook that succeeded. */
+      /** A warning for users about a hook that succeeded. */
       readonly warning?: string;
     }
-  /** Stopping it has failed and must be repeated. */
+  /** The stop request has failed and must be repeated. */
   | { readonly type: 'stop-failed'; readonly id: string }
-  /** The container must restart to get what its manifest says now. */
+  /** The container must restart to apply its changed spec. */
   | { readonly type: 'outdated'; readonly name: string }
   | {
       readonly type: 'looked';
@@ -161,7 +161,7 @@ function afterAnswer(
 ): ContainerLifecycle {
   const { run } = container;
   const spec = specOf(pod, event.name);
-  // The manifest has named another image since this one was requested.
+  // The pod's spec changed to another image while this image was being looked up or pulled.
   if ((run.type === 'finding' || run.type === 'pulling') && run.image !== (spec?.image ?? '')) {
     return { ...container, run: { type: 'none' } };
   }
@@ -278,8 +278,8 @@ export function stopped(
   const { run, name } = container;
   if (run.type !== 'running') return container;
   const stop: StopOrder = { ...order, isAsked: false };
-  // The hook runs once for each instance. If the container must stop even sooner, the hook has already run, or there
-  // is no time for it.
+  // The preStop hook runs once per instance. If a stop is requested again with an earlier deadline, the hook has
+  // already run, or there is no time for it.
   const hasHook = specOf(pod, name)?.lifecycle?.preStop !== undefined;
   const isDue = hasHook && run.stop === undefined && order.graceMs > 0;
   const hook = isDue ? ({ kind: 'preStop', isUnderWay: false } as const) : undefined;
@@ -321,7 +321,7 @@ function afterStatus(
   };
 }
 
-/** By then all machines know that the pod is terminating, and route new connections elsewhere. */
+/** After this time, all machines know that the pod is terminating, and route new connections elsewhere. */
 const ENDPOINT_PROPAGATION_MS = 1_000;
 
 function sooner(
@@ -330,7 +330,7 @@ function sooner(
   nowMs: number,
 ): Ending {
   const isAsked = failure === undefined;
-  // Most of a short grace period is for the pod itself.
+  // Most of a short grace period is left for the pod's own shutdown, not for endpoint propagation.
   const leftAtMs = isServed ? nowMs + Math.min(ENDPOINT_PROPAGATION_MS, graceMs / 4) : undefined;
   const next: Ending = { graceMs, deadlineMs: nowMs + graceMs, isAsked, failure, leftAtMs };
   if (before === undefined) return next;

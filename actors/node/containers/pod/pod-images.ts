@@ -16,7 +16,7 @@ interface Pulling {
 }
 
 interface Asking {
-  /** Of the container. */
+  /** The container's name. */
   readonly name: string;
   readonly wanted: WantedImage;
 }

@@ -48,7 +48,7 @@ const rest = (lifecycle: PodLifecycle): Decision => ({
   wakeInMs: undefined,
 });
 
-/** Records what it requests, so that nothing is requested twice. */
+/** Decides the next actions, and records them in the returned state so that no action is requested twice. */
 export function decide(pod: Stored<'Pod'>, before: PodLifecycle, nowMs: number): Decision {
   const life = withNewContainers(pod, before);
   const leftMs = activeMsLeft(pod, nowMs);
@@ -85,7 +85,7 @@ function dueEnding(
 ): Ending | undefined {
   const graceMs = graceMsOf(pod);
   const ending: Ending = { graceMs, deadlineMs: nowMs + graceMs, isAsked: false };
-  // If the pod has finished for another reason, that stays.
+  // A pod that has already finished for another reason keeps that reason.
   if (isPodTerminal(pod) || hasRunItsCourse(pod, life)) return ending;
   if (life.sandbox.type === 'lost' && !outlivesSandbox(pod, life)) {
     const message =

@@ -15,7 +15,7 @@ const reference = (kind: KindId, name: string | undefined): string => `${kind}/$
 /** Pods also select bundles by label, so a change to any bundle may matter. */
 const ANY_BUNDLE = reference('ClusterTrustBundle', '');
 
-/** Whether the object of this key is among those that `referencesOf` finds for the pod. */
+/** Whether the object with this key is among the pod's references, as listed by `referencesOf`. */
 export function refersTo(
   pod: Stored<'Pod'>,
   { kind, namespace, name }: ObjectKey,
@@ -25,7 +25,7 @@ export function refersTo(
   return pod.metadata?.namespace === namespace && referencesOf(pod).has(reference(kind, name));
 }
 
-/** The name of the PodCertificateRequest for this source. Identical sources share one. */
+/** The name of the PodCertificateRequest for this projection source. Identical sources share one request. */
 export function certificateRequestName(
   { metadata }: Stored<'Pod'>,
   source: PodCertificateProjection,
@@ -37,7 +37,7 @@ export function certificateRequestName(
   return `${label.slice(0, 200)}-${hash.slice(0, 16)}`;
 }
 
-/** The objects whose data its volumes contain as files. */
+/** The objects whose data the pod's volumes contain as files. */
 export function fileReferences(pod: Stored<'Pod'>): ReadonlySet<string> {
   const found = new Set<string>();
   for (const { configMap, secret } of pod.spec?.volumes ?? []) {
@@ -59,7 +59,7 @@ export function fileReferences(pod: Stored<'Pod'>): ReadonlySet<string> {
   return found;
 }
 
-/** Everything that its start may wait for: objects for files and variables, and claims. */
+/** All objects that the pod's start may wait for: sources of files and environment variables, and claims. */
 export function startReferences(pod: Stored<'Pod'>): ReadonlySet<string> {
   return new Set([
     ...fileReferences(pod),

@@ -27,7 +27,7 @@ export interface Retry {
 export interface LostSandbox {
   readonly type: 'lost';
   readonly sandbox: PodSandbox;
-  /** When all of it must have ended; undefined until that was requested. */
+  /** When all containers in the lost sandbox must have ended; undefined until their stop was requested. */
   readonly deadlineMs?: number;
 }
 
@@ -53,9 +53,12 @@ export interface Refusal {
   readonly message: string;
   readonly waitMs: number;
   readonly atMs: number;
-  /** Its own image in the manifest at that time; if that has changed, the container is tried again at once. */
+  /**
+   * The container's image in the manifest at the time of the failure. If the image has changed since, the container is
+   * retried at once.
+   */
   readonly image: string;
-  /** The image that was last checked or pulled: its own, or that of a volume. */
+  /** The image that was last checked or pulled: the container's own image, or the image of a volume. */
   readonly wanted: string;
 }
 
@@ -64,13 +67,13 @@ export type HookKind = 'postStart' | 'preStop';
 /** An order to stop a running container. */
 export interface StopOrder {
   readonly graceMs: number;
-  /** When its grace period ends, which includes the preStop hook. */
+  /** When the container's grace period ends, which includes the preStop hook. */
   readonly deadlineMs: number;
   /** The container is unhealthy while the pod continues, so it gets no more connections. */
   readonly isUnwell: boolean;
   /** Another instance with the new image replaces this one, regardless of the restart policy. */
   readonly isReplaced?: boolean;
-  /** Whether the driver has been asked to stop it. */
+  /** Whether the driver has been asked to stop the container. */
   readonly isAsked: boolean;
 }
 
@@ -80,9 +83,9 @@ export interface RunningContainer {
   readonly startedAtMs: number;
   /** The image name in the manifest at the time of creation. Undefined if it is not known or there is none. */
   readonly image?: string | undefined;
-  /** Another instance must replace it, because its manifest has changed. */
+  /** A new instance must replace this one, because the container's spec has changed. */
   readonly isOutdated?: boolean;
-  /** Since when the manifest names another image. */
+  /** Since when the pod's spec has named a different image than the running one. */
   readonly oldSinceMs?: number | undefined;
   /** The hook that must run, or is running. */
   readonly hook?: { readonly kind: HookKind; readonly isUnderWay: boolean } | undefined;
@@ -91,24 +94,27 @@ export interface RunningContainer {
 
 export type ContainerRun =
   | { readonly type: 'none' }
-  /** The driver is looking for its next image. `image` is the name of its own that the manifest had then. */
+  /**
+   * The driver is looking up the next image that the container needs. `image` is the container's image in the spec when
+   * the lookup began.
+   */
   | { readonly type: 'finding'; readonly image: string }
-  /** The image must be pulled; `isAsked` says whether the driver was asked to. */
+  /** The image must be pulled; `isAsked` is whether the pull was requested from the driver. */
   | { readonly type: 'pulling'; readonly image: string; readonly isAsked: boolean }
-  /** The image is here. With its own, which is `image`, the container can be created. */
+  /** The image is on this machine. Once the container's own image (`image`) is found, the container can be created. */
   | { readonly type: 'found'; readonly image?: HeldImage }
-  /** The driver was asked to create and start it. */
+  /** The driver was asked to create and start the container. */
   | { readonly type: 'starting' }
-  /** It could not be created, and is tried again after the wait in its refusal. */
+  /** The container could not be created, and is retried after the wait in its `refusal`. */
   | { readonly type: 'refused' }
   | RunningContainer
   | {
       readonly type: 'exited';
       readonly id: string;
       readonly exit: ContainerExit;
-      /** When this peer noticed it, by the actor's own clock, since the engine's clock may have jumped. */
+      /** When this peer noticed the exit, by the actor's own clock, since the engine's clock may have jumped. */
       readonly endedAtMs: number;
-      /** It must run again at once, because its sandbox no longer exists or its image has changed. */
+      /** The container must run again at once, because its sandbox no longer exists or its image has changed. */
       readonly isPast?: boolean;
     };
 
@@ -120,7 +126,7 @@ export interface ContainerLifecycle {
   readonly run: ContainerRun;
   /** The image of the newest instance, as shown in its status; '' when the driver uses no images. */
   readonly imageId: string;
-  /** The images found for its volumes since its last start began. */
+  /** The images found for the container's image volumes since its last start began. */
   readonly volumeImages?: VolumeImages | undefined;
   /** Why the last attempt to start failed; present until an instance runs. */
   readonly refusal?: Refusal | undefined;
@@ -128,7 +134,7 @@ export interface ContainerLifecycle {
   readonly last?: { readonly id: string; readonly exit: ContainerExit } | undefined;
   /** The back-off for the next restart: see restart-backoff.ts. */
   readonly backoffMs: number;
-  /** The state of its probes, while it runs. */
+  /** The state of the container's probes, while it runs. */
   readonly probes: Readonly<Partial<Record<ProbeKind, ProbeState>>>;
 }
 
@@ -136,9 +142,12 @@ export interface ContainerLifecycle {
 export interface Ending {
   readonly graceMs: number;
   readonly deadlineMs: number;
-  /** True when its deletion was requested, so that nothing of it stays here. Otherwise its logs and exits stay. */
+  /**
+   * True when the pod's deletion was requested, so that nothing of the pod is kept on this node. Otherwise its logs and
+   * exit statuses are kept.
+   */
   readonly isAsked: boolean;
-  /** When Services will have stopped routing connections to it; undefined if none did. */
+  /** When Services will have stopped routing connections to the pod; undefined if no Service routed to it. */
   readonly leftAtMs?: number | undefined;
   /** Why the pod failed, if it was not because of its containers: DeadlineExceeded, Evicted. */
   readonly failure?: { readonly reason: string; readonly message: string } | undefined;
@@ -182,7 +191,7 @@ export function containersOf({ spec }: Stored<'Pod'>): readonly RoledContainer[]
 
 const specsByName = new WeakMap<Stored<'Pod'>, ReadonlyMap<string, Container>>();
 
-/** Indexed, because every decision asks for each container. */
+/** A container's spec by name. Uses an index, because every decision looks up every container. */
 export function specOf(pod: Stored<'Pod'>, name: string): Container | undefined {
   const specs =
     specsByName.get(pod) ?? new Map(containersOf(pod).map(({ spec }) => [spec.name, spec]));
@@ -209,15 +218,15 @@ export const newContainer = ({ role, spec }: RoledContainer, attempt = -1): Cont
 export const isSetUp = ({ role }: ContainerLifecycle): boolean =>
   role === 'init' || role === 'sidecar';
 
-/** Whether the pod's start waits because something was refused. */
+/** Whether the pod's start is waiting to retry a sandbox or container that could not be created. */
 export const isRefused = ({ sandbox, containers }: PodLifecycle): boolean =>
   sandbox.type === 'failed' || containers.some(({ run }) => run.type === 'refused');
 
-/** Whether nothing of it runs or is about to start by itself. */
+/** Whether the container neither runs nor has a start in progress. */
 export const isAtRest = ({ run }: ContainerLifecycle): boolean =>
   run.type !== 'running' && run.type !== 'starting';
 
-/** Whether it runs, its postStart hook has ended, and its startup probe has succeeded. */
+/** Whether the container runs, its postStart hook has ended, and its startup probe has succeeded. */
 export function isStarted({ run, probes }: ContainerLifecycle): boolean {
   if (run.type !== 'running' || run.hook?.kind === 'postStart') return false;
   return (probes.startup?.verdict ?? 'success') === 'success';
@@ -238,7 +247,7 @@ export const isInitialized = ({ containers, initialized }: PodLifecycle): boolea
 export const servingContainers = ({ containers }: PodLifecycle): readonly ContainerLifecycle[] =>
   containers.filter(({ role }) => role === 'main' || role === 'sidecar');
 
-/** Whether its containers are ready and its end was not requested. */
+/** Whether the pod's containers are ready and its termination was not requested. */
 export function isServing(life: PodLifecycle): boolean {
   const serving = servingContainers(life);
   return life.ending === undefined && serving.length > 0 && serving.every(isReady);

@@ -17,7 +17,7 @@ export interface ProbeState {
   /** The number of equal results in a row; at most one of the two is above 0. */
   readonly successes: number;
   readonly failures: number;
-  /** By the clock of the pod's actor. */
+  /** When the probe runs next, by the clock of the pod's actor. */
   readonly nextAtMs: number;
   /** Whether the probe is running; it never runs twice at the same time. */
   readonly isLooking: boolean;

@@ -80,7 +80,7 @@ export function handlerTarget(
     const why = `container "${container.name}" declares no port "${action?.port}"`;
     return failed(new SkeinError('invalid', why));
   }
-  // Another host is not the pod, so the port is used without a translation.
+  // If the action names a host, the target is not the pod, so the pod's port mapping does not apply.
   const host = 'host' in action && action.host !== '' ? action.host : undefined;
   const served = sandbox.ports.find(({ containerPort }) => containerPort === port)?.servedPort;
   const target =

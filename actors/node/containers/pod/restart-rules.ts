@@ -34,7 +34,7 @@ function fits({ action, exitCodes }: RestartRule, exitCode: number): boolean {
   return exitCodes.operator === 'NotIn' ? !isListed : isListed;
 }
 
-/** Whether it has ended and will not restart, unless the pod gets a new sandbox. */
+/** Whether the container has exited and will not restart, unless the pod gets a new sandbox. */
 const isOver = (pod: Stored<'Pod'>, container: ContainerLifecycle): boolean => {
   const { run } = container;
   return (
@@ -45,7 +45,10 @@ const isOver = (pod: Stored<'Pod'>, container: ContainerLifecycle): boolean => {
 export const hasSucceeded = ({ run }: ContainerLifecycle): boolean =>
   run.type === 'exited' && run.exit.exitCode === 0;
 
-/** Whether the pod has finished by itself: no main container will run again, and the others only support these. */
+/**
+ * Whether the pod has finished by itself: no main container will run again. Sidecars and ephemeral containers do not
+ * keep a pod running.
+ */
 export function hasRunItsCourse(pod: Stored<'Pod'>, { containers }: PodLifecycle): boolean {
   const mains = containers.filter(({ role }) => role === 'main');
   const hasFailedInit = containers.some((c) => isSetUp(c) && isOver(pod, c) && !hasSucceeded(c));

@@ -6,16 +6,19 @@ import type { Clock } from '../../../../runtime/index.ts';
 const STARTS_PER_CPU = 2;
 const MIN_CONCURRENT_STARTS = 4;
 
-/** A start that takes longer is not waiting for CPU, so the next one begins. */
+/** A pod start that takes longer than this is not CPU-bound, so the next pod may start. */
 const TURN_TIMEOUT_MS = 5_000;
 
 export interface StartQueue {
-  /** Registers a pod that is being prepared. It enters the queue when that is done, unless it has left before. */
+  /**
+   * Registers a pod that is being prepared. The pod calls `enter` when it is prepared, and is queued unless `leave` was
+   * called before.
+   */
   readonly join: (uid: string) => {
     /** Resolves with a function that ends the turn, or with undefined if the pod has left the queue. */
     readonly enter: () => Promise<(() => void) | undefined>;
   };
-  /** The pod must not start any more. It loses its place, but not a turn that has begun. */
+  /** Cancels the pod's start. The pod is removed from the queue, but a turn that has already begun continues. */
   readonly leave: (uid: string) => void;
 }
 

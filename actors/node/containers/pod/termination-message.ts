@@ -14,7 +14,7 @@ const LOG_LINES = 80;
 export const terminationFile = (name: string, attempt: number): string =>
   `${name}_${attempt}.termination`;
 
-/** The same event with the termination message; undefined when there is none to read. */
+/** The exit event with the container's termination message added; undefined when there is no message to read. */
 export function withTerminationMessage(
   pod: Stored<'Pod'>,
   event: PodEvent,

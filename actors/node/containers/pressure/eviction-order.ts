@@ -27,7 +27,7 @@ export function resourceOf(signal: Signal): Resource {
 export interface UsingPod {
   readonly pod: Stored<'Pod'>;
   readonly containers: readonly ContainerUsage[];
-  /** Disk space besides that of single containers: volumes and logs. */
+  /** The pod's disk usage that belongs to no single container: volumes and logs. */
   readonly sharedBytes: number;
 }
 
@@ -81,8 +81,8 @@ export function evictionOrder(pods: readonly UsingPod[], resource: Resource): re
     pods
       .filter(({ pod }) => !isCritical(pod))
       .map((using) => evictionRankOf(using, resource))
-      // Evicting a pod that uses nothing does not help. For processes that is unknown, as not every engine counts
-      // them.
+      // Evicting a pod that uses none of the resource does not help. Pids are exempt from this filter, as not every
+      // engine counts them.
       .filter(({ used }) => used > 0 || resource === 'pids')
       .sort(
         (a, b) =>

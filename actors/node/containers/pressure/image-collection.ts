@@ -12,9 +12,9 @@ const LOW_MARK = 0.8;
 const MIN_IMAGE_AGE_MS = 2 * 60_000;
 
 export interface ImageRecord {
-  /** When this peer first saw it. */
+  /** When this peer first saw the image. */
   readonly seenMs: number;
-  /** When a pod last needed it, or when it was first seen. */
+  /** When a pod last needed the image, or else when the image was first seen. */
   readonly usedMs: number;
 }
 

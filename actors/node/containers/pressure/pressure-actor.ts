@@ -19,7 +19,7 @@ import { assess, DEFAULT_THRESHOLDS, isMemoryLow, NO_PRESSURE } from './threshol
 import type { PressureMemory, Shortage, Threshold } from './thresholds.ts';
 
 const CHECK_INTERVAL_MS = 10_000;
-/** When little is left, the machine is checked more often. */
+/** The shorter check interval that applies when little memory is left, or while resources are being reclaimed. */
 const URGENT_CHECK_INTERVAL_MS = 1_000;
 /** Counting files and listing images takes longer and is less urgent. */
 const HOUSEKEEPING_INTERVAL_MS = 60_000;
@@ -28,14 +28,14 @@ const EVICTION_TIMEOUT_MS = 30_000;
 
 export interface PressureOptions extends ReclaimDependencies {
   readonly readMachine: ReadMachineState;
-  /** By default those of the kubelet, with upper limits. */
+  /** Default: the kubelet's thresholds, with each percentage capped at an absolute amount. */
   readonly thresholds?: readonly Threshold[];
   readonly evict: (victim: Victim) => void;
-  /** Called when it changes, and once at the beginning. */
+  /** Called when the set of pressure conditions changes, and once at the beginning. */
   readonly report: (pressures: ReadonlySet<Pressure>) => void;
 }
 
-/** The result of one step. */
+/** The result of one step of reclaiming resources. */
 interface Relief {
   readonly images: ImageRecords;
   readonly removed: number;

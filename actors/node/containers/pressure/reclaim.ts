@@ -30,7 +30,7 @@ export interface ReclaimDependencies {
   >;
   /** The disk space that is freed with the pod. */
   readonly readDisk: (pod: Stored<'Pod'>) => Promise<PodDisk>;
-  /** Deletes logs of pods that are gone. Resolves with the bytes; 0 when that would not help. */
+  /** Deletes logs of pods that are gone. Resolves with the bytes freed; 0 when deleting logs would not help. */
   readonly shrinkLogs?: () => Promise<number>;
 }
 
@@ -93,7 +93,10 @@ async function usageByPod({
   return found;
 }
 
-/** Removes the remains of ended pods, and all instances before the newest. Returns how many. */
+/**
+ * Removes the containers of ended pods, and all instances of a container except the newest. Returns how many were
+ * removed.
+ */
 export async function removeDead({ nodeName, view, driver }: ReclaimDependencies): Promise<number> {
   const listed = await driver.containers();
   if (!listed.ok) return 0;

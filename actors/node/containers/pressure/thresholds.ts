@@ -10,7 +10,7 @@ import type { Pressure, Reading, Readings, Signal } from './signals.ts';
 
 export interface Threshold {
   readonly signal: Signal;
-  /** A part of the whole, from 0 to 1. If there is also an amount, the smaller of both counts. */
+  /** A fraction of the capacity, from 0 to 1. If `amount` is also set, the smaller of the two applies. */
   readonly share?: number;
   /** A number of bytes, inodes or processes. */
   readonly amount?: number;
@@ -24,8 +24,8 @@ const MIB = 1024 ** 2;
 const GIB = 1024 ** 3;
 
 /**
- * The kubelet's defaults. But a tenth of a large disk is still much space, and a machine that somebody also works on
- * is often that full. So each share has an upper limit as an amount.
+ * The kubelet's default thresholds, with each percentage capped at an absolute amount: a tenth of a large disk is still
+ * much space, and a workstation's disk is often that full.
  */
 export const DEFAULT_THRESHOLDS: readonly Threshold[] = [
   { signal: 'memory.available', amount: 100 * MIB, graceMs: 0 },

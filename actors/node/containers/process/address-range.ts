@@ -6,7 +6,7 @@ import { SkeinError } from '../../../../runtime/index.ts';
 export interface AddressRange {
   readonly text: string;
   readonly first: number;
-  /** Not included. */
+  /** The end of the range, exclusive. */
   readonly end: number;
 }
 
@@ -38,8 +38,8 @@ export function nodeAddressOf(range: AddressRange): string {
 }
 
 /**
- * The next free address after `after`, in a circle, so that a released one is not reused for as long as possible.
- * Undefined when all are taken. The last address, usually for broadcasts, is never used.
+ * The next free address after `after`, wrapping around, so that a released address is reused as late as possible.
+ * Undefined when all addresses are taken. The last address, usually for broadcasts, is never used.
  */
 export function nextFreeAddress(
   range: AddressRange,

@@ -6,9 +6,9 @@ import type { UserIds } from './pod-user.ts';
 
 /** Distributions create the groups of devices and services below this id. */
 const FIRST_ORDINARY_ID = 1_000;
-/** Those of them that give no access to devices, logs or credentials. */
+/** The system groups that give no access to devices, logs or credentials. */
 const UNPRIVILEGED = /^(users|nogroup|nobody|bin|games|gnats|irc|list|man|news|proxy|www-data)$/;
-/** These are privileged whatever their id. */
+/** These groups are privileged whatever their id. */
 const PRIVILEGED = /^(sudo|wheel|admin|docker|lxd|incus(-admin)?|libvirt|microk8s)$/;
 
 /** The names of the privileged groups by id, from the text of /etc/group. */

@@ -9,7 +9,7 @@ import type { AttachedInput, KeeperReply } from '../keeper/keeper-protocol.ts';
 import { readLines } from './keeper-client.ts';
 import { openKeeperSocket } from './keeper-socket.ts';
 
-/** Errors: not-found (it is not running), unavailable (no keeper), unsupported (an older keeper). */
+/** Errors: not-found (the container is not running), unavailable (no keeper), unsupported (an older keeper). */
 export function attachThroughKeeper(
   podPath: string,
   instance: string,

@@ -24,8 +24,8 @@ export function findKeeper(podPath: string): {
 }
 
 /**
- * Starts a keeper detached from this peer, and waits until its socket answers. If another one created the claim first,
- * that one is the keeper, and the new process ends by itself. `deadlineAtMs` is that of containers it takes over.
+ * Starts a keeper detached from this peer, and waits until its socket answers. If another keeper created the claim file
+ * first, the new process exits by itself. `deadlineAtMs` is the deadline of the containers that the keeper takes over.
  */
 export const launchKeeper = (
   podPath: string,

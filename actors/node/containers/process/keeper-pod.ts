@@ -41,7 +41,7 @@ export interface KeeperPod {
   readonly path: string;
   readonly sandbox: () => PodSandbox;
   readonly user: () => UserIds | undefined;
-  /** The users and groups of its containers, also of those that have ended. */
+  /** The users and groups of the pod's containers, including containers that have exited. */
   readonly rights: () => readonly ProcessRights[];
   readonly statuses: () => readonly ContainerStatus[];
   readonly has: (instance: string) => boolean;
@@ -77,8 +77,8 @@ export interface KeeperPodOptions {
 /** The attempts to reach a keeper in one call: it may die and be restarted in between. */
 const CONNECT_ATTEMPTS = 9;
 /**
- * A keeper that somebody else has started is running before it listens. The wait doubles after each attempt, to ten
- * seconds in total.
+ * A keeper that another process has started may be running but not listening yet. The wait doubles after each attempt,
+ * to ten seconds in total.
  */
 const CONNECT_RETRY_MS = 20;
 

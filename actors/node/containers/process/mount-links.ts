@@ -37,7 +37,10 @@ export function mountLinks(mounts: readonly Mount[]): Result<MountLinks> {
 const isWithin = (outer: string, path: string): boolean =>
   path === outer || path.startsWith(`${outer}/`);
 
-/** The path of a container's directory if it is inside a mount; the machine has no such directory, or a different one. */
+/**
+ * Translates a container's directory to its path below SKEIN_ROOT if it is inside a mount, because the machine has no
+ * such directory, or a different one.
+ */
 export function linkedDirectory(links: MountLinks, root: string, directory: string): string {
   const path = normalize(`/${directory}`);
   return [...links.keys()].some((one) => isWithin(one, path)) ? join(root, path) : directory;

@@ -14,7 +14,7 @@ export function withOwnNode(command: readonly string[], searched: string): reado
   return isInstalled ? command : [process.execPath, OWN_NODE, ...command.slice(1)];
 }
 
-/** The command that runs the JavaScript which follows it, with the Node that runs this peer. */
+/** The command that evaluates the JavaScript in its next argument, with the Node.js that runs this peer. */
 export const evaluateCommand = (): readonly string[] => [
   process.execPath,
   ...(isSea() ? [OWN_NODE] : []),

@@ -1,4 +1,4 @@
-// Assigns addresses to pods: one each from the node's range, or ports of one that all share.
+// Assigns addresses to pods: one address per pod from the node's range, or mapped ports on one shared address.
 
 import { createServer } from 'node:net';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
@@ -14,7 +14,7 @@ export interface PodAddress {
 
 export interface PodAddressing {
   readonly kind: 'own' | 'mapped';
-  /** Reserved until `release`. Errors: overloaded when the range is used up. */
+  /** Allocates an address, which stays reserved until `release`. Errors: overloaded when the range is used up. */
   readonly take: (uid: string, ports: readonly PodPort[]) => Promise<Result<PodAddress>>;
   /** Reserves the address of a pod from an earlier run of this peer. */
   readonly keep: (uid: string, address: PodAddress) => void;

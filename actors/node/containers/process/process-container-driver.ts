@@ -34,9 +34,9 @@ export interface ProcessDriverOptions {
   readonly addressRange?: string;
   /** By default each pod has its own user if the peer is root; otherwise the peer's user is used. */
   readonly users?: PodUsers;
-  /** Default 10 MiB. */
+  /** The size at which a log file is rotated. Default 10 MiB. */
   readonly logFileBytes?: number;
-  /** The most files of one log, with the newest. Default 5. */
+  /** The maximum number of files per container log, including the current file. Default 5. */
   readonly logFiles?: number;
   /** Where logs go that are no longer needed. By default they are deleted. */
   readonly logInbox?: LogInbox | undefined;

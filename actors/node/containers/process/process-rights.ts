@@ -14,10 +14,16 @@ export interface GrantedRights {
   readonly unmet: readonly string[];
 }
 
-/** Processes of one user may trace each other without it. `kubectl debug` asks for it always. */
+/**
+ * A capability that is not needed: processes of one user may trace each other without it. `kubectl debug` always
+ * requests it.
+ */
 const NEEDLESS = 'SYS_PTRACE';
 
-/** `podUser` is undefined when all pods run as the peer's own user. A text explains why the container cannot run. */
+/**
+ * `podUser` is undefined when all pods run as the peer's own user. A string result explains why the container cannot
+ * run.
+ */
 export function rightsOf(
   security: ContainerSecurity,
   podUser: UserIds | undefined,

@@ -23,7 +23,7 @@ export interface WildcardSocket {
   readonly port: number;
 }
 
-/** All processes whose leader is one of these. */
+/** All processes whose session leader (outside Linux, process group leader) is in `leaders`. */
 export async function processesOf(leaders: ReadonlySet<number>): Promise<readonly ProcessUsage[]> {
   if (leaders.size === 0) return [];
   const all = process.platform === 'linux' ? linuxProcesses() : await psProcesses();

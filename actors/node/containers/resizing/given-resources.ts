@@ -7,7 +7,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 
 const RESIZED = ['cpu', 'memory'] as const;
 
-/** By the name of the container. */
+/** The resources that containers actually have, by container name. */
 export type ActualResources = ReadonlyMap<string, ResourceRequirements>;
 
 const resizable = ({ spec }: Stored<'Pod'>): readonly Container[] => [
@@ -19,7 +19,7 @@ const resizable = ({ spec }: Stored<'Pod'>): readonly Container[] => [
 export const desiredResources = (pod: Stored<'Pod'>): ActualResources =>
   new Map(resizable(pod).map(({ name, resources = {} }) => [name, resources]));
 
-/** After a restart of the peer, the status tells what containers had. */
+/** After a restart of the peer, the containers' actual resources are read from the pod's status. */
 export function resourcesFromStatus(pod: Stored<'Pod'>): ActualResources {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const shown = [...initContainerStatuses, ...containerStatuses].filter(
@@ -45,7 +45,8 @@ export const resizedContainers = (
   });
 
 /**
- * The manifest with the resources that its containers actually have. A container that restarts meanwhile gets no more.
+ * The pod with the resources that its containers actually have, so that a container that restarts during a pending
+ * resize does not get more.
  */
 export function withActualResources(pod: Stored<'Pod'>, given: ActualResources): Stored<'Pod'> {
   const changed = new Set(resizedContainers(pod, given).map(({ name }) => name));

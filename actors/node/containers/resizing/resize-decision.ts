@@ -46,7 +46,7 @@ export function decideResize(
   return 'fits';
 }
 
-/** The state of the resize; undefined when the containers have what the manifest says. */
+/** The state of the resize; undefined when the containers' resources match the spec. */
 export type Resize =
   | ({ readonly type: 'pending' } & Pending)
   /** `problem` says why the containers could not be changed yet. */

@@ -7,9 +7,9 @@ import type { StaticFile, UnreadFile } from './static-pod.ts';
 import type { StaticPodSource } from './static-pod-source.ts';
 
 const MANIFEST = /^[^.].*\.(ya?ml|json)$/i;
-/** As large as an object of the API can be. */
+/** The same size limit as for an API object. */
 const FILE_LIMIT_BYTES = 1_500_000;
-/** As many as a node can have pods. */
+/** The same as the maximum number of pods on a node. */
 const FILES_LIMIT = 110;
 
 /** Undefined if the file was removed in the meantime. */

@@ -19,7 +19,7 @@ export function dialDatagrams(host: string, port: number): Promise<Result<Duplex
       resolve(failed(new SkeinError('unavailable', `${host}:${port}: ${message}`)));
     });
     socket.on('message', take);
-    // As the callback of `connect`, this would also be called after a failure.
+    // A listener is used because the callback of `connect` would also be called after a failure.
     socket.once('connect', () => resolve(ok(stream)));
     socket.connect(port, host);
   });

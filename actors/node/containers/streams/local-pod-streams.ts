@@ -132,7 +132,7 @@ function readableOf(bytes: AsyncGenerator<Buffer>, ending: AbortController): Rea
       done(error);
     },
   });
-  // Like a socket, it may fail before its reader listens for errors.
+  // Like a socket, the stream may fail before its reader listens for errors.
   return readable.on('error', () => undefined);
 }
 

@@ -14,7 +14,7 @@ const NEWLINE = 0x0a;
 const POLL_INTERVAL_MS = 1_000;
 
 export interface LogReading {
-  /** Only the last lines; undefined for all. */
+  /** How many of the last lines to read; undefined for all. */
   readonly tailLines: number | undefined;
   /**
    * Undefined: stop at the end of the file. Otherwise continue until this returns true, when nothing more will be
@@ -32,7 +32,7 @@ interface LogFilePart {
 
 /** The lines of all files without their line feeds, oldest first. */
 export async function* readLogLines(path: string, reading: LogReading): AsyncGenerator<Buffer> {
-  // What is written while the last lines are read would be more lines than were asked for.
+  // Caps the line count, because lines written during the read would exceed `tailLines`.
   let left = reading.isEnded === undefined ? (reading.tailLines ?? Infinity) : Infinity;
   if (left <= 0) return;
   for await (const line of linesOfAll(path, reading)) {
@@ -53,7 +53,7 @@ async function* linesOfAll(path: string, reading: LogReading): AsyncGenerator<Bu
     while (part !== undefined) {
       offset = yield* linesFrom(part.file, offset, reading.signal);
       if (reading.signal.aborted) return;
-      // Asked before the last read, so that everything written before the answer is still read.
+      // Checked before the last read, so that everything that the container wrote before it ended is still read.
       const isEnded = reading.isEnded === undefined || (await reading.isEnded());
       next = await openBegunAfter(path, part.number);
       offset = yield* linesFrom(part.file, offset, reading.signal);
@@ -109,7 +109,10 @@ async function openAfter(path: string, number: number): Promise<LogFilePart | un
   return undefined;
 }
 
-/** An engine opens the new file slightly before it leaves the old one, so the new one counts only when it has content. */
+/**
+ * An engine opens the new log file slightly before it stops writing to the old file, so the new file is used only once
+ * it has content.
+ */
 async function openBegunAfter(path: string, number: number): Promise<LogFilePart | undefined> {
   const next = await openAfter(path, number);
   if (next === undefined || (await next.file.stat()).size > 0) return next;
@@ -117,7 +120,7 @@ async function openBegunAfter(path: string, number: number): Promise<LogFilePart
   return undefined;
 }
 
-/** Undefined when it was deleted, or when its writer has not opened it yet. */
+/** Undefined when the log file was deleted, or when its writer has not opened it yet. */
 async function openNumber(path: string, number: number): Promise<FileHandle | undefined> {
   const found = filesOfLog(path).find((one) => one.number === number);
   if (found === undefined) return undefined;

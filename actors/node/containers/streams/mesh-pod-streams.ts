@@ -1,4 +1,5 @@
-// Logs, exec, attach and port-forward for pods on any peer: here directly, elsewhere over a stream of the mesh.
+// Logs, exec, attach and port-forward for pods on any peer: directly for local pods, and over a mesh stream for remote
+// pods.
 
 import { PassThrough } from 'node:stream';
 import type { Duplex } from 'node:stream';
@@ -41,9 +42,9 @@ export interface MeshPodStreamsOptions {
   readonly mayConnect?: (asked: ConnectionRequest) => boolean;
 }
 
-/** A connection to a pod here that another peer asks for. */
+/** Another peer's request for a connection to a pod on this node. */
 export interface ConnectionRequest {
-  /** The id of that peer. */
+  /** The id of the requesting peer. */
   readonly from: string;
   readonly client: string;
   readonly podUid: string;

@@ -64,7 +64,7 @@ export function createAttachedVolumes(
   let writing: Promise<unknown> = Promise.resolve();
   /** Serialises the work for each volume. */
   const turns = new Map<string, Promise<unknown>>();
-  /** What this run of the peer knows to be mounted: by volume, and by volume and pod. */
+  /** The mounts that this run of the peer has made or verified: by volume, and by volume and pod. */
   const placed = new Map<string, AttachedPath>();
   const opened = new Map<string, Map<string, AttachedPath>>();
 
@@ -125,14 +125,14 @@ export function createAttachedVolumes(
     return write(known);
   };
 
-  /** Recorded before anything is done, so that all of it can be undone. */
+  /** The attachment is recorded before any work is done, so that all of the work can be undone. */
   const noted = async (
     known: Map<string, AttachmentRecord>,
     { bringer: attacher, volume }: AttachmentPlan,
     user: VolumeUser,
   ): Promise<Result<void>> => {
     const before = known.get(volume.id);
-    // What this pod has open stays as it is.
+    // A volume that is already attached and recorded for this pod is left unchanged.
     if (placed.has(volume.id) && before?.users.some(isUser(user)) === true) return ok(undefined);
     if (before !== undefined && !sameDetails(before.details, volume.details)) {
       if (before.users.some(({ podUid }) => podUid !== user.podUid)) {

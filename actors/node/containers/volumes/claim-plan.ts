@@ -59,7 +59,7 @@ export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result
     return refuse('unsupported', `volume "${name}" is of a type that no node can mount`);
   }
   const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
-  // A read-only user does not take ownership of the files.
+  // A pod that mounts the volume read-only does not take ownership of the files.
   return ok({
     type: 'claim',
     path,

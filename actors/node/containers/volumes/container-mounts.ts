@@ -13,15 +13,15 @@ import type { ClaimAccess, PodUser, VolumeDisk } from './volume-disk.ts';
 
 /** A volume that is set up. */
 export interface ReadyVolume {
-  /** The size of its generated files. */
+  /** The size of the volume's generated files. */
   readonly fileBytes?: number;
   readonly path: string;
   readonly isReadOnly: boolean;
-  /** Whether only pods use it. */
+  /** Whether only pods use the volume's path. */
   readonly isOwned: boolean;
-  /** Whether it is a block device and no directory. */
+  /** Whether the volume is a block device instead of a directory. */
   readonly isDevice?: boolean;
-  /** Whether it must be refreshed again and again. */
+  /** Whether the volume must be refreshed periodically. */
   readonly isRenewed?: boolean;
   readonly claim?: ClaimPlan;
   readonly isShared?: () => boolean;
@@ -34,10 +34,13 @@ export interface MountSources {
   readonly context: PodContext;
 }
 
-/** Changes no owner. */
+/** Checks a claim's directory without changing its owner. */
 const CHECK_ONLY: ClaimAccess = { trustsRoot: true, isShared: true };
 
-/** Images are not among them, for the driver mounts these. Errors: not-found, invalid, unsupported, and those of the disk. */
+/**
+ * A container's mounts, except image volumes, which the driver mounts. Errors: not-found, invalid, unsupported, and
+ * disk errors.
+ */
 export async function containerMounts(
   pod: Stored<'Pod'>,
   container: Container,
@@ -84,8 +87,8 @@ export async function containerMounts(
 }
 
 /**
- * The owner for a claim's files: the user that its containers run as, which is the pod's own unless they set
- * `runAsUser`. Undefined if they name several, since each would take the files from the others.
+ * The owner for a claim's files: the user that the containers mounting it run as, which is the pod's user unless they
+ * set `runAsUser`. Undefined if they run as different users, since each user would take the files from the others.
  */
 function ownerOf({ spec }: Stored<'Pod'>, volume: string, own: PodUser): PodUser | undefined {
   const whole = spec?.securityContext;

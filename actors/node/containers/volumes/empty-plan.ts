@@ -7,11 +7,16 @@ import { quantityUnits } from '../../../values/quantity.ts';
 export interface EmptyPlan {
   readonly type: 'empty';
   readonly isMemory: boolean;
-  /** In memory it cannot be exceeded; on the disk, the pod is then evicted. Undefined for no limit. */
+  /**
+   * A volume in memory cannot exceed this limit; if a volume on disk does, the pod is evicted. Undefined for no limit.
+   */
   readonly sizeLimitBytes: number | undefined;
 }
 
-/** Files in memory count as the pod's memory. So a volume without a limit gets that of the pod's containers. */
+/**
+ * Files in memory count as the pod's memory. So an in-memory volume without a size limit gets the memory limit of the
+ * pod's containers.
+ */
 export function emptyPlan(
   pod: Stored<'Pod'>,
   { medium = '', sizeLimit }: EmptyDirVolumeSource,

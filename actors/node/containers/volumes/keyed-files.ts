@@ -6,10 +6,10 @@ import type { Result } from '../../../../runtime/index.ts';
 import { FILE_MODE, fileInVolume } from './volume-file.ts';
 import type { VolumeFile } from './volume-file.ts';
 
-/** Which keys of an object a pod wants, and how. */
+/** Which keys of a ConfigMap or Secret a volume projects, and to which paths and modes. */
 export interface KeyedSource {
   readonly name?: string;
-  /** The wanted keys with their paths; without it, all keys under their own names. */
+  /** The selected keys with their paths. If absent, all keys are projected under their own names. */
   readonly items?: readonly KeyToPath[];
   readonly defaultMode?: number;
   readonly optional?: boolean;

@@ -38,7 +38,7 @@ export interface NodeVolumesOptions {
   readonly attached?: AttachedVolumes;
   readonly signToken: AccountTokens['sign'];
   readonly isAgeing?: AccountTokens['isAgeing'];
-  /** Absent where no keys can be made. */
+  /** Absent if this peer cannot generate keys for pod certificates. */
   readonly signers?: Signers;
   readonly clock: Clock;
   readonly random: Random;
@@ -60,14 +60,15 @@ export interface NodeVolumes extends PodVolumes {
   readonly close: () => Promise<void>;
 }
 
-/** Changes with the cluster's certificate authority, which then signs all tokens again. */
+/** This ConfigMap changes when the cluster's CA is rotated, and all tokens must then be signed again. */
 const ROOT_CERTIFICATES = 'kube-root-ca.crt';
 /** A failed update is tried again after this time. */
 const RETRY_MS = 10_000;
-/** Volumes whose driver asks for it are refreshed this often. */
+/** How often a volume is refreshed if its CSI driver requires periodic republishing. */
 const REFRESH_INTERVAL_MS = 60_000;
 /**
- * How long a stopping peer waits for volume operations. Its pods keep running, but should not be without it for long.
+ * How long a stopping peer waits for volume operations. Its pods keep running, but should not be without a peer for
+ * long.
  */
 const SHUTDOWN_TIMEOUT_MS = 2_000;
 /** Node's timers are limited to 24 days; tokens are renewed sooner. */
@@ -180,7 +181,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       const one = hold(pod);
       return inTurn(one, async () => {
         for (const volume of pod.spec?.volumes ?? []) {
-          // An image is pulled and mounted for each container that has it.
+          // Image volumes are not set up here: they are pulled and mounted for each container that uses them.
           if (imageSourceOf(volume) !== undefined) continue;
           const done = await setUpVolume(work, one, volume);
           if (!done.ok) return done;
@@ -227,7 +228,7 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
         : own;
     },
     isClaimUsed: async (namespace, name) => {
-      // If the zone has forgotten a pod, its claims are unknown. Static pods have none.
+      // If a leftover pod is no longer in the store, its claims are unknown. Static pods have no claims.
       const isUnsure = [...(await left)].some((uid) => !isStaticUid(uid));
       return isUnsure || usersOf(namespace, name).length > 0;
     },
@@ -250,7 +251,8 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       isClosed = true;
       stopWatching();
       const ended = Promise.all([...held.values()].map(end));
-      // A server or driver may not answer for minutes. The next run of the peer goes on with its volumes.
+      // A storage server or CSI driver may not answer for minutes. The next run of the peer resumes the work on those
+      // volumes.
       await Promise.race([ended, wait(clock, SHUTDOWN_TIMEOUT_MS)]);
       attached?.close();
       await disk.close();
@@ -280,7 +282,7 @@ async function end(one: HeldPod): Promise<void> {
   await one.turn;
 }
 
-/** The Pod object may stay for long, but its secrets are deleted. */
+/** Whether the pod has terminated. Its Pod object may stay for a long time, but its secret files are deleted. */
 const hasEnded = (pod: Stored<'Pod'>): boolean =>
   isPodTerminal(pod) &&
   (pod.status?.containerStatuses ?? []).every(({ state }) => state?.running === undefined);

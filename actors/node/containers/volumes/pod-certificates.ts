@@ -1,4 +1,4 @@
-// Gets the certificates of a pod from their signers, and new ones when the signers say so.
+// Obtains a pod's certificates from their signers, and renews them at the time that the signers specify.
 //
 //   a new key --> PodCertificateRequest --issued--> key and chain --beginRefreshAt--> a new key …
 //
@@ -35,7 +35,7 @@ export interface Signers {
 }
 
 export interface PodCertificatesOptions {
-  /** Absent where no keys can be made. */
+  /** Absent if this peer cannot generate keys for pod certificates. */
   readonly signers?: Signers;
   readonly objects: Pick<ObjectView, 'get'>;
   readonly nodeName: string;
@@ -43,7 +43,7 @@ export interface PodCertificatesOptions {
   readonly random: Random;
 }
 
-/** Both as PEM. */
+/** A private key and its certificate chain, both as PEM. */
 export interface Credentials {
   readonly key: string;
   readonly chain: string;
@@ -52,8 +52,8 @@ export interface Credentials {
 /** The certificates of one pod. Calls must not overlap. */
 export interface PodCertificates {
   /**
-   * The newest valid credentials; requests new ones when it is time. Errors: unavailable (no answer yet), forbidden
-   * (the signer has refused), not-found, unsupported, and those of writing.
+   * The newest valid credentials; requests new credentials when renewal is due. Errors: unavailable (not issued yet),
+   * forbidden (the signer has refused), not-found, unsupported, and errors of writing to the store.
    */
   readonly credentialsFor: (
     pod: Stored<'Pod'>,
@@ -98,7 +98,7 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
   };
 }
 
-/** Takes the next step towards a new certificate, and fails until it is there. */
+/** Takes the next step towards a new certificate, and returns an error until the certificate is issued. */
 async function obtain(
   options: PodCertificatesOptions,
   pod: Stored<'Pod'>,
@@ -117,7 +117,7 @@ async function obtain(
   const outcome = isCurrent ? answerOf(request) : undefined;
   if (outcome?.type === 'Issued') {
     const { certificateChain = '', beginRefreshAt = '', notAfter = '' } = request!.status!;
-    // A signer whose clock is behind must not be asked without a pause.
+    // Enforces a minimum delay, so that a signer whose clock is behind is not asked in a tight loop.
     const renewAtMs = Math.max(Date.parse(beginRefreshAt), clock.wallMs() + POLL_INTERVAL_MS);
     return ok({ key, chain: certificateChain, renewAtMs, endsAtMs: Date.parse(notAfter) });
   }
@@ -130,7 +130,8 @@ async function obtain(
     return obtain(options, pod, spec, one);
   }
   if (!isCurrent) {
-    // Each source has one request, so none pile up. The last one is deleted with its pod.
+    // Each projection source has one PodCertificateRequest, so requests do not pile up. The last request is deleted
+    // with its pod.
     const gone = request && (await signers.write({ type: 'delete', kind: KIND, object: request }));
     if (gone?.ok === false) return gone;
     const object = requestFor(options, pod, spec, stub);

@@ -25,7 +25,7 @@ export interface HeldPod {
   pod: Stored<'Pod'>;
   readonly tokens: PodTokens;
   readonly certificates: PodCertificates;
-  /** By name, once they are set up. */
+  /** The volumes that are set up, by name. */
   readonly volumes: Map<string, ReadyVolume>;
   /** The work for this pod runs one step after the other. */
   turn: Promise<unknown>;
@@ -198,7 +198,10 @@ async function writeFiles(
   return disk.writeFiles(volumeLocationOf(one.pod, volume), written, isSecret);
 }
 
-/** `issued` has what other files of this write got: a key and its certificate must be of the same renewal. */
+/**
+ * `issued` has the credentials already used for other files of this write: a key and its certificate must come from the
+ * same renewal.
+ */
 async function contentOf(
   { pod, tokens, certificates }: HeldPod,
   { content }: VolumeFile,

@@ -22,7 +22,7 @@ export interface PodVolumes {
    */
   readonly prepare: (pod: Stored<'Pod'>) => Promise<Result<void>>;
   /**
-   * The mounts of a container. Call it only after `prepare`; it is pure except for subPaths, which are created and
+   * The mounts of a container. Call only after `prepare`. Has no side effects, except that subPaths are created and
    * checked.
    */
   readonly mountsOf: (

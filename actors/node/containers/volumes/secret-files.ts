@@ -8,7 +8,7 @@ import { keyedFiles } from './keyed-files.ts';
 import type { KeyedSource } from './keyed-files.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
-/** Errors: not-found, invalid, unavailable (this peer cannot open Secrets yet). */
+/** Errors: not-found, invalid, unavailable (this peer cannot decrypt Secrets yet). */
 export function secretFiles(
   pod: Stored<'Pod'>,
   source: KeyedSource,

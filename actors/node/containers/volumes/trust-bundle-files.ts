@@ -9,7 +9,10 @@ import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors
 import { fileInVolume } from './volume-file.ts';
 import type { VolumeFile, VolumeSources } from './volume-file.ts';
 
-/** Each certificate once, and sorted, so the file changes only when they do. Errors: not-found, invalid. */
+/**
+ * The certificates are deduplicated and sorted, so the file changes only when the set of certificates does. Errors:
+ * not-found, invalid.
+ */
 export function trustBundleFiles(
   source: ClusterTrustBundleProjection,
   mode: number,

@@ -26,13 +26,15 @@ export interface VolumeLocation {
   readonly group?: number | undefined;
 }
 
-/** The users of a claim's directory. */
+/** How a claim's directory is used, which decides whether its ownership is changed. */
 export interface ClaimAccess {
   readonly group?: number | undefined;
-  /** If true, the owner of the directory shows whether everything below has the right group already. */
+  /**
+   * If true, the group of the top directory is trusted to show whether all files below already have the right group.
+   */
   readonly trustsRoot: boolean;
   readonly user?: PodUser | undefined;
-  /** Whether another pod on this machine is using it. */
+  /** Whether another pod on this machine is using the claim. */
   readonly isShared: boolean;
   /** Whether a container of the pod has run. Release 0.2.0 kept no record of the claims that it prepared. */
   readonly hasStarted?: boolean;

@@ -14,10 +14,10 @@ export interface TokenSpec {
 
 /** A key and its certificate, which a signer issues and renews. */
 export interface CertificateSpec {
-  /** The name of its PodCertificateRequest. */
+  /** The name of the certificate's PodCertificateRequest. */
   readonly request: string;
   readonly source: PodCertificateProjection;
-  /** Which of the two the file holds. */
+  /** Whether the file holds the key, the certificate chain, or both. */
   readonly parts: readonly ('key' | 'chain')[];
 }
 
@@ -26,7 +26,7 @@ export interface VolumeFile {
   readonly path: string;
   readonly content: Uint8Array | TokenSpec | CertificateSpec;
   readonly mode: number;
-  /** The only user who may read it; if absent, the mode decides. */
+  /** The only user who may read the file; if absent, the mode decides. */
   readonly user?: number;
 }
 
@@ -40,7 +40,7 @@ export interface VolumeSources {
 
 /** The limit on the total size of ConfigMaps, Secrets and downward API files in the volumes of one pod. */
 export const POD_FILES_LIMIT_BYTES = 128 * 2 ** 20;
-/** The least that a file takes on disk. */
+/** The minimum disk space that a file takes. */
 const BLOCK_BYTES = 1_024;
 
 export const bytesOfFiles = (files: readonly VolumeFile[]): number =>
@@ -58,7 +58,7 @@ export const tooManyFileBytes = (): SkeinError =>
 /** The default mode. */
 export const FILE_MODE = 0o644;
 
-/** The path, if it stays inside the volume and outside of its own bookkeeping. Errors: invalid. */
+/** Returns the path if it stays inside the volume and avoids the names reserved for atomic updates. Errors: invalid. */
 export function fileInVolume(path: string): Result<string> {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   const isOutside = path.startsWith('/') || parts.length === 0 || parts.includes('..');

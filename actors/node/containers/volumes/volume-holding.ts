@@ -1,4 +1,4 @@
-// Records in each PersistentVolume that this node may write to it, from before it is mounted until after it is
+// Records in each PersistentVolume that this node may write to it, from before the volume is mounted until after it is
 // unmounted.
 
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
@@ -13,8 +13,8 @@ import {
 
 export interface VolumeHolding {
   /**
-   * Resolves once the store records this node as a holder of the PersistentVolume. Errors say which node has it, and
-   * what to do.
+   * Resolves once the store records this node as a holder of the PersistentVolume. An error names the node that holds
+   * the volume, and the remedy.
    */
   readonly take: (volume: string) => Promise<Result<void>>;
   /** Records that this node no longer writes to the volume. */
@@ -27,7 +27,7 @@ export interface VolumeHoldingOptions {
   readonly clock: Clock;
 }
 
-/** Others, such as the binder, also write to the object, so conflicts are retried. */
+/** Other controllers, such as the volume binder, also write to the PersistentVolume, so conflicts are retried. */
 const TRIES = 10;
 const RETRY_MS = 50;
 

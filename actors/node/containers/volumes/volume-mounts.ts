@@ -3,9 +3,9 @@
 import type { Result } from '../../../../runtime/index.ts';
 
 export interface MountedSource {
-  /** The name of the directory where it is mounted. */
+  /** The name of the directory where the file system is mounted. */
   readonly id: string;
-  /** As mount(8) knows it, such as `nfs`. */
+  /** The file system type as mount(8) names it, such as `nfs`. */
   readonly type: string;
   readonly source: string;
   readonly options: readonly string[];

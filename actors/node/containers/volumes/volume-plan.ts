@@ -25,7 +25,9 @@ import type { VolumeFile, VolumeSources } from './volume-file.ts';
 export interface FilesPlan {
   readonly type: 'files';
   readonly files: readonly VolumeFile[];
-  /** Stored in memory if this machine allows it, and hidden from other users in any case. */
+  /**
+   * Whether the files are secret: stored in memory if this machine allows it, and hidden from other users in any case.
+   */
   readonly isSecret: boolean;
 }
 

@@ -5,9 +5,9 @@ import type { Check, Finding } from '../finding.ts';
 const mebibyte = 1 << 20;
 /** A peer without pods takes some 130 MB, and the system and the container engine about as much. */
 const MIN_MEMORY_BYTES = 480 * mebibyte;
-/** For the Raft log, its snapshots, and a temporary copy while one is written. */
+/** The disk space needed for the Raft log, its snapshots, and a temporary copy while a snapshot is written. */
 const MIN_DISK_BYTES = 2_048 * mebibyte;
-/** With less, the next snapshot may not fit, and the peer cannot take part in writes. */
+/** With less free disk space, the next snapshot may not fit, and the peer cannot take part in writes. */
 const CRITICAL_DISK_BYTES = 512 * mebibyte;
 
 const inMebibytes = (bytes: number): string => `${Math.floor(bytes / mebibyte)} MiB`;

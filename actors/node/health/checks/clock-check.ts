@@ -2,7 +2,7 @@
 
 import type { Check } from '../finding.ts';
 
-/** A machine with a time service stays far below this. */
+/** The tolerated clock skew. A machine with time synchronisation stays far below this. */
 const TOLERATED_MS = 1_000;
 
 /** Without a time service, a clock that is right now will drift eventually. */

@@ -1,18 +1,18 @@
-// Finds disks that sync slowly: each write of the zone waits for those of a majority of its voters.
+// Finds disks with slow fsync: every write in the zone waits for the disks of a majority of its voters.
 
 import type { Check, Finding } from '../finding.ts';
 
-/** Above the first value a zone feels slow; above the second, elections and leases suffer. */
+/** Thresholds for fsync latency. Above the first, a zone feels slow; above the second, elections and leases suffer. */
 const [SLOW_MS, BAD_MS] = [25, 150];
 
-/** From this many slow writes in ten minutes, they are no accident. */
+/** This many slow writes in ten minutes indicate a persistent problem. */
 const REPEATED_WRITES = 3;
 
 const REMEDY = 'put the data directory on an SSD that other programs do not keep busy';
 
 const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-/** Reports what the Raft log has experienced, which a measurement at the time of the examination would miss. */
+/** Reports past slow writes to the Raft log, which a measurement during `skein doctor` would miss. */
 export const slowWriteCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, slowDisk }): readonly Finding[] => {
     if (slowDisk === undefined || slowDisk.recent === 0) return [];

@@ -4,7 +4,7 @@ import type { Check, Finding } from '../finding.ts';
 
 export const forwardingCheck: Check = ({ peers }) =>
   peers.flatMap(({ name, machine }): readonly Finding[] => {
-    // Processes are reached on the machine itself.
+    // Pods that run as processes need no forwarding, since their addresses are local to the machine.
     if (machine?.refusesForwarding !== true || !machine.engines.includes('cri')) return [];
     const { blockingChain: chain } = machine;
     if (chain !== undefined) {

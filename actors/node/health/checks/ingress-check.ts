@@ -34,7 +34,7 @@ const NAMED_LIMIT = 5;
 const listed = (names: readonly string[]): string =>
   names.slice(0, NAMED_LIMIT).join(', ') + (names.length > NAMED_LIMIT ? ' and others' : '');
 
-/** A namespace's own faults are notes: they do not make the cluster unhealthy. */
+/** Problems caused by a single namespace are reported as notes: they do not make the cluster unhealthy. */
 function proxyFindings({ usage, rejected, invalidReservations }: ProxyReport): readonly Finding[] {
   const findings: Finding[] = [];
   const add = (severity: Finding['severity'], about: string, sentence: string, remedy: string) =>

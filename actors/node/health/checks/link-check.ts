@@ -9,11 +9,11 @@ const GRACE_PERIOD_MS = 5_000;
 
 type IndirectLink = ExaminedPeer['crooked'][number];
 
-/** The reports of both sides about their link. */
+/** The reports of two peers about the link between them. */
 interface Pair {
   readonly one: string;
   readonly other: string;
-  /** By the id of the reporting peer. */
+  /** Each peer's report, by the id of the reporting peer. */
   readonly said: Map<string, IndirectLink>;
 }
 

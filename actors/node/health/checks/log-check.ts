@@ -1,4 +1,4 @@
-// Finds machines that lose lines of logs, and those whose archive is too small for a day.
+// Finds machines that lose pod log lines, and machines whose log archive is too small to hold one day.
 
 import type { Check, Finding } from '../finding.ts';
 

@@ -2,7 +2,7 @@
 
 import type { Check, Finding } from '../finding.ts';
 
-/** Over the mesh; see actors/node/routing/pod-network/. */
+/** The network interface for pod traffic that is tunnelled over the mesh; see actors/node/routing/pod-network/. */
 const MESH_LINK = 'skein-mesh';
 const DEFAULT_PORT = 7_480;
 
@@ -29,7 +29,7 @@ export const podPathCheck: Check = ({ peers }) => {
       .filter(({ isOpen, link }) => isOpen && link === MESH_LINK)
       .map((path) => ({ name, way: path })),
   );
-  // Each pair once, although both ends report it.
+  // Lists each pair of machines once, although both ends report the path.
   const pairs = new Map(carried.map((one) => [[one.name, one.way.node].sort().join(), one]));
   const slow = [...pairs.values()].map(({ name, way: { node, hasWire, port } }): Finding => ({
     check: 'pod ways',

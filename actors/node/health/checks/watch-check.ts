@@ -9,7 +9,7 @@ export const watchCheck: Check = ({ peers }) =>
     const [first] = watches?.largest ?? [];
     if (watches === undefined || first === undefined) return [];
     const { open, limit, largest } = watches;
-    // A tenant may hold half of what the others leave.
+    // A tenant may hold half of the watches that other tenants leave unused.
     const share = (limit - open + first.watches) / 2;
     if (first.watches < share * NEARLY) return [];
     const holders = largest.map((one) => `${one.tenant} has ${one.watches}`).join(', ');

@@ -29,7 +29,8 @@ export const zoneCheck: Check = ({ zone, nameOf }) => {
           : `start ${names(missing)}; if most voters are permanently lost, run on each survivor: systemctl stop skein; skein recover --dry-run`,
     });
   }
-  // A zone with a single voter never has one to spare. A zone that had a spare must get it back.
+  // A zone with a single voter never tolerates a failure. A zone that did tolerate a voter failure should regain that
+  // tolerance.
   const isLast = here === Math.floor(voters.length / 2) + 1;
   if (hasLeader && missingVoters.length > 0 && isLast) {
     findings.push({

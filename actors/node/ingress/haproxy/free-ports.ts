@@ -13,8 +13,8 @@ const bindAddressesIn = (text: string): ReadonlyMap<string, number> =>
 
 /**
  * Checks that the proxy can bind the addresses that the next configuration adds. Errors: conflict, forbidden; the
- * details list the ports if everything else can be served without them. No Gateway gets a port in `kept`, which is
- * reserved for the peer: the peer may not be listening there yet, and could not start while the proxy does.
+ * details list the ports if everything else can be served without them. The ports in `kept` are reserved for the peer
+ * and given to no Gateway: the peer may not be listening on them yet, and could not start if the proxy took them.
  */
 export async function checkBindAddresses(
   next: string,

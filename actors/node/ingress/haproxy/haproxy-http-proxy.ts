@@ -43,7 +43,7 @@ export interface HaproxyOptions extends Pick<ProxyEnvironment, 'directory' | 'po
   readonly addresses: () => readonly string[];
   /** Creates the default certificate for hosts that have none: chain and key, as PEM. */
   readonly makeCertificate: () => Promise<string>;
-  /** Where the peer itself listens. */
+  /** The ports on which the peer itself listens. */
   readonly ownPorts?: readonly number[];
   readonly clock: Clock;
 }
@@ -84,7 +84,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     await mkdir(directory, { recursive: true, mode: 0o700 });
     const user = ownUser();
     if (user !== undefined) {
-      // The worker processes have their internal sockets here. They cannot read the files.
+      // HAProxy's workers have their internal sockets in this directory. They cannot read its files.
       await chown(directory, 0, user.group);
       await chmod(directory, 0o710);
     }
@@ -185,7 +185,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(settings);
     const update = updateOf(isSame ? known?.site : undefined, site);
     if (update.commands?.length === 0) return ok(undefined);
-    // If this peer stops before it is done, its next run does a full reload.
+    // If this peer stops before the update is done, its next run does a full reload.
     await rm(at(RUNNING), { force: true });
     const done = update.commands && (await command(at(ADMIN_SOCKET), update.commands));
     const { next } = done?.ok === true ? update : updateOf(undefined, site);

@@ -35,7 +35,7 @@ export function ownUser(): ProxyUser | undefined {
   })[0];
 }
 
-/** 0 if the file is empty or not there. */
+/** The pid in a pid file; 0 if the file is empty or missing. */
 function pidIn(path: string): number {
   try {
     return Number(readFileSync(path, 'latin1'));
@@ -73,14 +73,14 @@ export async function stopOrphan(directory: string): Promise<void> {
       if (readFileSync(`/proc/${pid}/comm`, 'latin1') === 'haproxy\n')
         process.kill(Number(pid), 'SIGUSR1');
     } catch {
-      // It has ended, or belongs to another user.
+      // The process has exited, or belongs to another user.
     }
   }
 }
 
 export interface ConfigurationFaults {
   readonly why: string;
-  /** The numbers of the lines that its alerts name. */
+  /** The configuration line numbers that HAProxy's alerts name. */
   readonly lines: readonly number[];
 }
 
@@ -101,7 +101,7 @@ export async function check(
   return { why: alertIn(said), lines: alerts.map(([, line]) => Number(line)) };
 }
 
-/** Resolves when it answers requests. Errors: conflict, forbidden, unavailable. */
+/** Starts HAProxy, and resolves when it answers requests. Errors: conflict, forbidden, unavailable. */
 export async function start(
   program: string,
   directory: string,

@@ -10,9 +10,9 @@ export interface OwnFile extends NumberedFile {
   readonly podUid: string;
   /** The file's size. Undefined for archived files, whose size is found by reading them. */
   readonly bytes: number | undefined;
-  /** When it was written last. Undefined while its log may go on in it. */
+  /** When the file was last written. Undefined while the container may still append to it. */
   readonly endedMs: number | undefined;
-  /** Where it was seen. Undefined if only its name is known. */
+  /** The path at which the file was last seen. Undefined if only its name is known. */
   readonly path: string | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface OwnLogs {
   readonly archivedSince: (sinceMs: number, mostBytes: number) => Promise<readonly OwnFile[]>;
   /** The file that has come into the archive's inbox under this name. */
   readonly arrived: (name: string) => OwnFile | undefined;
-  /** Undefined if it is not there any more. */
+  /** Reads from a log file. Undefined if the file no longer exists. */
   readonly read: (
     file: OwnFile,
     offset: number,

@@ -4,9 +4,9 @@ import { z } from 'zod';
 import { readLogName } from '../segment-name.ts';
 import { podRecord } from '../pod-record.ts';
 
-/** Bytes of log lines, before compression. */
+/** The maximum size of a batch's log lines, before compression. */
 export const BATCH_BYTES = 256 * 1024;
-/** Files in one batch. */
+/** The maximum number of files in one batch. */
 export const PARTS_LIMIT = 1_000;
 
 const count = z.number().int().nonnegative();
@@ -19,7 +19,7 @@ const part = z.object({
   /** Where these bytes begin in the file. */
   offset: count,
   bytes: z.custom<Uint8Array>((value) => value instanceof Uint8Array),
-  /** When it was written last. Given with the last bytes of a file. */
+  /** When the file was last written. Sent only with the final bytes of a file. */
   endedMs: count.optional(),
 });
 export type ReplicationBatchPart = Readonly<z.infer<typeof part>>;

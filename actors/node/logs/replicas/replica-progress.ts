@@ -9,19 +9,22 @@ import type { OwnFile } from './own-logs.ts';
 
 interface Entry {
   readonly file: OwnFile;
-  /** How many of its bytes the replica has. */
+  /** How many bytes of the file the replica has. */
   readonly sent: number;
   readonly isWhole: boolean;
-  /** It was missing from the last listing. */
+  /** Whether the file was missing from the last listing. */
   readonly isGone: boolean;
 }
 
 export interface ReplicationProgress {
-  /** Call this with what the containers of this machine have now. */
+  /** Call this with the current log files of this machine's containers. */
   readonly seen: (files: readonly OwnFile[]) => void;
-  /** Call this with what has come into the archive. */
+  /** Call this with each file that arrives in the archive. */
   readonly arrived: (file: OwnFile) => void;
-  /** Logs with little to send come first, so that they do not wait for a noisy one. Archived files come last. */
+  /**
+   * The files to send next. Logs with little to send come first, so that they do not wait for a noisy log. Archived
+   * files come last.
+   */
   readonly next: () => readonly { readonly file: OwnFile; readonly offset: number }[];
   /** Records that the replica now has `bytes` of this part's file. */
   readonly taken: (part: ReplicationBatchPart, bytes: number) => void;
@@ -64,7 +67,8 @@ export function createReplicationProgress(
       for (const file of now) put(fileName(file), { file, isGone: false });
       for (const [name, { file, isWhole, isGone }] of entries) {
         if (here.has(name)) continue;
-        // Only at the second miss, because the file's arrival in the archive may be reported after the first.
+        // A file is forgotten only when it is missing from a second listing, because its arrival in the archive may be
+        // reported after the first.
         if (isWhole && isGone) entries.delete(name);
         else if (isWhole) put(name, { file, isGone: true });
         else if (file.bytes !== undefined) {

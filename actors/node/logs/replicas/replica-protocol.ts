@@ -10,7 +10,7 @@ import type { ActorRef, Protocol } from '../../../../runtime/index.ts';
 /** The compressed size of a batch as defined in `replica-batch.ts`. */
 const BATCH_LIMIT_BYTES = 2 * 1024 * 1024;
 
-/** Why nothing was done. */
+/** Why the replica holder refused a request. */
 export interface Refusal {
   readonly refused: string;
 }
@@ -18,9 +18,9 @@ export interface Refusal {
 export const heldFiles = z.object({
   /** The replica has everything written up to this time. */
   upToMs: z.number(),
-  /** How much of the backlog since then may be sent. */
+  /** How many bytes of the backlog since `upToMs` may be sent. */
   roomBytes: z.number().nonnegative(),
-  /** The bytes of files that are not complete, by their names. */
+  /** The received size of each incomplete file, by file name. */
   growing: z.record(z.string(), z.number().int().nonnegative()),
   /** Files that are complete and end after `upToMs`. */
   whole: z.array(z.string()),
@@ -29,16 +29,16 @@ export type HeldFiles = Readonly<z.infer<typeof heldFiles>>;
 
 const refusal = z.object({ refused: z.string() });
 export const beginReply = z.union([refusal, heldFiles]);
-/** How many bytes there are now of each file in the batch. */
+/** How many bytes the replica now has of each file in the batch. */
 export const takeReply = z.union([refusal, z.array(z.number().int().nonnegative())]);
 
 export type LogReplicationRequest =
   | {
       readonly type: 'begin';
       readonly peer: string;
-      /** The name of its node. */
+      /** The name of the sending peer's node. */
       readonly node: string;
-      /** How long it keeps logs itself, if it deletes them at some age. */
+      /** The sending peer's log retention time, if it has an age limit. */
       readonly keptMs?: number | undefined;
       readonly replyTo: ActorRef<HeldFiles | Refusal>;
     }

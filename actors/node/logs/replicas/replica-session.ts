@@ -14,7 +14,7 @@ const BATCHES = 16;
 /** The connection to the replica holder. Both calls reject if it does not answer, or refuses. */
 export interface ReplicationLink {
   readonly begin: () => Promise<HeldFiles>;
-  /** Resolves with how much there is of each file then. */
+  /** Sends a batch, and resolves with how many bytes of each file the replica then has. */
   readonly take: (batch: ReplicationBatch) => Promise<readonly number[]>;
 }
 
@@ -25,7 +25,7 @@ export interface ReplicationSession {
   readonly arrived: (name: string) => void;
 }
 
-/** `files` are those that containers have now. */
+/** `files` are the current log files of this machine's containers. */
 export async function openReplicationSession(
   link: ReplicationLink,
   own: OwnLogs,
@@ -71,7 +71,7 @@ export async function openReplicationSession(
       parts.push({ log, number, offset, bytes, ...(endedMs !== undefined && { endedMs }) });
       left -= bytes.length;
       isPast &&= file.bytes === undefined;
-      // Its labels may have changed since.
+      // The pod's record is sent again with the end of a file, because the pod's labels may have changed.
       if (!sentRecords.has(pod.uid) || endedMs !== undefined) pods.set(pod.uid, pod);
     }
     return { batch: { parts, pods: [...pods.values()], atMs, isAll }, isPast };

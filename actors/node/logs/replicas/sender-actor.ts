@@ -22,7 +22,7 @@ const POLL_INTERVAL_MS = 3_000;
 const IDLE_POLL_INTERVAL_MS = 60_000;
 /** The pause between batches of backlog, so that the peer has time for other work. */
 const PAUSE_MS = 100;
-/** After a failure. */
+/** The delay before a failed send is retried. */
 const SEND_RETRY_MS = 10_000;
 /** A peer that restarts is back within this time. */
 const HOLDER_TIMEOUT_MS = 60_000;
@@ -155,7 +155,7 @@ function handlePolled(
     ctx.log.warn('failed to replicate pod logs to another peer', { why: outcome.error.message });
   }
   ctx.after('look', SEND_RETRY_MS, { type: 'look' });
-  // A new session must ask the holder what it has.
+  // The session is dropped, so that the next session asks the replica holder which files it has.
   return { ...state, session: undefined, failures };
 }
 

@@ -11,7 +11,10 @@ import type { LineTime } from '../found-line.ts';
 /** Bytes of log lines, before compression. */
 export const BLOCK_BYTES = 256 * 1024;
 
-/** A line stays whole, so a block may be much larger. A damaged one must not fill the memory. */
+/**
+ * Lines are never split, so a block may be much larger than `BLOCK_BYTES`. This limit keeps a damaged block from
+ * filling the memory.
+ */
 const LINES_LIMIT_BYTES = 64 * 1024 * 1024;
 /** Level 6 compresses a seventh better and takes twice the time. */
 const LEVEL = 1;
@@ -21,7 +24,10 @@ const HAS_EXTRA = 4;
 /** The id of Skein's subfield in the gzip extra field. */
 const FIELD_ID = 'SK';
 const VERSION = 1;
-/** The length of all extra fields, then the id and the length of ours. */
+/**
+ * The offset of Skein's subfield, which follows the length of all gzip extra fields and starts with its own id and
+ * length.
+ */
 const FIELD_AT = GZIP_HEADER_BYTES + 2;
 const DATA_AT = FIELD_AT + 4;
 const FILTER_AT = DATA_AT + 1 + 4 + 8 + 8;

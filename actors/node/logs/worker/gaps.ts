@@ -6,7 +6,7 @@ import type { Segment } from './segments.ts';
 export interface Gap {
   readonly text: string;
   readonly atMs: number;
-  /** The last file before the gap; without one, the first after it. */
+  /** The last file before the gap; if there is none, the first file after the gap. */
   readonly after: Segment;
 }
 

@@ -10,9 +10,9 @@ export interface OpenSegment {
   readonly blocks: number;
   /** False if blocks at the end cannot be read. */
   readonly isWhole: boolean;
-  /** Undefined where nothing is known of a block before it is read. */
+  /** A block's header. Undefined for an uncompressed file, whose blocks have no headers. */
   readonly head: (index: number) => BlockHead | undefined;
-  /** Throws if it was damaged. */
+  /** Reads a block. Throws if the block is damaged. */
   readonly read: (index: number) => Buffer;
   readonly close: () => void;
 }

@@ -41,7 +41,7 @@ function bytesAt(file: number, offset: number, length: number): Buffer {
   return buffer.subarray(0, readSync(file, buffer, 0, length, offset));
 }
 
-/** The time of the line that begins there. Undefined for a damaged one. */
+/** The time of the line that begins at `start`. Undefined for a damaged line. */
 export function timeAt(lines: Buffer, start: number): LineTime | undefined {
   const space = lines.indexOf(SPACE, start);
   return space === -1 ? undefined : readLineTime(lines.toString('latin1', start, space));

@@ -7,9 +7,9 @@ import type { LogReplicaPaths } from '../archive-paths.ts';
 import { namesIn } from './segments.ts';
 
 const about = z.object({
-  /** The name of its node. */
+  /** The name of the source peer's node. */
   node: z.string(),
-  /** How long it keeps logs itself, if it deletes them at some age. */
+  /** The source peer's log retention time, if it has an age limit. */
   keptMs: z.number().positive().optional(),
 });
 type ReplicaMetadata = Readonly<z.infer<typeof about>>;

@@ -19,7 +19,7 @@ import {
   unknownPod,
 } from './segments.ts';
 
-/** What a small file takes of the disk. */
+/** The disk space that even a small file takes. */
 const DISK_BLOCK_BYTES = 4096;
 /**
  * How long an unused pod record is retained. The pod may have started during compression, or its peer was down and its
@@ -110,7 +110,7 @@ function deleteAll(segments: readonly StoredSegment[]): void {
 const storedSegments = (paths: ArchivePaths): readonly StoredSegment[] =>
   onDisk(paths, [...compressedSegments(paths), ...inboxSegments(paths)]);
 
-/** These are not evicted while their peer is still appending to them. */
+/** Partly received files of a log replica. They are not evicted while their source peer is still appending to them. */
 const growingSegments = (paths: LogReplicaPaths): readonly StoredSegment[] =>
   onDisk(
     paths,
@@ -153,7 +153,7 @@ function forgetPods(
   for (const name of namesIn(paths.pods)) {
     const uid = basename(name, '.json');
     const path = join(paths.pods, name);
-    // The time of the file says when its pod was last here.
+    // The mtime of a pod's record is when the pod was last on this node.
     if (living.has(uid)) utimesSync(path, now, now);
     if (needed.has(uid) || living.has(uid)) continue;
     const seenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;

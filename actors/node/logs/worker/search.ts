@@ -20,16 +20,19 @@ import type { Segment } from './segments.ts';
 import { timeAt } from './raw-blocks.ts';
 import { linesAround } from './context-lines.ts';
 
-/** The most text that one peer answers with. */
+/** The maximum amount of text in one peer's response. */
 const RESPONSE_LIMIT_BYTES = 8 * 1024 * 1024;
 
-/** Neighbouring lines share their context, so only this part of it counts towards that limit. */
+/**
+ * Neighbouring matches share context lines, so the size of the context is divided by this factor before it counts
+ * towards the response limit.
+ */
 const CONTEXT_OVERLAP = 4;
 
 /** A line with its position. */
 interface HeldLine extends PositionedLine {
   readonly line: FoundLine;
-  /** Its context lines. */
+  /** The context lines around this line. */
   readonly around: readonly HeldLine[];
 }
 

@@ -13,7 +13,7 @@ import type { PodRecord } from '../pod-record.ts';
 export interface Segment extends SegmentName {
   readonly path: string;
   readonly isPacked: boolean;
-  /** Of a file that may still be moved. */
+  /** The inode, for a file that may still be moved. */
   readonly inode: number | undefined;
 }
 
@@ -41,7 +41,7 @@ export function allSegments(directory: string, live: readonly LiveLog[]): readon
     found.set(identityOf(segment), segment);
     inodes.add(segment.inode!);
   }
-  // The newest file has another time once it is complete.
+  // A log's newest file gets a different end time once it is complete, so it may have been listed twice.
   for (const [key, { path, inode }] of found) {
     if (inodes.has(inode!) && !path.startsWith(paths.inbox)) found.delete(key);
   }

@@ -26,7 +26,7 @@ export async function evaluateIncrementally(
     const values = new Float64Array(count).fill(NO_VALUE);
     for (let first = 0; first < count; first += inTurn) {
       const size = Math.min(inTurn, count - first);
-      // A visit takes a quarter of a step.
+      // Visiting a sample costs a quarter of a unit of work in the query's budget.
       const rest = budget.spend((size * visits + held.times.length) / 4);
       if (rest !== undefined) await rest;
       const fromMs = startMs + first * stepMs;

@@ -14,7 +14,7 @@ function countUntil(times: Float64Array, limitMs: number): number {
   return low;
 }
 
-/** The first row after one time, and the first after another. */
+/** The index of the first row after the start time, and of the first row after the end time. */
 export const rowsBetween = (
   times: Float64Array,
   afterMs: number,

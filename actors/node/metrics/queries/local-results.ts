@@ -15,7 +15,10 @@ import { evaluateIncrementally } from './incremental-evaluation.ts';
 import { newestLines } from './newest-lines.ts';
 import { findSeries, storedSeries, visitSeries } from './stored-series.ts';
 
-/** How many values are computed for one leaf if they are aggregated here instead of sent: a few seconds of work. */
+/**
+ * The maximum number of values computed for one leaf when they are aggregated on this peer instead of sent: a few
+ * seconds of work.
+ */
 const FOLDED_LIMIT = 30_000_000;
 
 /** All work for one query is charged to one budget. Default: a budget of its own. */

@@ -12,7 +12,7 @@ import type { SeriesResponse, SeriesQuery } from './query-messages.ts';
 /** The approximate size of a message. */
 const MESSAGE_BYTES = 256 * 1024;
 
-/** A message has a limit, and series of many steps reach it soon. */
+/** Splits results into messages of bounded size, since series with many steps soon reach the message size limit. */
 function* inMessages<T>(all: readonly T[], bytesOf: (one: T) => number): Generator<T[]> {
   let [part, bytes]: [T[], number] = [[], 0];
   for (const one of all) {

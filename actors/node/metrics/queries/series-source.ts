@@ -58,7 +58,7 @@ function bytesOf(response: SeriesResponse): number {
   return 'lines' in response ? textBytes(response.lines) : 0;
 }
 
-/** Takes one message from a peer. Returns it without what other peers have already sent. */
+/** Receives one message from a peer, and returns it without the entries that other peers have already sent. */
 type Receive = (response: SeriesResponse) => SeriesResponse;
 
 /** Enforces the budget as messages arrive: many peers together could send more than this one has memory for. */

@@ -20,13 +20,16 @@ import { readValues } from '../store/value-columns.ts';
 
 /** How many samples one query may read on a peer: about two seconds of work. */
 const SAMPLES_LIMIT = 20_000_000;
-/** How many are read without a pause. */
+/** How many samples are read without yielding to the event loop. */
 const BATCH_SAMPLES = 50_000;
 /** The work to decode one sample, to visit one series in one part, to read a list of series, and to open a part. */
 const [SAMPLE_WORK, VISIT_WORK, LIST_WORK, PART_WORK] = [4, 50, 300, 10_000];
 /** The memory of a `SeriesChunk` without its text. */
 const CHUNK_BYTES = 200;
-/** A budget may be spent on typed arrays, which lie outside the heap. Found series lie on it, so they count more. */
+/**
+ * Query budgets are sized for typed arrays, which lie outside the heap. Found series lie on the heap, so their bytes
+ * are multiplied by this factor.
+ */
 const HEAP_FACTOR = 1.6;
 /** Labels are cached from one part to the next, up to this size. */
 const CACHE_LIMIT_BYTES = 12 * MIB;
@@ -148,7 +151,7 @@ export async function visitSeries(
       budget.charge(labelWork(labels) / 2);
       const bytes = visit(labels, { part, times, series: one });
       if (bytes === 0) continue;
-      // The text is counted already, and now stays.
+      // The series' text is already charged to the budget, and is now retained beyond its list.
       listBytes -= textBytes(one.text);
       retainedBytes += HEAP_FACTOR * (textBytes(one.text) + bytes);
       budget.hold(HEAP_FACTOR * bytes);

@@ -24,7 +24,7 @@ export interface WantedPort {
   readonly port: number;
   readonly path: string;
   readonly isTls: boolean;
-  /** Besides those that all targets have. */
+  /** The target's labels, in addition to the labels that all targets have. */
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -146,7 +146,7 @@ export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
   return { ofPods, ofServices: listed(SERVICE_MONITOR, 'ServiceMonitor'), problems };
 }
 
-/** By number, or by the name that a container gives it. */
+/** Resolves a pod's port, given by number or by the name of a container port. */
 export function portOfPod(pod: Readonly<Pod>, port: string | number): number | undefined {
   if (typeof port === 'number') return port;
   const ports = lastingContainers(pod.spec).flatMap((container) => container.ports ?? []);
@@ -160,7 +160,7 @@ const wanted = (
   labels: WantedPort['labels'],
 ): WantedPort | undefined => (port === undefined ? undefined : { port, path, isTls, labels });
 
-/** Every object has a `constructor`, which is no label. */
+/** Every JavaScript object inherits `constructor`, which must not be mistaken for a label. */
 const jobIn = (
   labels: Readonly<Record<string, string>>,
   { jobLabel }: Monitor,
@@ -193,7 +193,10 @@ function* ofServiceMonitor(
   }
 }
 
-/** The ports of a pod that monitors select. Each other step yields undefined, so that the caller can bound the work. */
+/**
+ * Yields the ports of a pod that monitors select. Steps that find no port yield undefined, so that the caller can bound
+ * the work.
+ */
 export function* monitoredPorts(
   pod: Stored<'Pod'>,
   monitors: Monitors,

@@ -1,16 +1,22 @@
-// Reads numbers as most programs export them, several times as fast as `Number` reads any. Pure.
+// Parses numbers in the common forms that exporters print, several times as fast as `Number`. Pure.
 
 const [ZERO, NINE, POINT, MINUS, PLUS, EXPONENT] = [48, 57, 46, 45, 43, 101];
 /** This many digits are always exact. */
 const DIGITS_LIMIT = 15;
-/** Powers of ten up to this one are exact, and so one step of arithmetic gives the nearest number. */
+/**
+ * Powers of ten up to 10^22 are exact doubles, so a single multiplication or division gives the correctly rounded
+ * result.
+ */
 const POWERS = Array.from({ length: 23 }, (_, power) => 10 ** power);
 
 /** Where the last number ended. */
 let end = 0;
 export const endOfNumber = (): number => end;
 
-/** Such as `17`, `-0.25` or `1.5e+06`. NaN for all others, also for numbers that need more care. */
+/**
+ * Parses a number such as `17`, `-0.25` or `1.5e+06`. NaN for any other form, and for numbers that this fast path
+ * cannot convert exactly.
+ */
 export function plainNumber(text: string, from: number): number {
   let at = from;
   let code = text.charCodeAt(at);

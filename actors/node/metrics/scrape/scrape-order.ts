@@ -5,7 +5,7 @@ import type { ScrapeTarget } from './scrape-target.ts';
 
 interface Queue {
   readonly namespace: string;
-  /** The next one last. */
+  /** The targets still to scrape, in reverse order: the next target is last. */
   readonly waiting: ScrapeTarget[];
   running: number;
   usedMs: number;

@@ -6,13 +6,13 @@ import type { Labels } from '../../../promql/labels.ts';
 export interface ScrapeAddress {
   readonly host: string;
   readonly port: number;
-  /** With the query, if there is one. */
+  /** The URL path, with the query string if there is one. */
   readonly path: string;
   readonly isTls: boolean;
 }
 
 export interface ScrapeTarget {
-  /** The same for the same target of the same pod. */
+  /** Identifies the target; stable for the same target of the same pod. */
   readonly key: string;
   /** Such as `shop/web-0:9090`, for people. */
   readonly name: string;
@@ -31,7 +31,7 @@ export interface ScrapePlan {
   readonly problems: readonly ScrapeProblem[];
 }
 
-/** For the path of a target, with its query. */
+/** The length limit for the URL path of a target, with its query string. */
 export const PATH_LIMIT = 4_096;
 export const SCRAPE_TIMEOUT_MS = 10_000;
 export const RESPONSE_LIMIT_BYTES = 10 * 1024 * 1024;

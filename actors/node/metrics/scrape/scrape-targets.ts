@@ -18,7 +18,10 @@ const POD_STEPS_LIMIT = 2_000;
 /** Where the ports of a pod are reachable on this machine. */
 export interface PodScrapeAddress {
   readonly address: string;
-  /** The port at that address. Undefined where the pod shares it with others, and has not declared the port. */
+  /**
+   * Maps a container port to the port at the pod's address. Undefined if the pod shares its address with other pods and
+   * has not declared the port.
+   */
   readonly portFor: (containerPort: number) => number | undefined;
 }
 
@@ -52,7 +55,7 @@ function containerWith(pod: Stored<'Pod'>, port: number): string | undefined {
   return (declaring ?? (containers.length === 1 ? containers[0] : undefined))?.name;
 }
 
-/** By port, scheme and path. `report` is told what is left out. */
+/** The ports to scrape, keyed by port, scheme and path. `report` is called for targets that are left out. */
 function wantedPorts(
   pod: Stored<'Pod'>,
   monitors: Monitors,

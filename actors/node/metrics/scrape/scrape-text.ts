@@ -139,8 +139,8 @@ export function* readExported(
         : !added.has(said) && readSeriesText(said) === undefined
           ? 'its name or labels are malformed'
           : undefined;
-    // In this peer's own metrics, such a text comes from a user, for example an image name. It must not fail the other
-    // series.
+    // In this peer's own metrics, an invalid series text comes from user input, such as an image name. It must not fail
+    // the other series.
     if (problem !== undefined && table.isOwn) continue;
     if (problem !== undefined) return invalid(from, end, problem);
     added.set(copyString(said), value);
@@ -152,7 +152,7 @@ export function* readExported(
 }
 
 const TYPES: readonly string[] = ['counter', 'gauge', 'histogram', 'summary'];
-/** For a help text, and for the name that it describes. */
+/** The length limit for a HELP text, and for the metric name that it describes. */
 const HELP_LIMIT = 1_024;
 /** Further comments are ignored. */
 const COMMENTS_LIMIT = 15_000;

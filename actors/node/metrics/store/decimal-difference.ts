@@ -2,12 +2,15 @@
 //
 //   12.34 -> 12.30    with two digits it is -4, which is written as 7: 2n for those above 0, 2n - 1 for those below
 
-/** For 0, 1, 2 digits after the point, and so on up to nanoseconds. At most eight, so that three bits name one. */
+/**
+ * The scales for 0, 1, 2 and more decimal places, up to nanoseconds. At most eight scales, so that three bits select
+ * one.
+ */
 export const SCALES: readonly number[] = [1, 10, 100, 1e3, 1e4, 1e6, 1e9];
 
 const STEPS_LIMIT = 2 ** 31;
 
-/** Below 2^32. 0 if `steppedBy` would not give exactly `value`. */
+/** The encoded difference, below 2^32. 0 if `steppedBy` would not reproduce `value` exactly. */
 export function differenceIn(scale: number, last: number, value: number): number {
   const times = SCALES[scale]!;
   const from = Math.round(last * times);

@@ -12,7 +12,7 @@ import { addSeries, appendRow, openTable } from './series-head.ts';
 import type { SeriesHead } from './series-head.ts';
 
 const HEADER_BYTES = 8;
-/** A first record names all series. */
+/** The limit on the values in one record. It is large because a journal's first record names all series. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
 /** Larger records are encoded with pauses. */
@@ -43,8 +43,8 @@ const bytesOf = (array: Uint32Array | Float64Array): Uint8Array =>
   new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
 
 /**
- * To be called before the row is appended to the head, whose last values tell what has changed.
- * The record itself is encoded later, by the generator, which yields where the caller may pause.
+ * Call this before the row is appended to the head block, whose last values show which series have changed. The record
+ * itself is encoded later, by the generator, which yields where the caller may pause.
  */
 export function journalRecord(
   head: SeriesHead,

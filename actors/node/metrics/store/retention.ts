@@ -21,7 +21,7 @@ const RETENTION_MS: Readonly<Record<FileKind, number>> = {
   series: 15 * DAY_MS,
   outline: 396 * DAY_MS,
 };
-/** No file covers more, whatever the clock said while it was written. */
+/** The longest time span that one file counts as covering, even if the clock jumped while it was written. */
 const COVERED_LIMIT_MS: Readonly<Record<FileKind, number>> = {
   series: 3 * 3_600_000,
   outline: 2 * DAY_MS,

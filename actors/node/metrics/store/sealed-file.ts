@@ -14,7 +14,7 @@ import type { Labels } from '../../../promql/labels.ts';
 const LEVEL = 1;
 const MARK = 0x736b6e73;
 export const END_BYTES = 16;
-/** As many as one peer can have, with four values each. */
+/** The limit on decoded values: the maximum number of series of one peer, with four values each. */
 const VALUES_LIMIT = 4 * 1024 * 1024;
 
 /** A metric with more series has several lists, because each is encoded and decoded without a pause. */
@@ -30,7 +30,7 @@ export interface SealedTable {
 }
 
 export interface SealedColumn {
-  /** Its index in the list of tables. */
+  /** The index of the column's table in the list of tables. */
   readonly table: number;
   readonly text: string;
   readonly firstRow: number;

@@ -31,7 +31,7 @@ export interface SeriesFiles {
   readonly openJournal: (number: number) => Promise<DiskFile>;
   readonly readJournal: (number: number) => Promise<Uint8Array>;
   readonly removeJournal: (number: number) => Promise<void>;
-  /** Frees about this much of a disk that is full. Resolves with how much it was. */
+  /** Deletes files to free about this many bytes on a full disk. Resolves with the bytes freed. */
   readonly freeSpace: (bytes: number) => Promise<number>;
 }
 

@@ -18,11 +18,11 @@ export interface SeriesTable {
   readonly labels: Labels;
   /** True for this peer's own measurements, where a series' labels override the table's (as with `honor_labels`). */
   readonly isOwn: boolean;
-  /** The numbers of its series in the head. */
+  /** The numbers of the table's series in the head block. */
   readonly series: number[];
   /** The index in `series` of the series with this text. */
   readonly places: Map<string, number>;
-  /** The `weightOf` all its series, including those that have ended, and of a long key. */
+  /** The total `weightOf` of the table's series, including series that have ended, plus the weight of a long key. */
   weight: number;
 }
 
@@ -77,10 +77,13 @@ export function openTable(
   return table;
 }
 
-/** Queries must parse all labels of a series whose name does not stand first, without a pause. */
+/**
+ * The extra weight of a series whose metric name does not come first: queries must parse all of its labels without a
+ * pause.
+ */
 const NAME_LAST_FACTOR = 16;
 
-/** How many series this one counts as. */
+/** How many series this series counts as in quotas. */
 export const weightOf = (text: string): number =>
   Math.max(
     1,
@@ -106,8 +109,8 @@ export interface LaidOut {
 }
 
 /**
- * Builds a row from all scrapes, and adds the new series. This peer's own are added while the head has fewer than
- * `ownLimit` series. Those of pods are limited beforehand, by `series-quota.ts`.
+ * Builds a row from all scrapes, and adds the new series. This peer's own series are added while the head has fewer
+ * than `ownLimit` series. The series of pods are limited beforehand, by `series-quota.ts`.
  */
 export function layOut(head: SeriesHead, readings: readonly Reading[], ownLimit: number): LaidOut {
   let refused = 0;

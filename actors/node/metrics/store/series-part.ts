@@ -56,7 +56,9 @@ export function headPart(head: SeriesHead): SeriesPart {
   };
 }
 
-/** A file that cannot be read is reported, and ends there. */
+/**
+ * The store part for one file. If the file cannot be read, the error is reported and the rest of the file is skipped.
+ */
 export function filePart(
   disk: Disk,
   directory: string,

@@ -24,7 +24,7 @@ import type { SeriesPart } from './series-part.ts';
 
 /** How long rows stay in memory. */
 const HEAD_MS = 2 * 3_600_000;
-/** With many series, they stay for a shorter time. */
+/** The size limit of the head block. With many series, rows therefore stay in memory for a shorter time. */
 const HEAD_LIMIT_BYTES = 16 * 1024 * 1024;
 /** If the clock was set back by less than this, the store waits for it to catch up. */
 const BACK_MS = 60_000;
@@ -43,7 +43,7 @@ export interface SeriesStoreOptions {
 }
 
 export interface SeriesStore {
-  /** The head to which the next readings belong. It may be another one after each `add`. */
+  /** The head block to which the next scrape results belong. `add` may replace it with a new head block. */
   readonly head: () => SeriesHead;
   /** The head that has the newest row. */
   readonly newest: () => SeriesHead;
@@ -93,7 +93,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   let head = createSeriesHead();
   let journal = newJournal(newest + 1);
   let waiting: Waiting | undefined;
-  /** The head before this one, until this one has a row. */
+  /** The previous head block, kept until the current head block has a row. */
   let sealed: SeriesHead | undefined;
   let diskError: string | undefined;
 
@@ -115,7 +115,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     diskError = why;
   };
 
-  /** True once it is in a file. */
+  /** Writes the waiting head block to a file. True once it is written. */
   const sealWaiting = async (): Promise<boolean> => {
     if (waiting === undefined) return true;
     const { head: full, number } = waiting;

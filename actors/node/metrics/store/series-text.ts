@@ -58,12 +58,12 @@ export function leadingName(text: string): string | undefined {
 export const metricNameOf = (text: string): string =>
   leadingName(text) ?? readSeriesText(text)?.find(([label]) => label === METRIC_NAME)?.[1] ?? '';
 
-/** These say where a series comes from, and decide who may read it. */
+/** These labels identify where a series comes from, and decide who may read it. */
 const OURS = ['namespace', NAMESPACE_UID, 'pod', 'container', 'node'];
 
 /**
- * The labels of a series, merged with its table's. A target cannot overwrite those: its own values go into
- * `exported_...`, as in Prometheus.
+ * The labels of a series, merged with the target labels. A target cannot overwrite the target labels: its own values go
+ * into `exported_...`, as in Prometheus.
  */
 export function labelsOfSeries(text: string, given: Labels, isOwn: boolean): Labels {
   const pairs = readSeriesText(text) ?? [];
@@ -71,7 +71,7 @@ export function labelsOfSeries(text: string, given: Labels, isOwn: boolean): Lab
   for (let at = 0; at < given.length; at += 2) ours.push([given[at]!, given[at + 1]!]);
   if (isOwn) return labelsOf([...ours, ...pairs]);
   const taken = new Set([...OURS, ...ours.map(([label]) => label)]);
-  // Of a repeated label the last counts. Otherwise each repetition would get a longer prefix.
+  // If a label is repeated, the last value wins. Otherwise each repetition would get a longer `exported_` prefix.
   const theirs = [...new Map(pairs)].map(([label, value]): Pair => {
     let free = label;
     while (taken.has(free)) free = `exported_${free}`;

@@ -30,7 +30,7 @@ export interface ValueColumns {
   readonly append: (column: number, value: number) => void;
   /** 0 for an empty column. */
   readonly last: (column: number) => number;
-  /** What `readValues` reads. */
+  /** The encoded bytes of a column, which `readValues` decodes. */
   readonly bytesOf: (column: number) => Uint8Array;
   readonly usedBytes: () => number;
 }
@@ -49,7 +49,7 @@ const larger = <T extends Float64Array | Uint32Array | Int32Array | Uint8Array>(
 
 export function createValueColumns(): ValueColumns {
   const slabs: Uint8Array[] = [];
-  /** For each block the next one of its column. */
+  /** For each block, the next block of the same column. */
   const links: Int32Array[] = [];
   let blocks = 0;
 
@@ -107,7 +107,7 @@ export function createValueColumns(): ValueColumns {
     }
   };
 
-  /** Blocks begin as zeros, so most values cost no more than counting. */
+  /** Writes a zero bit. Blocks are zero-filled, so this only advances the position. */
   const putZero = (column: number): void => {
     if (bits[column]!++ % BLOCK_BITS === 0) addBlock(column, false);
   };

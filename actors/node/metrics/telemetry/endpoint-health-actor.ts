@@ -1,5 +1,5 @@
-// Gossips at once which local pods are not ready, until the EndpointSlices say the same. Such a hint only removes
-// endpoints. After a start, other peers route no connections here until this peer knows which pods run.
+// Gossips at once which local pods are not ready, until the EndpointSlices show the same. Such a hint only removes
+// endpoints. After this peer starts, other peers route no connections to its pods until it knows which pods run.
 
 import { UNREADY_LIMIT } from '../../../../mesh/index.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
@@ -26,7 +26,7 @@ export interface EndpointHealthOptions {
 }
 
 export type EndpointHealthMessage =
-  /** A pod on this peer is ready, or is not. */
+  /** Reports whether a pod on this peer is ready. */
   | { readonly type: 'serves'; readonly uid: string; readonly isServing: boolean }
   | { readonly type: 'current' }
   | { readonly type: 'listed' }

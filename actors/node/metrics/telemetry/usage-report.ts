@@ -2,9 +2,9 @@
 
 import { z } from 'zod';
 
-/** A single sample. */
+/** One sample of the CPU and memory counters of a node and its containers. */
 export interface UsageSample {
-  /** By a monotonic clock. */
+  /** When the sample was taken, by a monotonic clock. */
   readonly atMs: number;
   readonly machine: { readonly cpuMs: number; readonly memoryBytes: number };
   readonly containers: readonly {
@@ -40,7 +40,9 @@ export function readUsageReport(value: unknown): UsageReport | undefined {
   return parsed.success ? parsed.data : undefined;
 }
 
-/** What was used between two samples. For a container that started after the first, its whole use counts. */
+/**
+ * The resource usage between two samples. For a container that started after the first sample, its whole usage counts.
+ */
 export function usageBetween(first: UsageSample, second: UsageSample): Omit<UsageReport, 'ageMs'> {
   const windowMs = second.atMs - first.atMs;
   const rate = (cpuMs: number): number => Math.round((Math.max(0, cpuMs) * 1e9) / windowMs);

@@ -18,7 +18,7 @@ export interface DnsOptions {
   readonly view: ObjectView;
   readonly network: ZoneNetwork;
   readonly sockets: DnsSockets;
-  /** Read for each query, as they change with the machine's network. */
+  /** Called for each query, since the resolvers change with the machine's network. */
   readonly resolvers: () => MachineResolvers;
   /**
    * The failover address, which other machines query while their peer is down; undefined while this machine has none.

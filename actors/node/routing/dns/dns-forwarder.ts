@@ -13,7 +13,7 @@ import { createServerHealth } from './server-health.ts';
 
 /** The limit on concurrent queries, shared among clients; further queries get an error immediately. */
 const IN_FLIGHT_LIMIT = 500;
-/** The same number as other resolvers use. */
+/** The maximum number of upstream servers, the same as in other resolvers. */
 const SERVERS_LIMIT = 3;
 /** A single server is asked more than once, since datagrams get lost. */
 const MIN_ATTEMPTS = 3;
@@ -39,7 +39,7 @@ export interface ForwarderOptions {
 
 interface Attempt {
   readonly server: string;
-  /** `silent`: it may still answer, but is not waited for. */
+  /** `silent`: the server may still answer, but is no longer waited for. */
   state: 'planned' | 'asked' | 'silent' | 'over';
   reply: Buffer | undefined;
 }
@@ -62,7 +62,7 @@ export function createDnsForwarder(options: ForwarderOptions): DnsQueryHandler {
   const health = createServerHealth();
   const slots = createFairSlots(IN_FLIGHT_LIMIT);
 
-  /** Calls `heard` when the server has answered, failed or timed out. */
+  /** Calls `onReply` when the server has answered, failed or timed out. */
   const send = (one: Attempt, query: Buffer, isDatagram: boolean, onReply: () => void): void => {
     const { server } = one;
     one.state = 'asked';

@@ -39,7 +39,7 @@ export interface DnsQuery {
   /** In lower case, without a trailing dot; '' for the root. */
   readonly name: string;
   readonly type: Question['type'];
-  /** The question as it was sent, which the answer repeats. */
+  /** The question section as it was sent, which the reply repeats. */
   readonly section: Buffer;
   /** The longest answer that the client accepts. */
   readonly mostBytes: number;
@@ -60,7 +60,7 @@ export type ParsedQuery =
 export function readQuestion(message: Buffer, isDatagram: boolean): ParsedQuery {
   if (message.length < HEADER_BYTES) return { type: 'refused', reply: undefined };
   const flags = message.readUInt16BE(2);
-  // An answer must never be answered, or two servers would do so for ever.
+  // A reply must never be answered, or two servers would answer each other forever.
   if ((flags & IS_REPLY) !== 0) return { type: 'refused', reply: undefined };
   if ((flags & OPCODE) !== 0) return refusal(message, RCODE.unknown);
   const [questions, answers, authorities] = [4, 6, 8].map((at) => message.readUInt16BE(at));

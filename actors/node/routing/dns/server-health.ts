@@ -4,7 +4,7 @@
 const RETRY_MS = 5_000;
 
 export interface ServerHealth {
-  /** Servers that answer come first, each group in its own order. */
+  /** Sorts responsive servers before unresponsive servers, keeping the order within each group. */
   readonly sorted: (servers: readonly string[]) => readonly string[];
   readonly isSilent: (server: string) => boolean;
   /** The unresponsive server that is due for a retry. */

@@ -23,9 +23,9 @@ export interface ServingZone {
   readonly pods: number;
 }
 
-/** Costs nothing until a Service has no pod here. */
+/** Routes connections to other zones. Does no work until a Service has no pod in this zone. */
 export interface RemoteZoneRouter {
-  /** In the order in which to try them. */
+  /** The zones that may serve the Service port, in the order in which to try them. */
   readonly zones: (route: SoughtServicePort) => readonly ServingZone[];
   /** Whether other zones take part in the namespace, and so may have pods for its Services. */
   readonly isShared: (namespace: string) => boolean;
@@ -38,7 +38,7 @@ export interface RemoteZoneRouter {
   ) => Promise<Result<Duplex>>;
 }
 
-/** Pure. */
+/** The reachable zones that have ready pods of a Service, nearest first. Pure. */
 export function servingZones(
   records: Pick<StoreView, 'get'>,
   zones: ReturnType<FederationLinks['zones']>,
@@ -62,7 +62,10 @@ export function createRemoteZoneRouter(
   clock: Clock,
 ): RemoteZoneRouter {
   const { view: records } = store;
-  /** Round trips vary. A Service with session affinity keeps to the zone that answered last while that has pods. */
+  /**
+   * Round-trip times vary, so a Service with session affinity stays with the zone that answered last while that zone
+   * has pods.
+   */
   const stays = new Map<string, string>();
   return {
     zones: (route) => {

@@ -26,7 +26,7 @@ export const networksIn = (routes: string): readonly UsedNetwork[] =>
     ];
   });
 
-/** The same for `ipv6_route`. Routes to `lo` are this machine's own addresses. */
+/** The IPv6 networks in `ipv6_route`. Routes to `lo` are this machine's own addresses. */
 export const networks6In = (routes: string): readonly UsedNetwork[] =>
   routes.split('\n').flatMap((line) => {
     const [destination, bits, , , gateway, , , , , at] = line.trim().split(/\s+/);

@@ -67,7 +67,8 @@ export const createLanAddressAnnouncer = (random: Random): LanAddressAnnouncer =
     const isIpv6 = address.includes(':');
     if (isIpv6) lifetimes.set(address, seconds);
     if (isIpv6 && !isHere(address, link)) return addAndAdvertise(address, link);
-    // Not preferred, so that connections of this machine come from its own address.
+    // The address is added as deprecated (`preferred_lft 0`), so that outgoing connections keep using the machine's own
+    // address.
     const lifetime = ['valid_lft', String(seconds), 'preferred_lft', '0'];
     const words = ['address', 'replace', `${address}/${isIpv6 ? 128 : 32}`, 'dev', link];
     return run('ip', [...words, ...lifetime]);

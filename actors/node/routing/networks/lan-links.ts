@@ -23,7 +23,7 @@ export function linkFor(address: string, interfaces: Interfaces): LanLink | unde
       ({ internal, cidr }) =>
         !internal &&
         cidr !== null &&
-        // A claimed single address says nothing about the network.
+        // A single address that was claimed for a load balancer does not identify a network.
         !cidr.endsWith(`/${bits}`) &&
         contains(cidr, `${address}/${bits}`),
     );
@@ -32,7 +32,7 @@ export function linkFor(address: string, interfaces: Interfaces): LanLink | unde
   return undefined;
 }
 
-/** Any address of the network but the first, which has a meaning of its own. */
+/** A random address in the network, except the first address, which is reserved. */
 export function neighbourIn(network: string, random: Random): string {
   const range = parseCidr(network)!;
   const count = 2 ** (32 - range.bits);

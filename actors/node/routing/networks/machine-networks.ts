@@ -52,7 +52,7 @@ async function proxiedAddresses(): Promise<readonly UsedNetwork[]> {
   if (process.getuid?.() !== 0) return [];
   const args = ['-w', '-t', 'nat', '-S', 'KUBE-SERVICES'];
   const rules = await runProgram('iptables', args, { timeoutMs: PROGRAM_TIMEOUT_MS });
-  // Without the program, or without that chain, there are none.
+  // Without iptables, or without kube-proxy's chain, no addresses are redirected.
   if (!rules.ok) return [];
   return [...rules.value.matchAll(/ -d (\S+)/g)].map(([, network]) => ({
     network: network!,

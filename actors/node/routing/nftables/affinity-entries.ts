@@ -6,7 +6,7 @@ export const isFilledByKernel = (holds: string): boolean => holds.includes('dyna
 /** Prints all sets of a table, but none of its maps and rules. */
 export const listSets = (at: string): string => `nft list sets table ${at}`;
 
-/** The elements of each set that has some, as they are printed: `192.0.2.2 timeout 3h expires 2h59m`. */
+/** The elements of each non-empty set, as nft prints them: `192.0.2.2 timeout 3h expires 2h59m`. */
 export const elementsIn = (printed: string): ReadonlyMap<string, string> =>
   new Map(
     [...printed.matchAll(/\bset (\S+) \{[^{}]*\belements = \{([^{}]*)\}/g)].map(

@@ -46,7 +46,7 @@ function addRule(program: string, chain: string, rule: string): string {
   );
 }
 
-/** Removes all of these rules, including those for earlier ranges. */
+/** Removes all of Skein's firewall rules, including rules for earlier address ranges. */
 export const REMOVE_FIREWALL_RULES = Object.values(PROGRAMS)
   .map((program) => {
     const call = `${program} ${WAIT}`;

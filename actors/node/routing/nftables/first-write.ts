@@ -1,5 +1,5 @@
 // Delays the first write to nftables: until every part of routing has synced, the rules left by the peer's previous run
-// are better than its own.
+// are more complete than the new rules.
 
 import { wait } from '../../../../runtime/index.ts';
 import type { Clock, Logger } from '../../../../runtime/index.ts';

@@ -20,13 +20,13 @@ const COMMANDS_LIMIT = 1_000;
 
 interface Running {
   readonly child: ChildProcess;
-  /** Its output since the last command. */
+  /** The output of nft since the last command. */
   said: string;
   heard: () => void;
   commands: number;
 }
 
-/** `words` is the command line, such as `['nft', '-i']`. */
+/** `argv` is the command line, such as `['nft', '-i']`. */
 export function createNftProcess(argv: readonly [string, ...string[]]): NftProgram {
   let running: Running | undefined;
   let directory: string | undefined;
@@ -133,7 +133,7 @@ function removeStaleDirectories(): void {
       rmSync(join(tmpdir(), name), { recursive: true, force: true });
     }
   } catch {
-    // The error surfaces when a file is needed there.
+    // Ignored: the error surfaces when a file must be created in the temporary directory.
   }
 }
 

@@ -29,7 +29,7 @@ export const openHostNftables: OpenHostNftables = async (choices, log) => {
   });
 };
 
-/** If no mode works, reports the error of the preferred one. */
+/** If no endpoint selection mode works, reports the error of the preferred mode. */
 async function firstSupportedMode(
   choices: ReadonlyMap<EndpointSelectionMode, string>,
 ): Promise<Result<EndpointSelectionMode>> {

@@ -33,7 +33,7 @@ export type OpenHostNftables = (
 
 export interface OpenedNftables extends Pick<HostNftables, 'shell' | 'hasShortWays' | 'choosing'> {
   readonly rules: RulesetWriter;
-  /** Leaves nothing of this peer in the kernel. */
+  /** Removes all of this peer's rules from the kernel. */
   readonly remove: () => Promise<void>;
   readonly close: () => void;
 }

@@ -17,7 +17,7 @@ const COMPARE_TIME_SHARE = 0.005;
 const LOGGED_LIMIT = 10;
 
 export interface RulesetWriter extends Ruleset {
-  /** Ends the program; the rules stay. */
+  /** Ends the nft process; the rules stay in the kernel. */
   readonly close: () => void;
   /** Removes the tables, for a peer that leaves its zone. */
   readonly remove: () => Promise<unknown>;
@@ -50,7 +50,7 @@ export function createRulesetWriter(options: RulesetWriterOptions): RulesetWrite
   let isClosed = false;
   let waiting: ((result: Result<void>) => void)[] = [];
   let timer: Timer | undefined;
-  /** Counts transactions, since a listing says nothing if one came in between. */
+  /** Counts transactions, since a listing of the table is not comparable if a transaction was applied meanwhile. */
   let transactions = 0;
   let compareAtMs = 0;
   let listed: { readonly transactions: number; readonly checksum: string } | undefined;

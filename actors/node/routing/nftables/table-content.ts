@@ -13,7 +13,9 @@ export interface NamedSet {
   readonly elements: ReadonlyMap<string, Element>;
 }
 
-/** The name under which a rejected element is left out, together with its owner's other elements. */
+/**
+ * The owner name under which a rejected element is left out of the table, together with that owner's other elements.
+ */
 export const ownerOf = (set: string, key: string, of: string | undefined): string =>
   of ?? `${set} ${key}`;
 
@@ -29,7 +31,7 @@ export const elementCommands = (
 ): readonly string[] =>
   elements.length === 0 ? [] : [`${verb} element ${at} ${set} { ${elements.join(', ')} }`];
 
-/** A whole table, which replaces one that is there. */
+/** Prints a whole table, which replaces any existing table of that name. */
 export function printTable(
   at: string,
   sets: Iterable<readonly [string, NamedSet]>,

@@ -34,7 +34,7 @@ const hookDeclarations: Readonly<Record<Hook, string>> = {
 };
 
 export interface TableState {
-  /** A command that changes nothing, and fails when the table is not there. */
+  /** A command that changes nothing, and fails when the table does not exist. */
   readonly look: string;
   readonly removal: string;
   readonly change: (changes: readonly RulesetChange[]) => void;
@@ -48,7 +48,7 @@ export interface TableState {
    * then the next call returns them again.
    */
   readonly leftovers: () => readonly string[];
-  /** Records that the leftovers returned so far have been removed. */
+  /** Records that the unreferenced chains and sets returned by `leftovers` so far have been removed. */
   readonly swept: () => void;
   /** A command that prints the session affinity entries, for `whole`; undefined while there are no such sets. */
   readonly recall: () => string | undefined;
@@ -83,7 +83,7 @@ export function createTableState(
   const chainsBefore: Before<readonly string[]> = new Map();
   const newSets = new Set<string>();
   const goneSets = new Map<string, string>();
-  /** In the kernel, but no longer wanted. */
+  /** Chains that are in the kernel, but no longer wanted. */
   const oldChains = new Set<string>();
   const oldSets = new Map<string, string>();
   const leftOut = new Set<string>();
@@ -177,7 +177,8 @@ export function createTableState(
       case 'no-set': {
         const existing = sets.get(change.name);
         sets.delete(change.name);
-        // It counts as left over from the next transaction on, not among those that are being removed now.
+        // The set becomes a leftover only from the next transaction on, so it is not among the leftovers being removed
+        // now.
         if (existing !== undefined && !newSets.delete(change.name))
           goneSets.set(change.name, existing.holds);
       }
@@ -192,7 +193,7 @@ export function createTableState(
     for (const [name, holds] of goneSets) oldSets.set(name, holds);
     return [...newSets].flatMap((name) => {
       const { holds } = setNamed(name);
-      // It may still be there from before, with elements and perhaps of another type.
+      // The set may still exist in the kernel from before, with elements and perhaps with another type.
       const isThere = oldSets.get(name) === holds;
       const removed = oldSets.has(name) && !isThere ? [`delete set ${at} ${name}`] : [];
       oldSets.delete(name);

@@ -22,7 +22,7 @@ const OPEN_RETRY_MS = 500;
 
 export interface Neighbour {
   readonly peer: PeerId;
-  /** As in route-plan.ts. */
+  /** The machine's link-layer address, as derived in route-plan.ts. */
   readonly linkAddress: string;
   readonly ranges: readonly string[];
 }
@@ -33,7 +33,7 @@ export interface FrameCounters {
 }
 
 export interface FrameCarrier {
-  /** Replaces the machines whose frames are carried. */
+  /** Replaces the list of machines whose frames are tunnelled over the mesh. */
   readonly lead: (neighbours: readonly Neighbour[]) => void;
   readonly counters: Readonly<FrameCounters>;
   readonly close: () => void;

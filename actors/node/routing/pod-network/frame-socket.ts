@@ -3,7 +3,7 @@
 import type { Result } from '../../../../runtime/index.ts';
 
 export interface FrameSocket {
-  /** Gives a frame to the kernel, as if it came from the other machine. */
+  /** Passes a frame to the kernel, as if it had arrived from the remote machine. */
   readonly deliver: (frame: Uint8Array) => void;
   readonly close: () => void;
 }

@@ -18,7 +18,7 @@ export const READ_KERNEL_STATE = `{ ${[
   ].join('; ')}; } | sed -n '/skein-\\|forward/s/^/${DETAIL}/p'`,
 ].join('; ')}; }`;
 
-/** `ip` prints these with the value that it was given. */
+/** `ip` prints these attributes with the same values that it was given. */
 const ATTRIBUTES = ['via', 'src', 'mtu', 'lladdr', 'dst'] as const;
 
 const valueOf = (words: readonly string[], attribute: string): string | undefined =>
@@ -41,7 +41,7 @@ export function driftedEntries(entries: LinkEntries, printed: string): readonly 
       );
     }
     const [found, wanted] = [present.get(name), put.split(' ')];
-    // A plain route leaves its link to the kernel, and the other entries have the link in their name.
+    // For a plain route the kernel chooses the interface, and the other entries have the interface in their name.
     const attributes =
       name.startsWith('route ') && wanted.includes('dev') ? [...ATTRIBUTES, 'dev'] : ATTRIBUTES;
     return (

@@ -24,15 +24,18 @@ export interface Candidate {
   readonly host: string;
 }
 
-/** What this machine can do. */
+/** The kinds of pod network path that this machine supports. */
 export interface OwnAbilities {
-  /** Its address, if frames may be sent unencrypted. */
+  /** This machine's LAN address, if frames may be sent unencrypted. */
   readonly lanAddress: string | undefined;
   readonly hasWire: boolean;
 }
 
 export interface KnownPaths {
-  /** Replaces the machines. A machine whose advertised details have changed is searched again. */
+  /**
+   * Replaces the list of known machines. If a machine's advertised details have changed, a path to it is searched
+   * again.
+   */
   readonly take: (machines: readonly KnownMachine[], nowMs: number) => void;
   readonly to: (peer: PeerId) => PodPath;
   /** The initial WireGuard endpoint of a machine. */
@@ -41,7 +44,7 @@ export interface KnownPaths {
   readonly searches: (
     nowMs: number,
   ) => readonly { readonly machine: KnownMachine; readonly candidate: Candidate }[];
-  /** `way` is undefined if no probe got through. */
+  /** Reports the result of a search. `path` is undefined if no probe got through. */
   readonly found: (peer: PeerId, path: PodPath | undefined, nowMs: number) => void;
   /** Milliseconds until a search may start; undefined if none is planned, or a running one must end first. */
   readonly dueInMs: (nowMs: number) => number | undefined;
@@ -140,7 +143,7 @@ export function createKnownPaths(
   };
 }
 
-/** In the order in which they are tried. */
+/** The candidate paths to a machine, in the order in which they are tried. */
 function candidatesFor(
   { key, address = '', hosts, ranges }: KnownMachine,
   { lanAddress, hasWire }: OwnAbilities,

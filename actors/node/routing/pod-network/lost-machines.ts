@@ -9,7 +9,9 @@ import type { KnownMachine } from './remote-machines.ts';
 const PROBE_INTERVAL_MS = 1_000;
 
 export interface LostMachines {
-  /** Replaces what is known. `isDirect` says whether a machine is reached without its peer. */
+  /**
+   * Replaces the list of known machines. `isDirect` is whether a machine is reachable without going through its peer.
+   */
   readonly take: (
     machines: readonly KnownMachine[],
     isDirect: (peer: PeerId) => boolean,
@@ -34,7 +36,7 @@ interface Loss {
 
 export function createLostMachines(): LostMachines {
   const losses = new Map<PeerId, Loss>();
-  /** A peer that restarts carries the packets of its pods again soon. */
+  /** When the machine's peer is expected back: a restarting peer soon tunnels the packets of its pods again. */
   const returnsAtMs = ({ machine, sinceMs }: Loss): number => sinceMs + machine.returnsWithinMs;
   const isGone = (loss: Loss, nowMs: number): boolean =>
     loss.isDirect ? loss.isUp === false : nowMs >= returnsAtMs(loss);

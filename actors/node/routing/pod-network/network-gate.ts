@@ -10,7 +10,7 @@ export interface NetworkGate {
   readonly open: () => void;
   /** Records why the gate is still closed. */
   readonly explain: (why: string) => void;
-  /** Resolves when it is open, or fails after a while with the reason. */
+  /** Resolves when the gate is open, or fails after a timeout with the reason why it is closed. */
   readonly pass: () => Promise<Result<void>>;
   /** Why the gate is closed; undefined when it is open. */
   readonly problem: () => string | undefined;

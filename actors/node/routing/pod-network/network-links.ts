@@ -7,7 +7,10 @@ export interface LinkEntry {
   /** `ip route replace …` */
   readonly put: string;
   readonly drop: string;
-  /** For links and sysctls: each item lists texts that one line of the kernel's state has. See kernel-drift.ts. */
+  /**
+   * For links and sysctls: each item lists substrings that one line of the kernel's printed state must contain. See
+   * kernel-drift.ts.
+   */
   readonly expected?: readonly (readonly string[])[];
 }
 
@@ -17,7 +20,7 @@ export type LinkEntries = ReadonlyMap<string, LinkEntry>;
 export interface NetworkLinks {
   /** Runs all commands in order. Fails with the output of those that failed. */
   readonly run: (commands: readonly string[]) => Promise<Result<void>>;
-  /** What one command prints; it may fail without harm, and then prints nothing. */
+  /** Runs one command and returns its output. A command that fails returns no output and no error. */
   readonly ask: (command: string) => Promise<Result<string>>;
   /** Leaves the kernel's state in place. */
   readonly close: () => void;

@@ -33,7 +33,7 @@ export interface PodNetworkPorts {
   readonly hasEngineNetwork: () => Promise<boolean>;
   /** Gives the container engine these ranges for its pods, and resolves when it uses them. */
   readonly configureEngine: (ranges: readonly string[]) => Promise<Result<void>>;
-  /** For WireGuard, in base64. */
+  /** The WireGuard key pair, in base64. */
   readonly wireGuardKeys: { readonly secret: string; readonly public: string };
 }
 
@@ -44,12 +44,12 @@ export interface MachinePodNetwork extends PodNetworkPorts {
 
 export interface WorkingPodNetwork extends MachinePodNetwork {
   readonly gate: NetworkGate;
-  /** Which pods of other machines the kernel reaches. */
+  /** Which pods of other machines the kernel can route to directly. */
   readonly podPaths: PodPathTable;
 }
 
 export interface OpenPodNetwork {
-  /** The settings that it was made with. */
+  /** The zone's network settings with which the pod network was created. */
   readonly network: ZoneNetwork;
   readonly machine: MachineLinks;
   readonly carrier: FrameCarrier;
@@ -63,7 +63,7 @@ export interface OpenPodNetwork {
 
 export interface OpeningOptions extends PodNetworkPorts {
   readonly store: { readonly view: Pick<StoreView, 'get'> };
-  /** This machine's address for others. */
+  /** The address at which other machines reach this machine. */
   readonly address: string;
   readonly mesh: Pick<Mesh, 'openStream' | 'handleStream'>;
 }
@@ -117,8 +117,8 @@ export async function openPodNetwork(
 }
 
 /**
- * The same network with new zone settings. Links change when their entries are written. If the result has new probes,
- * the old ones are still open.
+ * Adapts the open pod network to new zone settings. Links change when their entries are written. If the result has new
+ * probe sockets, the old sockets are still open.
  */
 export async function adaptPodNetwork(
   options: OpeningOptions,

@@ -41,7 +41,7 @@ export interface MachineLinks {
   readonly podPort: number;
   /** The machine's address, if frames may be sent unencrypted. */
   readonly lanAddress: string | undefined;
-  /** The secret key of WireGuard in base64, if this machine has it. */
+  /** The WireGuard private key in base64, if this machine supports WireGuard. */
   readonly wireKey: string | undefined;
 }
 
@@ -51,7 +51,10 @@ export const linksOf = ({ lanAddress, wireKey }: MachineLinks): readonly PodLink
   ...(wireKey === undefined ? [] : (['skein-wire'] as const)),
 ];
 
-/** One command that configures a link, with the texts that a line of the kernel's state has afterwards. */
+/**
+ * One command that configures a link, with the substrings that a line of the kernel's printed state contains
+ * afterwards.
+ */
 interface LinkStep {
   readonly command: string;
   readonly expected?: readonly string[];

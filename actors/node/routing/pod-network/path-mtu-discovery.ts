@@ -18,7 +18,10 @@ const OVERHEAD_BYTES: Readonly<Record<DirectLink, number>> = {
 const SMALLER_MTUS = [1_380, 1_280];
 const SMALL_BYTES = 100;
 const PROBE_TIMEOUT_MS = 1_000;
-/** The two ends may not know of each other yet, and WireGuard repeats its handshake after five seconds. */
+/**
+ * Retries for the first probe: the two machines may not know of each other yet, and WireGuard repeats its handshake
+ * only after five seconds.
+ */
 const HANDSHAKE_ATTEMPTS = 8;
 const ATTEMPTS = 2;
 const USUAL_MTU = 1_500;
@@ -28,7 +31,7 @@ export interface CandidatePath {
   /** Tunnel addresses of this machine and the other. */
   readonly from: string;
   readonly to: string;
-  /** As `routeArguments` gives it. */
+  /** The `ip route` arguments for the path, from `routeArguments`. */
   readonly words: string;
   /** The underlay address of the other machine. */
   readonly host: string;

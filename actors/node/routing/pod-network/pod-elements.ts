@@ -9,11 +9,11 @@ export interface PodNetworkFacts {
   readonly gone: readonly string[];
   /** Machines that send unencrypted frames. */
   readonly members: readonly string[];
-  /** Undefined where the LAN is not trusted. */
+  /** The port for unencrypted VXLAN; undefined if the LAN is not trusted. */
   readonly lanPort: number | undefined;
 }
 
-/** `SET KEY`, for each family. */
+/** The set elements of each IP family, as `SET KEY`. */
 export type PodNetworkElements = Readonly<Record<Family, ReadonlySet<string>>>;
 
 export const NO_ELEMENTS: PodNetworkElements = { ip: new Set(), ip6: new Set() };

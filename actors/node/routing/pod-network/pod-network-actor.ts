@@ -224,7 +224,7 @@ function applySettings(
     ctx.run<OpenPodNetwork>(
       async (signal) => {
         const adapted = await adaptPodNetwork(state, working, network);
-        // The actor has stopped meanwhile, and has closed only what it knew of.
+        // The actor has stopped meanwhile, and has not closed these new probe sockets.
         const isStray = signal.aborted && adapted.ok && adapted.value.probes !== working.probes;
         if (isStray) adapted.value.probes.close();
         return adapted;
@@ -248,7 +248,10 @@ function applySettings(
   return state.working;
 }
 
-/** A node that has a direct path and whose peer is down, so its kernel still has the current settings. */
+/**
+ * Finds a node that has a direct path and whose peer is down. Its kernel keeps the old settings, so new settings must
+ * wait for it.
+ */
 const awaitedBy = (
   { known, losses }: Working,
   machines: readonly KnownMachine[],

@@ -44,7 +44,7 @@ export const createPodNetworkMemory = (): PodNetworkMemory => ({
 });
 
 export type PodNetworkMessage =
-  /** Whether the container engine has no network but ours. */
+  /** Whether the container engine has no CNI network other than Skein's. */
   | { readonly type: 'asked'; readonly outcome: Result<boolean> }
   | { readonly type: 'ask' }
   | { readonly type: 'changed' }
@@ -56,7 +56,7 @@ export type PodNetworkMessage =
   | { readonly type: 'read'; readonly entries: LinkEntries; readonly outcome: Result<string> }
   /** Whether a machine whose peer is dead still answers probes. */
   | { readonly type: 'looked'; readonly peer: string; readonly isUp: boolean }
-  /** A path search or test has ended; `way` is undefined if no probe came back. */
+  /** A path search or test has ended; the path is undefined if no probe came back. */
   | {
       readonly type: 'found';
       readonly known: KnownPaths;
@@ -67,7 +67,7 @@ export type PodNetworkMessage =
 export interface Working extends OpenPodNetwork {
   readonly losses: LostMachines;
   readonly known: KnownPaths;
-  /** As in settings-change.ts. */
+  /** When links may be changed to new settings; undefined while no change is planned. See settings-change.ts. */
   readonly partsAtMs: number | undefined;
 }
 
@@ -75,7 +75,7 @@ export interface PodNetworkState extends PodNetworkOptions {
   /** Tells the nftables writer that all machines are known. */
   readonly notifyKnown: () => void;
   readonly stops: readonly (() => void)[];
-  /** Undefined until the engine has answered. */
+  /** Whether Skein manages the engine's pod network; undefined until the engine has answered. */
   isOurs: boolean | undefined;
   working: Working | undefined;
   isOpening: boolean;

@@ -13,7 +13,7 @@ import type { Ctx, PodNetworkState, Working } from './pod-network-state.ts';
 import { linkAddress } from './route-plan.ts';
 import { desiredStateOf } from './desired-entries.ts';
 
-/** What failed is tried again after this. */
+/** The delay before a failed write is retried. */
 export const RETRY_MS = 5_000;
 const LOGGED_LIMIT = 5;
 
@@ -72,7 +72,7 @@ function publishPaths({
   mesh,
   notifyKnown,
 }: PodNetworkState): void {
-  // Frames over the mesh are carried by this peer.
+  // A path over the mesh does not outlast this peer, because this peer forwards its frames.
   const isLasting = ({ peer, isAlive }: KnownMachine): boolean =>
     isAlive && working !== undefined && working.known.to(peer).link !== 'skein-mesh';
   podPaths.show(

@@ -4,7 +4,7 @@ import { createRangeTest } from './remote-machines.ts';
 
 /** Without a path, connections go through the userspace proxy and the mesh. */
 export interface PodPaths {
-  /** `address` is a pod's own, on another machine. */
+  /** Whether the kernel can route directly to `address`, the IP of a pod on another machine. */
   readonly isDirect: (node: string, address: string) => boolean;
   /** The pod ranges of nodes whose peers are alive and that stay reachable while this peer is down. */
   readonly lasting: () => ReadonlyMap<string, readonly string[]>;
@@ -22,7 +22,7 @@ export interface PathReport {
   readonly isOpen: boolean;
   /** Whether both machines have WireGuard. */
   readonly hasWire: boolean;
-  /** The first of the three UDP ports that such packets need. */
+  /** The first of the three UDP ports that the pod network needs. */
   readonly port: number;
 }
 

@@ -13,24 +13,24 @@ import { isWireGuardKey } from './wireguard-peers.ts';
 export interface KnownMachine {
   readonly node: string;
   readonly peer: PeerId;
-  /** Its pod ranges, one per IP family. */
+  /** The machine's pod ranges, one per IP family. */
   readonly ranges: readonly string[];
   readonly isAlive: boolean;
-  /** Dead, not only suspected. */
+  /** Whether the machine's peer is considered dead, not only suspected. */
   readonly isDead: boolean;
-  /** The downtime that its peer announced when it stopped; 0 if it announced none. */
+  /** The downtime that the machine's peer announced when it stopped; 0 if it announced none. */
   readonly returnsWithinMs: number;
-  /** Its public key for WireGuard, if it has that. */
+  /** The machine's WireGuard public key, if it supports WireGuard. */
   readonly key: string | undefined;
-  /** Its address for other machines of its LAN. */
+  /** The machine's address on its LAN. */
   readonly address: string | undefined;
-  /** Addresses at which it may be reachable from anywhere, the most likely first. */
+  /** Addresses at which the machine may be reachable from anywhere, the most likely first. */
   readonly hosts: readonly string[];
 }
 
 /**
- * The pod ranges of a Node, in canonical form. Only ranges inside the zone's count, so that editing a Node cannot
- * divert other addresses to its machine.
+ * The pod ranges of a Node, in canonical form. Only ranges inside the zone's pod ranges count, so that editing a Node
+ * cannot divert other addresses to its machine.
  */
 export function podRangesOf(
   node: Stored<'Node'> | undefined,
@@ -55,7 +55,7 @@ const undiscoveredNodes = (
     return member?.peer !== mesh.self && member?.facts.name === undefined;
   });
 
-/** Their pod ranges. */
+/** The pod ranges of the nodes whose peers are not in the membership list yet. */
 export const undiscoveredRanges = (
   view: Pick<ObjectView, 'get' | 'list'>,
   mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed'>,
@@ -114,7 +114,7 @@ export function otherMachines(
 }
 
 function hostsOf({ facts, addresses }: Member): readonly string[] {
-  // A relay's address has another form.
+  // Relay addresses do not have the form HOST:PORT, and are skipped.
   const announced = addresses.flatMap((each) => /^\[?([^\]]+)\]?:\d+$/.exec(each)?.[1] ?? []);
   return [...new Set([facts.nodeAddress ?? '', ...announced])].filter(isIpAddress);
 }

@@ -15,18 +15,18 @@ export type PodLink = 'skein-wire' | 'skein-lan' | 'skein-mesh';
 /** `plain` is not a link that Skein creates: packets leave unencapsulated through the LAN interface. */
 export type PathLink = PodLink | 'plain';
 
-/** How the packets for one machine's pods leave. */
+/** The path by which packets to another machine's pods leave this machine. */
 export interface PodPath {
   readonly link: PathLink;
-  /** The largest packet that gets there whole. */
+  /** The path MTU. */
   readonly mtu: number;
 }
 
 export interface OtherMachine {
   readonly node: string;
-  /** Of its pods, one for each family. */
+  /** The machine's pod ranges, one per IP family. */
   readonly ranges: readonly string[];
-  /** Its LAN address; absent if frames to it must be encrypted. */
+  /** The machine's LAN address; absent if frames to it must be encrypted. */
   readonly lanAddress?: string;
   readonly path: PodPath;
 }
@@ -44,7 +44,7 @@ export const tunnelAddress = (range: string): string =>
 /** The MAC address is derived from the range, so that it need not be advertised. */
 export function linkAddress(range: string): string {
   const bytes = firstAddress(parseCidr(range)!).toByteArray();
-  // The prefix of an IPv6 range that tells machines apart ends with its eighth byte.
+  // Bytes 5 to 8 of an IPv6 range are the part of the prefix that differs between machines.
   const four = bytes.length === 4 ? bytes : bytes.slice(4, 8);
   return ['0a', '58', ...four.map((byte) => byte.toString(16).padStart(2, '0'))].join(':');
 }

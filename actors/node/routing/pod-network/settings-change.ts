@@ -15,7 +15,7 @@ export interface PresentSettings {
   readonly network: ZoneNetwork;
   /** The pod ranges of this machine. */
   readonly own: readonly string[];
-  /** When links may be changed; undefined while no change is planned. */
+  /** When links may be changed to the new settings; undefined while no change is planned. */
   readonly partsAtMs: number | undefined;
 }
 

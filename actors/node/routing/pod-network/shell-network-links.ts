@@ -19,7 +19,7 @@ interface Running {
   heard: () => void;
 }
 
-/** `words` is the shell's command line, such as `['sh']`. Calls run one at a time. */
+/** `argv` is the shell's command line, such as `['sh']`. Calls run one at a time. */
 export function createShellNetworkLinks(argv: readonly [string, ...string[]]): NetworkLinks {
   let running: Running | undefined;
   let count = 0;

@@ -63,7 +63,7 @@ export const openUdpPathProbes: OpenPathProbes = (address, port, mayAsk) =>
     });
   });
 
-/** On a busy machine the time may be up while the answer waits to be read. */
+/** On a busy machine the timeout may fire while the reply is waiting to be read, so pending I/O is handled first. */
 const afterReading = (act: () => void): void => void setImmediate(act);
 
 /** Nothing listens on this TCP port, so a live kernel refuses the connection. */

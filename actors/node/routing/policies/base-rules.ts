@@ -46,6 +46,7 @@ export const policyRuleSection: RuleSection = {
       `${family} saddr vmap @${FROM_POD}`,
     ],
   }),
-  // The machine itself always reaches its pods, as probes must: what it sends passes neither hook.
+  // The machine itself always reaches its pods, which probes require: locally generated packets pass neither of these
+  // hooks.
   hooks: () => ({ pass: ['jump obey'], machine: ['jump obey-here'] }),
 };

@@ -130,6 +130,6 @@ function portOf({ destinationNamedPort, ...byProtocol }: ProtocolSpec): PortMatc
   return undefined;
 }
 
-/** These go into the kernel's rules as they are. */
+/** Port numbers are validated, because they go into nftables rules verbatim. */
 const isPort = (port: number | undefined): port is number =>
   Number.isInteger(port) && port! >= 1 && port! <= LAST_PORT;

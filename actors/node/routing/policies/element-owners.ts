@@ -9,7 +9,7 @@ export interface ElementLedger {
   /** Replaces all elements of `owner`. An address that had another owner passes to the latest one. */
   readonly replace: (owner: string, elements: readonly Element[]) => readonly RulesetChange[];
   readonly add: (owner: string, element: Element) => readonly RulesetChange[];
-  /** The sets are gone, with all that is in them. */
+  /** Forgets these sets with all their elements, after the sets were deleted. */
   readonly forget: (sets: ReadonlySet<string>) => void;
   readonly owners: () => Iterable<string>;
   /** The number of elements in all sets. */

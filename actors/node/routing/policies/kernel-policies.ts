@@ -24,25 +24,25 @@ import {
 } from './set-members.ts';
 import type { Direction, TrafficPolicy } from './traffic-policy.ts';
 
-/** What has changed since the last time. */
+/** What has changed since the last sync. */
 export interface PolicyChanges {
   /** Whether policies or this machine's pods have changed. */
   readonly areRulesNew: boolean;
-  /** Pods by uid; also those that are gone. */
+  /** The uids of changed pods, including deleted pods. */
   readonly pods: ReadonlySet<string>;
   readonly areNodesNew: boolean;
 }
 
 export interface KernelPolicies {
-  /** The changes that make the kernel's rules right again. */
+  /** Returns the ruleset changes that bring the kernel's rules up to date. */
   readonly follow: (changes: PolicyChanges) => readonly RulesetChange[];
-  /** The same, but recomputed without the cached state of pods. */
+  /** Like `follow`, but recomputes everything without the cached state of pods. */
   readonly renew: () => readonly RulesetChange[];
   /** Whether changes to pods on other machines can matter. */
   readonly hasSets: () => boolean;
-  /** Whether this pod of this machine is under a policy. */
+  /** Whether a policy selects this local pod. */
   readonly isCovered: (uid: string) => boolean;
-  /** The policies that only isolate their pods here, because their rules do not fit the budget. */
+  /** The policies whose rules do not fit this node's budget, and that therefore only isolate their pods. */
   readonly overBudget: () => ReadonlySet<TrafficPolicy>;
 }
 
@@ -64,7 +64,7 @@ export function createKernelPolicies(options: PodChainOptions): KernelPolicies {
     entries: new Map(),
     overBudget: new Set(),
   };
-  /** The members of each set that a policy here names, when they were last counted. */
+  /** The last counted number of members of each set that a policy on this node refers to. */
   let counts = new Map<string, number>();
   let recountAbove = budget;
 

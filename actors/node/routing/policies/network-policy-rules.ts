@@ -55,7 +55,7 @@ function endOf(peer: NetworkPolicyPeer, namespace: string): readonly RulePeer[] 
   return isRead ? [{ type: 'range', range, except }] : [];
 }
 
-/** Without a selector for namespaces, the policy's own is meant. */
+/** Without a namespaceSelector, the policy's own namespace applies. */
 function choiceOf(
   { podSelector, namespaceSelector }: Pick<NetworkPolicyPeer, 'podSelector' | 'namespaceSelector'>,
   namespace: string,

@@ -26,7 +26,7 @@ export interface PodChainOptions extends NodeViewpoint {
 export interface PodChains {
   readonly chains: ReadonlyMap<string, Chain>;
   readonly sets: ReadonlyMap<string, AddressSet>;
-  /** The first chain of each pod here that is under a policy, by `UID DIRECTION`. */
+  /** The first chain of each local pod that a policy selects, by `UID DIRECTION`. */
   readonly entries: ReadonlyMap<string, string>;
   /** The policies whose rules are left out, so that they only isolate their pods. */
   readonly overBudget: ReadonlySet<TrafficPolicy>;

@@ -74,7 +74,7 @@ interface PendingChanges {
   areRulesNew: boolean;
   areNodesNew: boolean;
   pods: Set<string>;
-  /** Whether the actor already has a message about them. */
+  /** Whether the actor's mailbox already has a message about these changes. */
   isNotified: boolean;
 }
 

@@ -69,7 +69,9 @@ export function traitsOf(
   return { uid, namespace, namespaceLabels, labels, ports };
 }
 
-/** Empty before the pod has started, and after it has ended, when another pod may have its addresses. */
+/**
+ * A pod's addresses. Empty before the pod has started, and after it has ended, when another pod may have its addresses.
+ */
 export function addressesOfPod(pod: Stored<'Pod'>): readonly string[] {
   if (isPodTerminal(pod)) return [];
   const { podIP, podIPs = [] } = pod.status ?? {};

@@ -7,11 +7,14 @@ import type { CompiledPolicy } from './policy-chains.ts';
 import type { AddressSet } from './rule-matches.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
 
-/** A peer keeps about 600 bytes for each entry, and there are two address families. */
+/**
+ * The budget is one entry per this many bytes of memory. A peer keeps about 600 bytes for each entry, and there are two
+ * address families.
+ */
 const MEMORY_PER_ENTRY = 4_096;
 /** nft loads a rule about as slowly as this many set elements. */
 const ENTRIES_PER_RULE = 10;
-/** The text of a CIDR or port that is part of a rule. */
+/** This many characters of CIDRs and ports within a rule count as one entry. */
 const CHARACTERS_PER_ENTRY = 100;
 
 export const policyBudget = (memoryBytes: number): number =>
@@ -28,7 +31,7 @@ interface Demand {
 
 interface Account {
   spent: number;
-  /** The sets that are paid for. */
+  /** The sets that are already charged to this account. */
   readonly sets: Set<string>;
 }
 
@@ -39,7 +42,7 @@ export function policiesOverBudget(
   budget: number,
 ): ReadonlySet<TrafficPolicy> {
   if (budget === Infinity) return new Set();
-  /** Charges the demands in order, up to the first that does not fit. Returns that one and those after it. */
+  /** Charges the demands in order, up to the first that does not fit. Returns that demand and all later demands. */
   const charge = (account: Account, demands: readonly Demand[], limit: number) => {
     const at = demands.findIndex(({ ruleEntries, sets }) => {
       const unpaid = sets.filter(({ name }) => !account.sets.has(name));
@@ -56,7 +59,7 @@ export function policiesOverBudget(
   const node: Account = { spent: 0, sets: new Set() };
   charge(node, byNamespace.get(undefined) ?? [], Infinity);
   byNamespace.delete(undefined);
-  // Cluster policies must not leave the namespaces with nothing.
+  // Cluster policies are charged at most half of the budget, so that some is left for the namespaces.
   node.spent = Math.min(node.spent, budget / 2);
   const namespaces = [...byNamespace.values()].map((demands) => {
     const alone: Account = { spent: 0, sets: new Set() };

@@ -10,13 +10,13 @@ export interface CompiledPolicy {
   readonly policy: TrafficPolicy;
   readonly rules: readonly { readonly match: string; readonly action: TrafficRule['action'] }[];
   readonly sets: readonly AddressSet[];
-  /** Equal for equal rules. */
+  /** A hash of the rules: policies with equal rules have the same digest. */
   readonly digest: string;
 }
 
 export interface Chain {
   readonly name: string;
-  /** Made on demand, because most chains are in the kernel already. */
+  /** Generates the rules on demand, because most chains are in the kernel already. */
   readonly rules: () => readonly string[];
 }
 

@@ -40,7 +40,7 @@ type View = Pick<
   'get' | 'getByUid' | 'list' | 'listLeadingTo' | 'kinds' | 'podsOnNode'
 >;
 
-/** `own` is the name of this peer's Node. `pods` is absent on a witness, which has none. */
+/** `own` is the name of this peer's Node. `pods` is absent on a witness, which runs no pods. */
 export const createPolicyEvaluator = (
   view: View,
   own: string,

@@ -24,11 +24,14 @@ import type {
   TrafficRule,
 } from './traffic-policy.ts';
 
-/** The addresses of the pods that any of the choices selects, or with `ports` their ports with these names. */
+/**
+ * An nftables set with the addresses of the pods that any of the selectors matches; with `ports`, the set holds those
+ * pods' named ports.
+ */
 export interface PodSet {
   readonly name: string;
   readonly choices: readonly PodSelection[];
-  /** Each made by `namedPortKey`. */
+  /** The named ports, as keys made by `namedPortKey`. */
   readonly ports?: ReadonlySet<string>;
 }
 
@@ -41,7 +44,7 @@ export interface Match {
   readonly sets: readonly AddressSet[];
 }
 
-/** A name that depends only on the content, so that equal chains and sets are one. */
+/** A name that depends only on the content, so that identical chains and sets are shared. */
 export const contentName = (prefix: string, content: unknown): string =>
   `${prefix}-${createHash('sha256').update(JSON.stringify(content)).digest('hex').slice(0, 20)}`;
 
@@ -51,7 +54,10 @@ export const namedPortKey = (name: string, protocol = ''): string => `${protocol
 const ALL_PODS: PodSelection = { namespaces: [], pods: [] };
 const ANY: Match = { text: '', sets: [] };
 
-/** A packet matches the rule if any of these matches does. `covers` are the pods that the rule's policy selects. */
+/**
+ * Compiles a rule into nftables matches; a packet matches the rule if it satisfies any of them. `covers` are the pods
+ * that the rule's policy selects.
+ */
 export function matchesOf(
   { ends, ports }: TrafficRule,
   direction: Direction,

@@ -8,8 +8,8 @@ import { addressesOfPod } from './policies-in-view.ts';
 
 export interface RunningPods {
   /**
-   * Records a pod's addresses. Returns the pods that had one of them before: an address belongs to the pod that got it
-   * last.
+   * Records a pod's addresses. Returns the pods that previously had any of these addresses: an address belongs to the
+   * pod that got it last.
    */
   readonly started: (uid: string, addresses: readonly string[]) => readonly string[];
   /** Records that the pod is completely removed. Returns false if it was not known. */
@@ -19,7 +19,7 @@ export interface RunningPods {
   readonly unknownAddresses: (uid: string) => readonly string[];
   /** Pods that still run but were deleted from the store, by uid. */
   readonly leaving: ReadonlyMap<string, Stored<'Pod'>>;
-  /** Also undefined for `hostNetwork` pods. */
+  /** The local pod with this address. Undefined if there is none, and for `hostNetwork` pods. */
   readonly at: (address: string) => Stored<'Pod'> | undefined;
   readonly close: () => void;
 }
@@ -29,7 +29,10 @@ export function createRunningPods(
   view: Pick<ObjectView, 'getByUid' | 'podsOnNode' | 'watch'>,
   node: string,
 ): RunningPods {
-  /** By uid. Empty for pods that have ended: their status still shows addresses that are free now. */
+  /**
+   * The addresses of each pod, by uid. Empty for pods that have ended: their status still shows addresses that are free
+   * now.
+   */
   const known = new Map<string, readonly string[]>();
   const leaving = new Map<string, Stored<'Pod'>>();
 

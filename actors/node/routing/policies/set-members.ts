@@ -88,11 +88,13 @@ export function holdsOf(set: AddressSet, family: Family): string {
   return 'ports' in set ? `type ${address} . inet_proto . inet_service;` : `type ${address};`;
 }
 
-/** Each pod once, however many choices select it. */
+/** The pods in a set, each listed once even if several selectors match it. */
 export const podsIn = (view: ObjectView, { choices }: PodSet): ReadonlySet<Stored<'Pod'>> =>
   new Set(choices.flatMap((choice) => podsChosen(view, choice)));
 
-/** The work of filling the set: each selector, each pod that it selects, and their ports. Stops above `limit`. */
+/**
+ * The cost of filling the set: counts each selector, each selected pod, and its ports. Stops counting above `limit`.
+ */
 export function countMembers(view: ObjectView, set: AddressSet, limit: number): number {
   if ('nodes' in set) return view.list('Node').length;
   let count = 0;

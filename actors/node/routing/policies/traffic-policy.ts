@@ -11,7 +11,7 @@ export type Protocol = 'TCP' | 'UDP' | 'SCTP';
 
 /** Selects pods by their labels and their namespace's labels. Never selects `hostNetwork` pods. */
 export interface PodSelection {
-  /** The only namespace. Without it, all that `namespaces` selects. */
+  /** Restricts the selection to one namespace. If absent, all namespaces that `namespaces` selects apply. */
   readonly namespace?: string;
   readonly namespaces: Selector;
   readonly pods: Selector;
@@ -31,7 +31,7 @@ export type PortMatch =
 export interface TrafficRule {
   /** `pass` leaves the decision to the next tier. */
   readonly action: 'allow' | 'refuse' | 'pass';
-  /** At least one must match. */
+  /** The rule's peers, of which at least one must match. */
   readonly ends: readonly RulePeer[] | 'all';
   readonly ports: readonly PortMatch[] | 'all';
 }

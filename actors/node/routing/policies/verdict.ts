@@ -20,7 +20,7 @@ export interface NamedPort {
   readonly port: number;
 }
 
-/** What selectors and port names see of a pod. */
+/** The properties of a pod that selectors and named ports are evaluated against. */
 export interface PodTraits {
   readonly uid: string;
   readonly namespace: string;
@@ -34,7 +34,7 @@ export interface ConnectionEnd {
   readonly addresses: readonly Address[];
   /** Absent for `hostNetwork` pods. */
   readonly pod?: PodTraits;
-  /** The labels of the Node, if it is a machine. */
+  /** The labels of the Node, if this end of the connection is a node. */
   readonly machine?: Labels | undefined;
 }
 

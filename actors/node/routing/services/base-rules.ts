@@ -44,8 +44,8 @@ export const serviceRuleSection: RuleSection = {
     const frontendKey = `${address} . inet_proto . inet_service`;
     return {
       'map services': `type ${frontendKey} : verdict;`,
-      // Frontends for local pods and host processes, where external clients must connect to a machine that has an
-      // endpoint.
+      // Frontends only for local pods and host processes, at addresses where external clients get only this machine's
+      // endpoints.
       'map near-services': `type ${frontendKey} : verdict;`,
       ...backends(family, choosing),
       ...sources(address),
@@ -72,7 +72,7 @@ export const serviceRuleSection: RuleSection = {
       `ct status dnat ct original ${family} daddr @service-ranges meta l4proto @short-ways meta iifkind "bridge" meta oifkind "bridge" masquerade`,
     ],
     // Cluster IPs are local addresses, so a host process that listens on a wildcard address would be reachable at them
-    // too, although firewalls and policies know it only by other addresses.
+    // too, bypassing firewall rules and policies written for the machine's other addresses.
     'closed-to-programs': [
       'socket wildcard 1 meta l4proto tcp reject with tcp reset',
       'socket wildcard 1 reject',

@@ -16,7 +16,7 @@ export type RuleObject = Extract<RulesetChange, { type: 'element' | 'chain' | 's
 export interface FrontendRules {
   readonly kept: readonly RuleObject[];
   readonly frontend: Pick<Frontend, 'address' | 'port' | 'protocol'>;
-  /** Its endpoints as `ADDRESS PORT`, to find conntrack entries that point elsewhere. */
+  /** The frontend's endpoints as `ADDRESS PORT`, used to find conntrack entries that point elsewhere. */
   readonly targets: ReadonlySet<string>;
 }
 

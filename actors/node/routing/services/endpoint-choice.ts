@@ -31,7 +31,7 @@ const usableEndpoints = <E>(candidates: Candidates<E>): Candidates<E> => {
 const endpoints = <E>(candidates: Candidates<E>): readonly E[] =>
   candidates.map(({ endpoint }) => endpoint);
 
-/** Those on this machine, for the traffic policy `Local`. */
+/** The endpoints on this machine, for the traffic policy `Local`. */
 export const endpointsHere = <E>(candidates: Candidates<E>, here: NodeLocation): readonly E[] =>
   endpoints(usableEndpoints(candidates.filter(({ node }) => node === here.node)));
 

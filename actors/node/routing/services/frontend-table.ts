@@ -85,7 +85,7 @@ const removalOf = (object: RuleObject): RulesetChange =>
     ? { type: 'no-element', in: object.in, key: object.key }
     : { type: `no-${object.type}`, name: object.name };
 
-/** Flows that began while the address had no endpoints still go nowhere. */
+/** Conntrack entries created while the frontend had no endpoints are stale too: they still lead to no endpoint. */
 const mayHaveStaleFlows = (
   old: FrontendRules | undefined,
   next: FrontendRules | undefined,

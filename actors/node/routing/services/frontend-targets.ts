@@ -11,11 +11,11 @@ export interface TargetAddress {
 }
 
 export interface Target extends TargetAddress {
-  /** The same at every peer, whatever the order. */
+  /** Identifies the endpoint in the same way on every peer, whatever the order of endpoints. */
   readonly identity: string;
   /**
-   * The set that its address is in: `itself` for pods, which may reach themselves, and `strangers` for other endpoints,
-   * whose replies come back only with masquerading. A proxy listener is in neither.
+   * The nftables set that contains the target's address: `itself` for pods, which need hairpin NAT, and `strangers` for
+   * other endpoints, whose replies come back only with masquerading. A proxy listener is in neither set.
    */
   readonly among: 'itself' | 'strangers' | undefined;
 }

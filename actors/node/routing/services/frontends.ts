@@ -13,8 +13,8 @@ export interface Frontend {
   readonly port: number;
   readonly protocol: TransportProtocol;
   /**
-   * Whether this is only for local pods and host processes. It takes precedence over another frontend with the same
-   * address.
+   * Whether the frontend is only for local pods and host processes. It takes precedence over another frontend with the
+   * same address.
    */
   readonly isNear: boolean;
   readonly isSticky: boolean;
@@ -23,11 +23,13 @@ export interface Frontend {
   /** The allowed source ranges; empty allows all. */
   readonly sources: readonly string[];
   readonly endpoints: readonly Endpoint[];
-  /** The side whose proxy listener stands in for the endpoints that the kernel cannot reach. */
+  /**
+   * Whether the internal or the external userspace proxy listener handles the endpoints that the kernel cannot reach.
+   */
   readonly side: Side;
-  /** A user specified the address, so it counts only while this machine has it. */
+  /** A user specified the frontend's address, so the frontend applies only while this machine has that address. */
   readonly isNamed?: true;
-  /** A client that one endpoint refuses is sent to another a second later. */
+  /** Whether a client that one endpoint refuses is sent to another endpoint a second later. */
   readonly isRetried?: boolean;
 }
 
@@ -90,7 +92,7 @@ export function withoutProxy(
   return behind.length === 0 ? { address: clusterIP, port } : undefined;
 }
 
-/** The address at which the kernel reaches an endpoint; undefined if it takes the userspace proxy. */
+/** The address at which the kernel reaches an endpoint; undefined if the endpoint needs the userspace proxy. */
 export function directAddress(endpoint: Endpoint, family: Family): string | undefined {
   if ('podUid' in endpoint) {
     return endpoint.addresses?.find((address) => familyOf(address) === family);
@@ -101,8 +103,8 @@ export function directAddress(endpoint: Endpoint, family: Family): string | unde
 }
 
 /**
- * Whether a proxy listener is needed for some of the endpoints. With no endpoints it serves those that other zones may
- * have, except for external traffic under the policy `Local`, which is refused.
+ * Whether a userspace proxy listener is needed for some of the endpoints. With no endpoints, the listener forwards to
+ * pods that other zones may have, except for external traffic under the policy `Local`, which is refused.
  */
 export function needsProxy(route: Route, side: Side, family: Family): boolean {
   if (route.protocol === 'SCTP') return false;

@@ -59,12 +59,15 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   );
   /** Frontends to check for stale conntrack entries. */
   let left = new Set<string>();
-  /** The owners and pods in the kernel's rules, and those not put again during a resync. */
+  /**
+   * The frontend owners and pods that are in the kernel's rules; and, during a resync, those that have not been put
+   * again yet.
+   */
   const [owners, pods] = [new Set<string>(), new Set<string>()];
   let [oldOwners, oldPods] = [new Set<string>(), new Set<string>()];
   for (const family of families) rules.change(family, fixedElements(family, network, hasShortWays));
 
-  /** Only after the rules have changed, or the same conntrack entry would be created again. */
+  /** Deletes stale conntrack entries only after the rules have changed, or the same entry would be created again. */
   const endFlows = async (): Promise<void> => {
     const written = await rules.settled();
     const frontends = left;

@@ -50,8 +50,8 @@ export function hostPortFrontends(
 
 /**
  * Syncs the local pods and their host ports to the kernel, except ports for which `isKept` is true: a pod that took the
- * peer's ports would cut it off, and then do the same on the next machine. `stray` is called for ports at addresses
- * that this machine does not have. Call `refresh` when the results of `isKept` change.
+ * peer's ports would cut the peer off, and after rescheduling do the same on the next machine. `stray` is called for
+ * ports at addresses that this machine does not have. Call `refresh` when the results of `isKept` change.
  */
 export function watchLocalPods(
   view: Pick<ObjectView, 'podsOnNode' | 'watch'>,
@@ -86,7 +86,7 @@ export function watchLocalPods(
     const [old, next] = [addresses.get(uid), isHere ? ownAddress(pod) : undefined];
     if (old === next) return;
     addresses.delete(uid);
-    // Another pod may have it already.
+    // Another pod may already have the old address.
     if (old !== undefined && ![...addresses.values()].includes(old)) kernel.putPod(old, false);
     if (next === undefined) return;
     addresses.set(uid, next);

@@ -18,7 +18,7 @@ export function createPersistentShell(shell: NetworkLinks, log: Logger): Machine
   };
   return {
     run: (commands) => {
-      // This would start the shell again.
+      // Running a command after closing would start the shell again.
       if (isClosed) return;
       void shell.run(commands).then((done) => done.ok || notice(done.error.message));
     },

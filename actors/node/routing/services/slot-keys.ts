@@ -7,7 +7,7 @@ import type { EndpointSelectionMode } from '../nftables/ruleset.ts';
 
 /** The first slot for frontends of local pods and host processes. */
 const NEAR_FROM = 32_768;
-/** Per frontend; further endpoints get no connections from this machine. */
+/** The maximum number of endpoints per frontend; further endpoints get no connections from this machine. */
 export const ENDPOINTS_LIMIT = NEAR_FROM / 2;
 /** Slots per endpoint when the client's port is the source of randomness, so that traffic is spread almost evenly. */
 const SLOTS_PER_ENDPOINT = 8;

@@ -18,7 +18,7 @@ export type CallDriver = <Name extends CsiCallName>(
 /** A driver's `NodeGetInfo` for this machine. */
 export interface DriverOnNode {
   readonly name: string;
-  /** What the driver calls this machine. */
+  /** The CSI driver's id for this node. */
   readonly nodeId: string;
   /** The most volumes that this machine can have; 0 for no limit. */
   readonly volumeLimit: number;
@@ -37,7 +37,7 @@ export interface DriverRegister {
    * Registers a driver, which may be used once this resolves. Error: invalid, if it conflicts with what the store has.
    */
   readonly welcome: (driver: DriverOnNode) => Promise<Result<void>>;
-  /** Deregisters all drivers but these. Called every second, and writes only changes. */
+  /** Deregisters all drivers except the named ones. Called every second, and writes only changes. */
   readonly keepOnly: (names: readonly string[]) => Promise<Result<void>>;
 }
 
@@ -47,10 +47,13 @@ export interface CsiDrivers {
   readonly close: () => void;
 }
 
-/** The directories of volumes below the one that drivers share with the node. */
+/** Manages the directories of volumes, below the root directory that CSI drivers share with the node. */
 export interface DriverDirectories {
   readonly root: string;
   readonly make: (path: string) => Promise<Result<void>>;
-  /** Removes what a driver has left at the path, if it is empty, and the empty directories around it. */
+  /**
+   * Removes the file or directory that a CSI driver has left at the path, if it is empty, and its empty parent
+   * directories.
+   */
   readonly remove: (path: string) => Promise<Result<void>>;
 }

@@ -34,7 +34,7 @@ export function createCsiNode({
   let turn: Promise<unknown> = Promise.resolve();
   /** The drivers registered in this run of the peer. */
   const welcomed = new Map<string, DriverOnNode>();
-  /** Several drivers write both objects, so the writes are serialised. */
+  /** Registrations of several drivers write both the CSINode and the Node, so the writes are serialised. */
   const inTurn = (act: () => Promise<Result<void>>): Promise<Result<void>> => {
     const done = turn.then(act);
     turn = done.catch(() => undefined);

@@ -30,7 +30,7 @@ export interface CsiVolumesOptions {
   readonly drivers: CsiDrivers;
   readonly directories: DriverDirectories;
   readonly holding: VolumeHolding;
-  /** The tokens that the driver wants for the pod, as JSON by audience. */
+  /** The ServiceAccount tokens that the CSI driver requests for the pod, as JSON by audience. */
   readonly tokensFor: (
     pod: Stored<'Pod'>,
     requests: readonly { readonly audience: string; readonly expirationSeconds?: number }[],
@@ -53,7 +53,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     return found === undefined ? refuse('unavailable', why) : ok(found);
   };
 
-  /** The attachment to this node; undefined where the driver needs none. */
+  /** The VolumeAttachment for this node; undefined if the CSI driver needs no attachment. */
   const attachmentOf = (
     volume: Stored<'PersistentVolume'>,
   ): Result<Stored<'VolumeAttachment'> | undefined> => {
@@ -270,6 +270,6 @@ const readsOnly = ({ source, volume }: RequestedVolume): boolean => {
   return readOnly === true || (modes.length > 0 && modes.every((mode) => mode === 'ReadOnlyMany'));
 };
 
-/** A volume that the driver does not know is mounted nowhere. */
+/** Treats not-found as success: a volume that the CSI driver does not know is not mounted. */
 const doneIfUnknown = (done: Result<unknown>): Result<unknown> =>
   !done.ok && done.error.code === 'not-found' ? ok(undefined) : done;

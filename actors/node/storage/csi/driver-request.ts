@@ -45,7 +45,7 @@ export function capabilityOf(
   };
 }
 
-/** What a driver with `podInfoOnMount` learns of the pod. */
+/** The pod information that is passed to a CSI driver with `podInfoOnMount`. */
 export const podInfo = ({ pod, volume }: RequestedVolume): Texts => ({
   'csi.storage.k8s.io/pod.name': pod.metadata?.name ?? '',
   'csi.storage.k8s.io/pod.namespace': pod.metadata?.namespace ?? '',

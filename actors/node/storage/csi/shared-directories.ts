@@ -18,7 +18,8 @@ const REGISTRY = 'plugins_registry';
 export function openSharedDirectories(registry: string): DriverDirectories {
   const root = dirname(registry);
   const directories = DRIVER_DIRECTORIES.map((directory) => join(root, directory));
-  // A running driver has these mounted. If one were recreated, the driver would still see the old one.
+  // A running CSI driver has these directories mounted. If a directory were recreated, the driver would still see the
+  // old directory.
   const isRetained = (path: string): boolean =>
     directories.some((directory) => `${directory}/`.startsWith(`${path}/`));
   if (basename(registry) === REGISTRY)
@@ -65,7 +66,10 @@ function makeEarly(path: string): void {
   }
 }
 
-/** After a restart of the peer a volume may already be mounted there, and a `stat` could hang on its server. */
+/**
+ * After a restart of the peer a volume may already be mounted at the path, and a `stat` could hang on the volume's
+ * server.
+ */
 async function makeOne(path: string): Promise<void> {
   await makeTraversableDirectory(dirname(path));
   try {

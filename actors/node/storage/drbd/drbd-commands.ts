@@ -29,10 +29,11 @@ export const ALLOWED = '.alone';
 export const GROWING = '.grows';
 
 /**
- * DRBD's `fence-peer` handler. The kernel calls it, and waits, to ask whether a replica that has lost the other one may
- * continue; exit code 7 means yes. The peer allows that only briefly, after the Raft log has decided so. If the peer is
- * killed meanwhile, the permission expires after a minute. The peer detects suspended I/O itself. The kernel calls the
- * handler for other events too, and aborts the operation unless it exits with 0.
+ * DRBD's `fence-peer` handler. The kernel calls it, and waits, to ask whether a replica that has lost the other replica
+ * may continue; exit code 7 means yes. The Skein peer grants this permission only briefly, after the decision is
+ * committed to the Raft log. If the Skein peer is killed meanwhile, the permission expires after a minute. The Skein
+ * peer detects suspended I/O itself. The kernel calls the handler for other events too, and aborts the operation unless
+ * the handler exits with 0.
  */
 export const FENCE_PROGRAM = `#!/bin/sh
 # The kernel asks whether a copy may go on alone. Only Skein's volumes are answered here.

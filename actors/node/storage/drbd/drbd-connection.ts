@@ -1,5 +1,5 @@
-// Builds the netlink message that connects a DRBD replica to the other one. It contains the shared secret, which
-// command-line arguments would expose to every user of the machine. Pure.
+// Builds the netlink message that connects a DRBD replica to the other replica. The message contains the shared secret,
+// which command-line arguments would expose to every user of the machine. Pure.
 //
 // DRBD is configured by netlink messages, and drbdsetup takes the secret only as an argument. So the message is built
 // here, and a few lines of Perl send it.

@@ -166,7 +166,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   };
 
   const make = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
-    // If this is interrupted, the next reconcile finds an unwanted replica.
+    // If this step is interrupted, the next reconcile finds the file as an unwanted replica.
     const begun = fileOf(replica, 'begun');
     const made = await inOrder(
       () => remove(replica),
@@ -208,7 +208,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     return done;
   };
 
-  /** Both machines do this, and the device is as large as the smaller replica. */
+  /** Both machines enlarge their replica, and the DRBD device is as large as the smaller replica. */
   const enlarge = async (
     replica: LocalReplica,
     id: string,

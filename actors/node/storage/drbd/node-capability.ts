@@ -12,7 +12,7 @@ import {
 export interface ReplicaCapability {
   /** Undefined if nothing is missing. */
   readonly missing: string | undefined;
-  /** Whether it can make point-in-time clones. */
+  /** Whether the machine can make point-in-time clones of volumes. */
   readonly canClone: boolean;
 }
 

@@ -7,7 +7,7 @@ import type { Device } from './device.ts';
 /** Identifies a volume's replica on this machine. */
 export interface LocalReplica {
   readonly volume: string;
-  /** The device's minor number and the port are derived from it. */
+  /** The volume's number, from which the DRBD minor number and the port are derived. */
   readonly number: number;
   readonly sizeBytes: number;
   /** The shared secret with which the replicas authenticate each other. */
@@ -36,9 +36,9 @@ export interface ReplicaDevices {
   readonly address: string;
   /** What this machine lacks, with a remedy; undefined if it can hold replicas. */
   readonly missing: () => Promise<string | undefined>;
-  /** Whether it can make a point-in-time clone of a volume. Called only if nothing is missing. */
+  /** Whether this machine can make a point-in-time clone of a volume. Called only if `missing` reports nothing. */
   readonly canClone: () => Promise<boolean>;
-  /** Never waits for a device. */
+  /** Reads the state of all replicas, without ever blocking on a device. */
   readonly inspect: () => Promise<Result<MachineReplicas>>;
   /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
   readonly act: (replica: LocalReplica, step: DeviceStep) => Promise<Result<void>>;

@@ -15,7 +15,7 @@ const COMMAND_TIMEOUT_MS = 12_000;
 export const run = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
   runStepCommand(program, args, COMMAND_TIMEOUT_MS);
 
-/** Stops at the first that fails. */
+/** Runs the steps in order, and stops at the first that fails. */
 export async function inOrder(
   ...steps: readonly (() => Promise<Result<unknown>>)[]
 ): Promise<Result<unknown>> {
@@ -97,7 +97,7 @@ export async function resizeFile(file: string, bytes: number): Promise<Result<un
   );
 }
 
-/** The pods' users can enter all directories above. */
+/** A replicated volume's mount point. The pods' users can traverse all of its parent directories. */
 export const mountOf = (volume: string): string => join(REPLICATED_MOUNTS, volume);
 
 /** Not in the peer's own thread: reading the mount table blocks while any mount is in progress. */

@@ -19,7 +19,7 @@ const ATTACHES_LIMIT = 3;
  * repeated.
  */
 export const DECISION_AFTER_STEP: Partial<Record<ReplicaStep['type'], ReplicaDecision>> = {
-  // No pod has seen it yet.
+  // No pod has used the newly formatted volume yet.
   format: 'formatted',
   enlarge: 'enlarged',
   extend: 'extended',
@@ -27,7 +27,7 @@ export const DECISION_AFTER_STEP: Partial<Record<ReplicaStep['type'], ReplicaDec
 
 export type Settle = (done: Result<void>) => void;
 
-/** `here`: a pod needs the volume. `away`: none does any more. */
+/** `here`: a pod on this machine needs the volume. `away`: no pod on this machine needs it any more. */
 export type DesiredAttachment = 'here' | 'away';
 
 export interface ReplicaWork {
@@ -36,12 +36,12 @@ export interface ReplicaWork {
   waiting: readonly { readonly settle: Settle; readonly untilMs: number }[];
   /** What the volume waits for. */
   why: string | undefined;
-  /** Since when the replica has been disconnected from the other one. */
+  /** Since when the replica has been disconnected from the other replica. */
   lonelySinceMs: number | undefined;
   /** The revision at which the Raft log made this machine the writer, or allowed it to continue alone. */
   takenAt: number | undefined;
   aloneAt: number | undefined;
-  /** How often connecting the replicas has failed, and how often this one could not be set up. */
+  /** How often connecting the replicas has failed, and how often the local replica could not be set up. */
   refusals: number;
   failedAttaches: number;
 }

@@ -12,9 +12,9 @@ import type { Device } from './device.ts';
 
 /** The observed state of a volume on this machine. */
 export interface ObservedReplica {
-  /** The ids of the replicas on its disk. */
+  /** The ids of the volume's replicas that exist on this machine's disk. */
   readonly made: readonly string[];
-  /** Undefined while it is not set up. */
+  /** Undefined while the DRBD device is not set up. */
   readonly device: Device | undefined;
   readonly isMounted: boolean;
   /** The address that the device connects to; undefined if it connects to none. */
@@ -23,7 +23,10 @@ export interface ObservedReplica {
 
 /** What the replica is needed for, and what is known of the other replica. */
 export interface ReplicaNeeds {
-  /** Whether a pod here wants it. Undefined after a start of the peer, when pods may still have it. */
+  /**
+   * Whether a pod on this machine needs the volume. Undefined after a start of the peer, when pods may still be using
+   * it.
+   */
   readonly desired: 'here' | 'away' | undefined;
   /** The address of the other machine; undefined while it is not known. */
   readonly otherAddress: string | undefined;
@@ -50,9 +53,9 @@ export type ReplicaStep =
   | { readonly type: 'rest'; readonly why?: string }
   /** Proposes a decision to the Raft log. */
   | { readonly type: 'decide'; readonly decision: ReplicaDecision }
-  /** Removes everything of the volume from this machine. */
+  /** Removes the volume's device and files from this machine. */
   | { readonly type: 'remove' }
-  /** Creates an empty replica, replacing any other. */
+  /** Creates an empty replica, replacing any existing replica of the volume on this machine. */
   | { readonly type: 'make'; readonly id: string }
   /** Creates a replica as a clone of another volume's local replica. */
   | { readonly type: 'clone'; readonly id: string; readonly from: string }
@@ -91,7 +94,7 @@ const GONE = new Set(['Diskless', 'Failed']);
 /** Disk states in which the data is not current. */
 const MIXED = new Set(['Inconsistent', 'Outdated']);
 
-/** `copies` is undefined when the volume is gone. */
+/** The volume's replica record is undefined when the volume is gone. */
 export function nextStep(
   replicas: VolumeReplicas | undefined,
   node: string,
@@ -137,7 +140,7 @@ export function nextStep(
 interface ReplicaContext {
   readonly replicas: VolumeReplicas;
   readonly node: string;
-  /** The id of its replica. */
+  /** The id of this machine's replica. */
   readonly id: string;
   readonly isOwnCurrent: boolean;
 }
@@ -203,7 +206,8 @@ function repairStep(
       ? decide('behind')
       : wait('the only current replica cannot be read on this machine: check its disk');
   }
-  // A pod may keep running here on the other machine's data.
+  // While this machine is Primary, its pod can keep running on the other replica's data, so the local replica is not
+  // recreated.
   return isPrimary ? undefined : { type: 'make', id };
 }
 
@@ -234,7 +238,8 @@ function recordStep(
   const { replicas, node, isOwnCurrent } = context;
   if (!isOwnCurrent || device.disk !== 'UpToDate') return undefined;
   if (device.role === 'Primary' && device.isFrozen && device.otherRole === 'Unknown') {
-    // An earlier proposal may still be in flight, and would count the other replica as current.
+    // An earlier proposal that counts the other replica as current may still be in flight, so writes resume only once
+    // `alone` is confirmed.
     return needs.isAloneSure ? { type: 'resume' } : decide('alone');
   }
   const isSame = device.connection === 'Connected' && device.otherDisk === 'UpToDate';

@@ -72,7 +72,7 @@ interface State {
   isLooking: boolean;
   /** What this machine lacks; undefined if it can hold replicas. */
   missing: string | undefined;
-  /** Set once this machine leaves. */
+  /** Set once this machine is leaving the zone. */
   leaving: Settle | undefined;
   readonly stop: () => void;
 }
@@ -83,7 +83,7 @@ type ActorContext = Context<ReplicasMessage>;
 const BUSY_POLL_INTERVAL_MS = 250;
 const IDLE_POLL_INTERVAL_MS = 2_000;
 const CAPABILITY_CHECK_INTERVAL_MS = 60_000;
-/** After this time a pod is told what it is waiting for, and asks again. */
+/** After this time a pod's request fails with the reason for the wait, and the pod retries. */
 const REQUEST_TIMEOUT_MS = 40_000;
 const BARRIER_TIMEOUT_MS = 2_000;
 
@@ -344,7 +344,7 @@ async function act(
   if (NEEDS_FRESH_READ.has(step.type)) {
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) return current;
-    // The data also stays if the record can be read only by a later release.
+    // The data is also kept if the volume's record exists but only a later release can read it.
     if (store.view.get(volumeReplicasKey(replica.volume))?.modRevision !== read?.revision) {
       return failed(new SkeinError('conflict', 'the replica record has changed since it was read'));
     }

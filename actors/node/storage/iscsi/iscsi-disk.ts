@@ -9,7 +9,7 @@ export interface Chap {
 }
 
 export interface IscsiDisk {
-  /** Names the sessions of this disk, which no other disk shares. */
+  /** The name for this disk's iSCSI sessions, which no other disk shares. */
   readonly id: string;
   readonly target: string;
   readonly lun: number;
@@ -31,6 +31,8 @@ export interface IscsiDisks {
   readonly connect: (disk: IscsiDisk) => Promise<Result<string>>;
   /** Returns the type of the device's file system. An empty device is formatted as `forEmpty`, if that is given. */
   readonly fileSystem: (device: string, forEmpty: string | undefined) => Promise<Result<string>>;
-  /** Once this has succeeded, nothing that this machine still has in memory reaches the disk. */
+  /**
+   * Logs out of the target. Once this has succeeded, no write that this machine still has in memory can reach the disk.
+   */
   readonly disconnect: (disk: Pick<IscsiDisk, 'id' | 'target'>) => Promise<Result<void>>;
 }

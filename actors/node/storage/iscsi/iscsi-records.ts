@@ -70,7 +70,10 @@ export async function writeRecords(disk: IscsiDisk): Promise<Result<unknown>> {
   return disk.own === undefined ? ok(undefined) : writePasswords(disk);
 }
 
-/** Not through iscsiadm, whose arguments every user of the machine can see. */
+/**
+ * Writes the CHAP passwords directly to the record files, because every user of the machine can see iscsiadm's
+ * arguments.
+ */
 async function writePasswords(disk: IscsiDisk): Promise<Result<void>> {
   const lines = Object.entries({
     username: disk.own?.user,

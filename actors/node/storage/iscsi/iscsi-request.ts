@@ -17,7 +17,7 @@ const DEFAULT_PORT = 3260;
 const NAME = /^\w[\w.:@+=-]*$/;
 const PORTAL = /^(\w[\w.-]*|\[[\da-f:.]+\])(:\d{1,5})?$/i;
 const BARE_IPV6 = /^[\da-f]*:[\da-f]*:[\da-f:.]*$/i;
-/** open-iscsi reads them from a line, and ends the word at a space. */
+/** Valid CHAP user names and passwords. open-iscsi reads each from a line, and ends the value at a space. */
 const CHAP_WORD = /^[^\s\p{Cc}]{1,255}$/u;
 
 const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
@@ -26,7 +26,7 @@ const refuse = (message: string): Result<never> => failed(new SkeinError('invali
 export const diskId = ({ iqn, lun, initiatorName = '' }: Source): string =>
   `iscsi-${hash64(`${iqn.toLowerCase()}\n${lun}\n${initiatorName}`)}`;
 
-/** Without passwords. */
+/** The iSCSI disk that a volume refers to, without CHAP passwords. */
 export function diskOf(asked: RequestedVolume, source: Source): Result<IscsiDisk> {
   const { iqn, lun, initiatorName, iscsiInterface = 'default', fsType } = source;
   for (const [field, value] of Object.entries({ iqn, initiatorName, iscsiInterface, fsType })) {

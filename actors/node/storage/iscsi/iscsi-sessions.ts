@@ -36,7 +36,7 @@ export const sessionsOf = (name: string): readonly Session[] =>
     .filter((session) => read(join(SESSIONS, session, 'ifacename')) === name)
     .map((session) => {
       const device = join(SESSIONS, session, 'device');
-      // Not with `join`, which would resolve `..` before the symlink is followed.
+      // The path is not built with `join`, which would resolve `..` before the symlink is followed.
       const [host = ''] = list(`${device}/../scsi_host`);
       const units = list(device)
         .filter((one) => one.startsWith('target'))

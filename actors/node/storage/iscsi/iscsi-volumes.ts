@@ -91,8 +91,8 @@ export function createIscsiVolumes(options: IscsiVolumesOptions): VolumeAttacher
 }
 
 /**
- * An inline volume has no object that records its holder, so the pods serve as the record. Of two pods that were
- * scheduled one after the other, the later one sees the earlier one.
+ * An inline volume has no PersistentVolume that records its holder, so the Pod objects serve as the record. Of two pods
+ * that were scheduled one after the other, the later pod sees the earlier pod.
  */
 function withoutRival(
   view: Pick<ObjectView, 'list'>,

@@ -102,7 +102,7 @@ function reasonIn(output: string): string {
 const POLLS_LIMIT = 50;
 const POLL_INTERVAL_MS = 100;
 
-/** The kernel makes the device of a disk a moment after it has found it. */
+/** The kernel creates a disk's block device a moment after it has discovered the disk. */
 async function untilFound(sessions: () => readonly Session[]): Promise<readonly string[]> {
   for (let left = POLLS_LIMIT; left > 0; left--) {
     if (sessions().every(({ devices }) => devices.length > 0)) break;

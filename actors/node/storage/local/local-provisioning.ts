@@ -30,7 +30,7 @@ export type LocalStep =
       readonly type: 'remove';
       readonly volume: StorageVolume;
       readonly name: string;
-      /** The object must be deleted, but its data kept. */
+      /** Whether only the PersistentVolume object is deleted, while its data is kept. */
       readonly keepsData: boolean;
     };
 

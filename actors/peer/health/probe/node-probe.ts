@@ -12,7 +12,7 @@ import { probeNode } from './probe-run.ts';
 import type { NodeProbe, ProbeContext } from './probe-run.ts';
 import { INGRESS_PORTS, startFailure } from './probe-steps.ts';
 
-/** Undefined where no machine is real. */
+/** Undefined in the simulator, which has no real machine to probe. */
 export function openProbe(
   own: Pick<ProbeContext, 'node' | 'nodeAddress' | 'driver' | 'policyEvaluator'>,
   { pods: { probe: machine, staticPods }, clock, random }: PeerPorts,

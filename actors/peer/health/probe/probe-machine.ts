@@ -1,11 +1,11 @@
-// The port to what the probe needs of a real machine.
+// The port for the machine operations that `skein doctor --probe` needs.
 
 import type { ProbeResult } from '../../../node/health/probe-result.ts';
 
 export interface ProbeMachine {
-  /** The command that runs the JavaScript which follows it, with the Node of this peer. */
+  /** The command that evaluates the JavaScript in its next argument, with the Node.js that runs this peer. */
   readonly evaluate: readonly string[];
-  /** What a container must have of the machine for that command: the executable and its libraries. */
+  /** The host paths that a container must mount to run the `evaluate` command: the executable and its libraries. */
   readonly paths: readonly string[];
   /** Accepts connections until the returned function is called. Does nothing if the port is taken. */
   readonly listen: (address: string, port: number) => Promise<() => void>;

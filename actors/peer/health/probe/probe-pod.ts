@@ -45,8 +45,8 @@ Promise.all([retry(() => resolve(${JSON.stringify(name)})), ...${JSON.stringify(
 `;
 
 /**
- * With an engine, the built-in image gets this peer's Node from read-only mounts, so nothing large is copied. Pods that
- * are processes have no network of their own to check, and only sleep.
+ * With a container engine, the built-in image gets this peer's Node.js from read-only mounts, so nothing large is
+ * copied. Pods that are processes have no network of their own to check, and only sleep.
  */
 export function probePod(
   name: string,

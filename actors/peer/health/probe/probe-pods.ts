@@ -29,7 +29,10 @@ export interface ProbePods {
   readonly source: StaticPodSource;
   /** Sets the function that makes the node read `source` again. */
   readonly onChange: (changed: () => void) => void;
-  /** A pod exists while `use` runs. Errors that `use` gets: unavailable (it did not start), overloaded. */
+  /**
+   * Runs a probe pod for as long as `use` runs. Errors passed to `use`: unavailable (the pod did not start),
+   * overloaded.
+   */
   readonly withPod: <T>(use: (pod: Result<RunningProbePod>) => Promise<T>) => Promise<T>;
 }
 

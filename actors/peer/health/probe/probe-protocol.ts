@@ -15,14 +15,14 @@ export const STREAM_TIMEOUT_MS = 80_000;
 const RESPONSE_LIMIT_BYTES = 64 << 10;
 
 const responses = {
-  /** Probe your node. */
+  /** Asks the receiving peer to probe its node. */
   run: probeResultSchema,
-  /** Run a probe pod until this stream closes. */
+  /** Asks the receiving peer to run a probe pod until this stream closes. */
   serve: z.union([
     z.object({ uid: z.string(), address: z.string() }),
     z.object({ why: z.string() }),
   ]),
-  /** Connect to the Ingress ports of my node. The response has those that failed. */
+  /** Asks the receiving peer to connect to the sender's Ingress ports. The response lists the ports that failed. */
   connect: z.array(z.object({ port: z.number(), why: z.string() })),
 };
 

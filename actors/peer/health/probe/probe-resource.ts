@@ -47,7 +47,7 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
       result.ok ? { ...result.value, node } : notProbed('failed', result.error.message),
     );
   };
-  /** The newest nodes are the least proven. Those that can be probed come first. */
+  /** Prefers nodes that can be probed, and the newest nodes, which are the least proven. */
   const candidates = (): readonly Member[] =>
     objects.view
       .list('Node')

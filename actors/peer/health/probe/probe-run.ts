@@ -44,7 +44,7 @@ interface TargetPod extends Pick<RunningProbePod, 'uid' | 'address'> {
   readonly description: string;
 }
 
-/** For Node to start in the pod, and for the last attempt of each check. */
+/** Extra time for Node.js to start in the pod, and for the last attempt of each check. */
 const EXEC_MARGIN_MS = 8_000;
 const SERVICE_NAME = `${API_SERVICE.name}.${API_SERVICE.namespace}.svc.${CLUSTER_DOMAIN}`;
 const STARTED = step('pod', 'passed', 'a pod started');
@@ -86,7 +86,10 @@ function choosePartner({ node, mesh, view }: ProbeContext): Result<Member> {
   return failed(new SkeinError('not-found', why));
 }
 
-/** The partner's pod starts while this node's does. Without one, a second pod on this node is the target. */
+/**
+ * The partner node's probe pod starts concurrently with this node's. Without a partner, a second pod on this node is
+ * the target.
+ */
 async function checkPods(context: ProbeContext, partner: Result<Member>): Promise<ProbeStep[]> {
   const { pods } = context;
   let release = (): void => undefined;
@@ -150,7 +153,10 @@ async function checkNetwork(
   });
 }
 
-/** Until there is an Ingress nothing listens at its ports, so this peer does while the partner connects. */
+/**
+ * Until an Ingress exists, nothing listens on the Ingress ports, so this peer listens on them while the partner node
+ * connects.
+ */
 async function checkIngress(context: ProbeContext, partner: Result<Member>): Promise<ProbeStep> {
   const { node, nodeAddress, machine, view } = context;
   const skipped = (why: string): ProbeStep =>

@@ -28,9 +28,9 @@ export const startFailure = (why: string): ProbeStep =>
 /** Something that the probe pod tried over the network. */
 export interface NetworkCheck {
   readonly name: 'dns' | 'service' | 'pod-to-pod';
-  /** The name that it resolves, or what it connects to. */
+  /** The name that the check resolves, or the address that it connects to. */
   readonly target: string;
-  /** Empty if it worked. */
+  /** Why the check failed; empty if it passed. */
   readonly why: string;
   readonly isDeniedByPolicy: boolean;
 }

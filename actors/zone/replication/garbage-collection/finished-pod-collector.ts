@@ -31,7 +31,7 @@ export function reconcileFinished(view: ObjectView, records: StoreView, limit: n
   };
 }
 
-/** `records` is the store with the allocation records. */
+/** When links may be changed to the new settings; undefined while no change is planned. */
 export const finishedPodCollector = (records: StoreView, limit = FINISHED_LIMIT): Controller => ({
   name: 'finished-pod-collector',
   writes: { Pod: ['delete'] },

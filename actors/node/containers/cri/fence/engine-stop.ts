@@ -8,7 +8,10 @@ import { sinceBootMs } from '../../keeper/deadline.ts';
 import { runStopHook } from '../../keeper/stop-hook.ts';
 import { killContained, terminateContained } from './pod-processes.ts';
 
-/** `killAtMs` is by `sinceBootMs`. Without the engine, an exec hook is skipped and the stop signal is SIGTERM. */
+/**
+ * `killAtMs` is on the `sinceBootMs` clock. If the engine is down, an exec hook is skipped and the stop signal is
+ * SIGTERM.
+ */
 export async function stopGracefully(
   socket: string,
   id: string,

@@ -1,4 +1,5 @@
-// The files by which a peer and its fence process talk, one set per pod, atomic and kept across restarts.
+// The files through which a peer and its fence process communicate, one set per pod, written atomically and kept across
+// restarts.
 //
 //   UID.json     written by the peer: the pod's deadline, and the IDs that identify its processes
 //   UID.fired    written by the fence: when it began to stop the pod
@@ -9,13 +10,13 @@ import { join } from 'node:path';
 import type { StopHook } from '../../driver/graceful-stop.ts';
 
 export interface FencedPod {
-  /** By the clock of `sinceBootMs`. */
+  /** The pod's deadline, on the `sinceBootMs` clock. */
   readonly untilMs: number;
   readonly containerIds: readonly string[];
   readonly sandboxIds: readonly string[];
-  /** The engine was asked to start a container and may do so late. Only the end of the sandbox can prevent that. */
+  /** The engine was asked to start a container and may do so late. Only stopping the sandbox can prevent that start. */
   readonly isStarting: boolean;
-  /** A fence process of 0.2.0 ignores it. */
+  /** A fence process of release 0.2.0 ignores this field. */
   readonly graceful?: FencedStop | undefined;
 }
 
@@ -24,11 +25,11 @@ export interface FencedStop {
   readonly withinMs: number;
   /** The engine's CRI socket. */
   readonly socket: string;
-  /** By container id. */
+  /** The preStop hooks, by container id. */
   readonly hooks: Readonly<Record<string, StopHook>>;
 }
 
-/** From this time on, nothing of the pod may start. */
+/** The time from which no container of the pod may start. */
 export const stopsAtMs = ({ untilMs, graceful }: FencedPod): number =>
   untilMs - (graceful?.withinMs ?? 0);
 
@@ -65,7 +66,7 @@ export const fencedPods = (directory: string): readonly string[] =>
     .filter((name) => name.endsWith(ENDING.pod))
     .map((name) => name.slice(0, -ENDING.pod.length));
 
-/** Milliseconds since the Unix epoch. */
+/** Records when the fence began to stop the pod, in milliseconds since the Unix epoch. */
 export const writeFired = (directory: string, uid: string, atMs: number): void =>
   write(join(directory, `${uid}${ENDING.fired}`), atMs);
 

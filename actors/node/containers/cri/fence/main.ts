@@ -90,8 +90,8 @@ function enforce(uid: string, pod: FencedPod, nowMs: number): void {
 }
 
 /**
- * A peer first writes its file and then checks whether this process is running. So either it starts another fence
- * process, or this one sees the file.
+ * A peer first writes a pod's deadline file and then checks whether the fence process is running. So either the peer
+ * starts another fence process, or this process sees the file.
  */
 function mayEnd(): boolean {
   rmSync(CLAIM, { force: true });
@@ -102,7 +102,7 @@ function mayEnd(): boolean {
 
 function end(): void {
   standby.dismiss();
-  // Gives the standby time to read the message.
+  // Gives the standby shell time to read the message that dismisses it.
   setTimeout(() => process.exit(0), CHECK_INTERVAL_MS);
 }
 

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 /** Each round finds processes that survived the last one or were started since. */
 const KILL_ROUNDS = 50;
 
-/** Returns whether there was any such process. */
+/** Kills all processes in the cgroups of these containers. Returns whether any process was found. */
 export function killContained(ids: readonly string[]): boolean {
   for (let round = 0; round < KILL_ROUNDS; round++) {
     const left = containedProcesses(ids);
@@ -15,7 +15,7 @@ export function killContained(ids: readonly string[]): boolean {
   return true;
 }
 
-/** Sends SIGTERM to the container's first process, which is the one whose parent is outside. */
+/** Sends SIGTERM to the container's init process, that is, the process whose parent is outside the container. */
 export function terminateContained(id: string): void {
   const pids = containedProcesses([id]);
   for (const pid of pids)
@@ -34,8 +34,8 @@ export function containedProcesses(ids: readonly string[]): readonly number[] {
 }
 
 /**
- * Whether this process can see those of all containers. That is the case in the first pid namespace, where kernel
- * threads are visible.
+ * Whether this process can see the processes of all containers. That is the case in the root pid namespace, where
+ * kernel threads are visible.
  */
 export function seesAllProcesses(): boolean {
   try {

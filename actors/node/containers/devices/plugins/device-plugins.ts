@@ -16,5 +16,5 @@ export interface DevicePlugins {
   readonly close: () => void;
 }
 
-/** For a peer that does not look for drivers. */
+/** The implementation for a peer that does not discover DRA drivers. */
 export const NO_PLUGINS: DevicePlugins = { find: () => undefined, close: () => undefined };

@@ -11,16 +11,16 @@ import { openPluginSocket } from './plugin-socket.ts';
 
 /** How often the directory is read. */
 const POLL_INTERVAL_MS = 1_000;
-/** A driver that does not answer delays the others for this long. */
+/** A driver that does not respond delays the registration of other drivers for this long. */
 const REGISTRATION_TIMEOUT_MS = 5_000;
 
-/** One kind of drivers. Sockets of other kinds are left alone. */
+/** One type of kubelet plugin. Sockets of other plugin types are ignored. */
 export interface PluginKind<P> {
-  /** Their `PluginInfo.type`. */
+  /** The `PluginInfo.type` of these plugins. */
   readonly type: string;
-  /** Their name in the peer log. */
+  /** The name for this type of plugin in the peer log. */
   readonly what: string;
-  /** Why this node rejects the driver; undefined if it does not. */
+  /** Why this node rejects the driver; undefined if the driver is accepted. */
   readonly refusalOf: (info: PluginInfo) => string | undefined;
   /** An `invalid` error is reported to the driver. After other errors, registration is retried. */
   readonly open: (name: string, endpoint: string) => Promise<Result<P>>;
@@ -106,7 +106,7 @@ export function openPluginRegistry<P>(
   };
 }
 
-/** The identity of each socket, by name, to tell it from an earlier one. */
+/** The identity of each socket file, by name, to distinguish it from an earlier socket with the same name. */
 async function socketsIn(directory: string): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   for (const name of await readdir(directory).catch((): string[] => [])) {
@@ -117,7 +117,7 @@ async function socketsIn(directory: string): Promise<ReadonlyMap<string, string>
   return found;
 }
 
-/** Undefined for a socket of another kind of driver, which is left to others. */
+/** Undefined for the socket of another plugin type, which this registry ignores. */
 async function register<P>(
   path: string,
   kind: PluginKind<P>,

@@ -54,7 +54,10 @@ async function deepest(
   return { found: top, missing: names };
 }
 
-/** Opens one name at a time, relative to the handle of the last one. If a link appears meanwhile, it fails. */
+/**
+ * Opens one path component at a time, relative to the previous component's handle. Fails if a symlink appears
+ * meanwhile.
+ */
 async function walk(
   top: string,
   steps: readonly string[],
@@ -87,7 +90,7 @@ function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
-/** False when something already exists there. */
+/** False when the path already exists. */
 async function makeDirectory(path: string): Promise<boolean> {
   try {
     await mkdir(path, { mode: 0o700 });

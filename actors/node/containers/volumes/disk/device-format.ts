@@ -24,7 +24,7 @@ const FORMAT_ARGUMENTS = new Map([
 
 const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
 
-/** Returns the type, as mount(8) knows it. */
+/** Returns the file system type, by the name that mount(8) uses. */
 export async function fileSystemOn(
   device: string,
   forEmpty: string | undefined,
@@ -64,7 +64,10 @@ async function signatureOf(path: string): Promise<Result<string | undefined>> {
   return refuse(`the disk holds ${what} and no file system: empty it, or use volumeMode Block`);
 }
 
-/** Inspects bytes that were certainly read. Otherwise a brief server failure could get a disk with data formatted. */
+/**
+ * Probes a copy of the device's first bytes, which were certainly read. Otherwise a brief failure of the storage server
+ * could make a disk with data look empty and get it formatted.
+ */
 async function signatureAtStart(device: string): Promise<Result<string | undefined>> {
   const directory = await mkdtemp(join(tmpdir(), 'skein-disk-'));
   try {

@@ -8,8 +8,8 @@ import { mountsBelow } from './mount-table.ts';
 const BLOCK_BYTES = 512;
 
 /**
- * Files that disappear during the count are skipped, and so is what is mounted there: it takes no space here, and may
- * never answer.
+ * Skips files that disappear during the count. Also skips file systems mounted below the directory: they use no space
+ * on this disk, and may hang.
  */
 export const directoryUsage = async (path: string): Promise<DirectoryUsage> =>
   measure(path, new Set(await mountsBelow(path)));

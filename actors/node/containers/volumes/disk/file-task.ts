@@ -22,14 +22,14 @@ export type FileTask =
       readonly group?: number | undefined;
       readonly user?: PodUser | undefined;
     }
-  /** Error: invalid, if something else is there. */
+  /** Checks a hostPath volume's type. Error: invalid, if the path is of another type. */
   | {
       readonly type: 'host-path';
       readonly path: string;
       readonly wanted: HostPathType;
     };
 
-/** Throws errors of the disk. `tell` is called for each file that is done, because there may be very many. */
+/** Throws disk errors. Reports progress after each file, because there may be very many files. */
 export async function doFileTask(
   task: FileTask,
   onProgress: () => void = () => undefined,

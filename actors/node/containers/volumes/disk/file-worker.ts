@@ -21,7 +21,7 @@ export interface WorkerFailure {
 /** Returns what the task returns, and throws what it throws, or `timeout`. */
 export type FileWorker = (task: FileTask) => Promise<string>;
 
-/** `home` is where this peer has its own files. If that disk hangs, nothing here helps. */
+/** `home` is the directory of this peer's own files. A hang of that disk is not guarded against. */
 export function createFileWorker(
   home: string,
   timeoutMs: number,
@@ -65,7 +65,7 @@ function failureIn(error: SkeinError): SkeinError {
     const { code, message } = JSON.parse(error.message) as WorkerFailure;
     return new SkeinError(code, message);
   } catch {
-    // It has not even started.
+    // The helper process could not be started.
     return error;
   }
 }

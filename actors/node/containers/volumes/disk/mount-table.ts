@@ -10,7 +10,7 @@ export const mayMount = (): boolean => process.platform === 'linux' && process.g
 
 export interface MountPoint {
   readonly target: string;
-  /** As mount(8) knows it, such as `ext4`. */
+  /** The file system type as mount(8) names it, such as `ext4`. */
   readonly type: string;
 }
 
@@ -74,7 +74,7 @@ export async function bindMount(source: string, target: string): Promise<void> {
 /** A path may lead into a volume whose server does not answer. */
 const UNMOUNT_TIMEOUT_MS = 20_000;
 
-/** Unmounts all of them, even while they are in use. Throws with the message of umount(8). */
+/** Unmounts everything at `path` and below, even mounts that are in use. Throws with the message of umount(8). */
 export async function unmountBelow(path: string): Promise<void> {
   for (const target of await mountsBelow(path)) {
     const args = ['--no-canonicalize', '--lazy', target];

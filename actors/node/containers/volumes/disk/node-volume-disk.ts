@@ -30,9 +30,9 @@ import { isMarked, mark, markerOf } from './prepared-claims.ts';
 export interface NodeVolumeDiskOptions {
   /** Created with mode 0711. If the engine uses links instead of mounts, the pods' users must be able to reach it. */
   readonly directory: string;
-  /** An existing directory in memory; if undefined, one is mounted below `directory`. */
+  /** An existing directory on a tmpfs; if undefined, a tmpfs is mounted below `directory`. */
   readonly memory?: string | undefined;
-  /** Names in `memory` that belong to other parts of the peer, and are no pods. */
+  /** Names in the `memory` directory that belong to other parts of the peer, and not to pods. */
   readonly reserved?: readonly string[];
   /** Whether the engine mounts volumes: then each subPath has a mount of its own. */
   readonly isMounted: boolean;
@@ -52,7 +52,10 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
   const workIn = createFileWorker(directory, timeoutMs);
   let memoryReady: Promise<boolean> | undefined;
 
-  /** Finds or creates the directory in memory, once per run of this peer. True when it is in memory. */
+  /**
+   * Finds or creates the directory for in-memory volumes, once per run of this peer. True when the directory really is
+   * on a tmpfs.
+   */
   const openMemory = async (): Promise<boolean> => {
     await makeTraversableDirectory(directory, memory);
     if (options.memory !== undefined) return true;
@@ -85,7 +88,8 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     makeEmpty: (location, plan) =>
       attempt(async () => {
         const path = join(await podIn(pods, location.podUid), location.volume);
-        // It is in memory already, or the pod has mounted something there, whose server may not answer.
+        // The volume's tmpfs is already mounted, or the pod has mounted another file system at this path, whose server
+        // may hang.
         if ((await mountsBelow(path)).includes(path)) return path;
         const isNew = (await mkdir(path, { recursive: true })) !== undefined;
         const isMounted = plan.isMemory && mayMount() && (await mountEmpty(path, plan, log));
@@ -111,7 +115,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       }),
     checkHostPath: (path, wanted) =>
       attempt(async () => {
-        // Without a type, anything will do.
+        // A hostPath without a type is not checked.
         if (wanted !== '') await workIn({ type: 'host-path', path, wanted });
       }),
     openClaim: (podUid, { path, isOwned }, access) =>
@@ -230,7 +234,7 @@ async function mountEmpty(path: string, plan: EmptyPlan, log: Logger): Promise<b
   }
 }
 
-/** On a disk, only their user can read secrets, whatever mode the manifest sets. */
+/** Secret files that are stored on disk are readable only by their owner, whatever mode the manifest sets. */
 const withMode =
   ({ group }: VolumeLocation, isExposed: boolean) =>
   (file: WrittenFile): WrittenFile => {

@@ -13,10 +13,13 @@ const GROUP_ENTERS = 0o110;
 /** New files in such a directory get its group. */
 const SETGID = 0o2000;
 
-/** The mode of a file after its group may read it. */
+/** Adds the group's read permission to a file mode. */
 export const readableByGroup = (mode: number): number => mode | GROUP_READS;
 
-/** For fsGroup: the group owns everything and may read and write it. `tell` is called after each file. */
+/**
+ * For fsGroup: gives the group ownership of all files, with read and write permission. Reports progress after each
+ * file.
+ */
 export async function giveToGroup(
   path: string,
   gid: number,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { PodUser } from '../volume-disk.ts';
 import type { Ownership } from './atomic-files.ts';
 
-/** Pods' users can reach their files through it, but not list it. */
+/** A directory mode that lets pods' users traverse the directory, but not list it. */
 export const TRAVERSE_MODE = 0o711;
 const FOR_GROUP = 0o710;
 const USER_FILE = '.user';
@@ -39,7 +39,7 @@ const letThrough = async (path: string, gid: number): Promise<void> => {
   await chmod(path, FOR_GROUP);
 };
 
-/** The user of the pod. It is stored beside the volumes, because they exist longer than the peer runs. */
+/** The user of the pod. It is stored in a file beside the volumes, because the volumes outlive a run of the peer. */
 export async function userOfPod(pods: string, podUid: string): Promise<Ownership> {
   try {
     return JSON.parse(await readFile(join(pods, podUid, USER_FILE), 'utf8')) as PodUser;
@@ -67,7 +67,9 @@ export async function givePodTo(
   }
 }
 
-/** Only the files of a volume with generated files get this owner, since the peer itself replaces the directories. */
+/**
+ * In a volume with generated files, only the files get this owner, not the directories, which the peer itself replaces.
+ */
 async function giveVolume(path: string, { uid, gid }: PodUser): Promise<void> {
   const data = join(path, '..data');
   if ((await lstat(data).catch(() => undefined)) === undefined) return chown(path, uid, gid);

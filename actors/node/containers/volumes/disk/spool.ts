@@ -5,7 +5,7 @@ import { open, statfs, unlink } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { SkeinError } from '../../../../../runtime/index.ts';
 
-/** On a disk, unlike /tmp on many systems. */
+/** A directory that is on disk, unlike /tmp on many systems. */
 const DIRECTORY = '/var/tmp';
 
 /** Reads `source` to its end. The file has no name, so nothing is left of it when the stream closes or this peer dies. */

@@ -10,11 +10,11 @@ import { makeTraversableDirectory } from './pod-directories.ts';
 export interface SubPathRequest {
   readonly root: string;
   readonly subPath: string;
-  /** Where it is mounted, so that no pod can replace it. Absent where the path itself must do. */
+  /** Where the subPath is bind-mounted, so that no pod can replace it. Absent if the resolved path is used directly. */
   readonly target?: string | undefined;
 }
 
-/** Nothing may be mounted at the target. Returns the path for the container; throws errors of the disk. */
+/** The target must not be a mount point yet. Returns the path for the container; throws disk errors. */
 export async function prepareSubPath({ root, subPath, target }: SubPathRequest): Promise<string> {
   const contained = await openContained(root, subPath);
   try {

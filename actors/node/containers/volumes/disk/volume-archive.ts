@@ -18,7 +18,10 @@ const IDLE_TIMEOUT_MS = 120_000;
 const CHANGED = 1;
 const CHANGES = /: (file (changed|removed|shrank) |socket ignored)/i;
 
-/** A last line without a line feed was truncated here. */
+/**
+ * Whether tar's error output only reports files that changed. A last line without a line feed was truncated by the size
+ * limit.
+ */
 const reportsChanges = (errorText: string): boolean =>
   errorText
     .slice(0, errorText.lastIndexOf('\n'))
@@ -34,7 +37,7 @@ const startTar = (args: readonly string[]) => {
   child.stderr.on('data', (chunk: Buffer) => {
     errorText = (errorText + chunk.toString()).slice(0, STDERR_LIMIT);
   });
-  // It may end before it has read all. Its exit says why.
+  // tar may exit before it has read all input. Its exit status gives the reason.
   child.stdin.on('error', () => undefined);
   const ended = new Promise<Result<unknown>>((resolve) => {
     child.once('error', ({ message }) =>
@@ -86,7 +89,7 @@ export function fillVolume(path: string, over: () => void): VolumeFilling {
     add: async (bytes) => {
       silence.refresh();
       hereBytes += bytes.length;
-      // Without a drain the program has ended, and `finish` says why.
+      // If the stream never drains, tar has exited, and `finish` reports why.
       if (!child.stdin.write(bytes)) {
         await Promise.race([ended, new Promise((taken) => child.stdin.once('drain', taken))]);
       }

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../../../objects/storage/volume-packages.ts';
 import { mayMount } from './mount-table.ts';
 
-/** Why nothing of this type can be mounted here. */
+/** Why this machine cannot mount volumes of this type; undefined if it can. */
 export function refusalOf(type: string): string | undefined {
   if (!mayMount()) return `only a peer that runs as root on Linux mounts volumes of type ${type}`;
   return unmountableTypes(existsSync).includes(type)

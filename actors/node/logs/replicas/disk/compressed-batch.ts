@@ -6,13 +6,13 @@ import { pack, SkeinError, unpack } from '../../../../../runtime/index.ts';
 import { BATCH_BYTES, replicationBatch } from '../replica-batch.ts';
 import type { ReplicationBatch } from '../replica-batch.ts';
 
-/** Includes the pod records. */
+/** The size limit for a decompressed batch, including its pod records. */
 const UNCOMPRESSED_LIMIT_BYTES = 16 * BATCH_BYTES;
 
 export const zipBatch = (batch: ReplicationBatch): Promise<Uint8Array> =>
   promisify(gzip)(pack(batch), { level: 1 });
 
-/** Rejects with `corrupt` for anything else. */
+/** Rejects with `corrupt` if the bytes are not a valid compressed batch. */
 export async function unzipBatch(bytes: Uint8Array): Promise<ReplicationBatch> {
   try {
     const packed = await promisify(gunzip)(bytes, { maxOutputLength: UNCOMPRESSED_LIMIT_BYTES });

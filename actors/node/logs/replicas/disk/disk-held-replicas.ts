@@ -28,7 +28,7 @@ import { unzipBatch } from './compressed-batch.ts';
 
 /** The most backlog that a peer may send, measured by its size in that peer's archive. */
 const BACKLOG_LIMIT_BYTES = 256 * 1024 * 1024;
-/** Further nodes are not advertised. */
+/** The maximum number of nodes whose log replicas this peer advertises. */
 const NODES_LIMIT = 64;
 
 export interface DiskHeldReplicasOptions {
@@ -47,7 +47,7 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
   const growing = new Map<string, GrowingFiles>();
   const growingBytes = (): number =>
     [...growing.values()].reduce((sum, files) => sum + files.bytes(), 0);
-  /** Serialises each peer's batches, even if it did not wait for the reply. */
+  /** Serialises each peer's batches, even if the sender did not wait for the reply. */
   const turns = new Map<string, Promise<unknown>>();
   const inTurn = <T>(peer: string, work: () => Promise<T>): Promise<T> => {
     const done = (turns.get(peer) ?? Promise.resolve()).then(work);
@@ -104,7 +104,8 @@ export function createDiskHeldReplicas(options: DiskHeldReplicasOptions): HeldLo
         }
         writeReplicaMetadata(paths, { node, ...(keptMs !== undefined && { keptMs }) });
         const { upToMs = 0 } = readReplicaMetadata(paths) ?? {};
-        // Files of machines that are gone will not grow any more. They are deleted like all others.
+        // Partly received files of machines that are gone will not grow any more. They are subject to retention like
+        // all other files.
         for (const other of growing.keys()) {
           if (isInactive(logReplicaPaths(directory, other))) growing.delete(other);
         }

@@ -19,7 +19,7 @@ const SECTOR_BYTES = 512;
 const DEVICES_LIMIT = 64;
 
 const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'steal'];
-/** In column order, starting from the fourth; the other columns are not exported. */
+/** The exported columns of /proc/diskstats, by zero-based index. The counters begin at the fourth column. */
 const DISK_COLUMNS: readonly (readonly [number, string, string, number])[] = [
   [3, 'reads_completed_total', 'Reads.', 1],
   [5, 'read_bytes_total', 'Bytes read.', SECTOR_BYTES],

@@ -6,7 +6,9 @@ import { quantityUnits } from '../../../../values/quantity.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
 import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
 
-/** Per kind. Further objects are left out, because one peer has to store all their series. */
+/**
+ * The maximum number of objects per kind. Further objects are left out, because one peer has to store all their series.
+ */
 const OBJECTS_LIMIT = 2_000;
 
 type Told<K extends KindName> = readonly [

@@ -13,7 +13,7 @@ import type { RequestMeter } from './request-meter.ts';
 import { createRequestMeter } from './request-meter.ts';
 import type { WebhookMeter } from './webhook-meter.ts';
 
-/** In seconds. */
+/** The bucket bounds, in seconds. */
 const LAG_BOUNDS = [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
 
 export interface ExpositionOptions {

@@ -5,12 +5,12 @@ import { createHistogram } from './histogram.ts';
 import type { Histogram } from './histogram.ts';
 import type { Labels, MetricFamily, Sample } from './metric-family.ts';
 
-/** In seconds. */
+/** The bucket bounds, in seconds. */
 const DURATION_BOUNDS = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 /** How many webhooks have metrics. Beyond that, the least recently called one is evicted. */
 const WEBHOOKS_LIMIT = 500;
 
-/** The metrics of one webhook: each set of labels by its text. */
+/** The metrics of one webhook, with each label set keyed by its text. */
 interface Row {
   readonly durations: Map<string, { readonly labels: Labels; readonly histogram: Histogram }>;
   readonly rejections: Map<string, { readonly labels: Labels; count: number }>;
@@ -22,7 +22,7 @@ export interface WebhookMeter {
   readonly families: () => readonly MetricFamily[];
 }
 
-/** The labels of a rejection; undefined if the call was not one. */
+/** The labels of a rejection; undefined if the webhook call did not reject the request. */
 function rejectionOf(outcome: CallOutcome, isIgnored: boolean): Labels | undefined {
   switch (outcome.type) {
     case 'allowed':
