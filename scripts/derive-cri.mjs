@@ -104,9 +104,9 @@ const calls = Object.values(services).flatMap(({ methods }) =>
 );
 
 process.stdout
-  .write(`// What of CRI v1 this project speaks. Written by scripts/derive-cri.mjs. Do not edit.
+  .write(`// The CRI v1 messages that Skein uses. Written by scripts/derive-cri.mjs. Do not edit.
 
-/** By name, as protobufjs reads them. */
+/** The message types by name, as protobufjs descriptors. */
 export const CRI_MESSAGES = {
 ${Object.entries(messages)
   .map(([name, shape]) => `  ${name}: ${JSON.stringify(shape)},`)

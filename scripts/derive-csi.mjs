@@ -83,9 +83,9 @@ const shapes = messages.map(([name, { fields, values, oneofs = {} }]) => {
 });
 
 process.stdout
-  .write(`// What of the Container Storage Interface this project speaks. Written by scripts/derive-csi.mjs. Do not edit.
+  .write(`// The Container Storage Interface messages that Skein uses. Written by scripts/derive-csi.mjs. Do not edit.
 
-/** By name, as protobufjs reads them. */
+/** The message types by name, as protobufjs descriptors. */
 export const CSI_MESSAGES = {
 ${messages.map(([name, shape]) => `  ${name}: ${JSON.stringify(shape)},`).join('\n')}
 };

@@ -22,7 +22,7 @@ const texts = PLURALS.map((plural) =>
 );
 
 process.stdout
-  .write(`// The kinds of the Gateway API as each zone gets them, from their published definitions.
+  .write(`// The Gateway API's CustomResourceDefinitions that every zone installs, derived from the published ones.
 // Written by scripts/derive-gateway.mjs. Do not edit.
 
 /** A CustomResourceDefinition each, as JSON. */

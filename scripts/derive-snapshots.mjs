@@ -13,7 +13,7 @@ const texts = PLURALS.map((plural) =>
 );
 
 process.stdout
-  .write(`// The kinds of volume snapshots as each zone gets them, from their published definitions.
+  .write(`// The volume snapshot CustomResourceDefinitions that every zone installs, derived from the published ones.
 // Written by scripts/derive-snapshots.mjs. Do not edit.
 
 /** A CustomResourceDefinition each, as JSON. */

@@ -124,7 +124,7 @@ describe('limits on queries, with a heap of 256 MB', () => {
       name: 'texts of a log search',
       send: (size) => search('contains', 'x'.repeat(size)),
       sizes: [20, 4_096, 4_097],
-      refusal: /more than 4096 characters/,
+      refusal: /exceed 4096 characters/,
     },
     {
       name: 'regular expressions of a log search',

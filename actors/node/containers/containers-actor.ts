@@ -10,7 +10,7 @@ import type { Actor, Result } from '../../../runtime/index.ts';
 import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
 import { isHeldByFinalizer } from '../../objects/finalizers.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
-import type { KindName, Stored } from '../../kinds/kinds.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
 import { isPodServed } from '../../objects/routing/service-slices.ts';
@@ -25,6 +25,7 @@ import {
   orphanEnded,
   straysReleased,
 } from './containers-departure.ts';
+import { AWAITED_KINDS, awaitedChanged } from './containers-awaiting.ts';
 import {
   queueEvent,
   flush,
@@ -60,10 +61,9 @@ import { refusalOf } from './pod-admission.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { initialLifecycle } from './pod/pod-adoption.ts';
 import type { FoundPod } from './pod/pod-adoption.ts';
-import { graceMsOf, isRefused, isServing } from './pod/pod-state.ts';
+import { graceMsOf, isServing } from './pod/pod-state.ts';
 import type { Ending, PodLifecycle } from './pod/pod-state.ts';
 import { createStartQueue } from './pod/start-queue.ts';
-import { refersTo, startReferences } from './pod/pod-references.ts';
 import {
   withActualResources,
   desiredResources,
@@ -75,16 +75,6 @@ import { BATCH_LIMIT } from './status-batch.ts';
 
 const POD_PREFIX = 'pod-';
 const BARRIER_TIMEOUT_MS = 5_000;
-
-/** Objects that the start of a pod may wait for. */
-const AWAITED_KINDS: readonly KindName[] = [
-  'ConfigMap',
-  'Secret',
-  'ClusterTrustBundle',
-  'PodCertificateRequest',
-  'ServiceAccount',
-  'PersistentVolumeClaim',
-];
 
 /**
  * A pod that is about to end may still use the resources. The delay also limits how fast the replacements of a
@@ -360,17 +350,6 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorCont
     const isServed = isPodServed(state.objects.view, uid);
     const event = { type: 'end', graceMs: graceMsOf(object), isServed } as const;
     entry.ref.tell({ type: 'happened', event });
-  }
-}
-
-/** Pods that failed to start because of a missing object try again at once, without waiting for their back-off. */
-function awaitedChanged({ objects, pods }: ContainersState, { key }: ObjectChange): void {
-  for (const [uid, { ref, lifecycle }] of pods) {
-    if (!isRefused(lifecycle)) continue;
-    const pod = objects.view.getByUid('Pod', uid);
-    if (pod !== undefined && refersTo(pod, key, startReferences)) {
-      ref.tell({ type: 'happened', event: { type: 'awaited-changed' } });
-    }
   }
 }
 

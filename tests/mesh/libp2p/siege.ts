@@ -119,13 +119,18 @@ export async function beginSiege(): Promise<Siege> {
   await until([victim, friend], linked, 'linked');
   answerQuestions(victim);
   const rogue = await startRogue(generateIdentity());
-  const loudLines = (): number =>
-    victim.log.lines().filter(({ level }) => level !== 'debug').length;
+  // Stalls are left out: their number depends on the load of the machine, and the response time is checked separately.
+  const loudLines = (): readonly string[] =>
+    victim.log
+      .lines()
+      .flatMap(({ level, message }) =>
+        level === 'debug' || /stalled/.test(message) ? [] : message,
+      );
 
   const withstand: Siege['withstand'] = async (flood) => {
     collectGarbage();
     const beforeBytes = usedBytes();
-    const beforeLines = loudLines();
+    const beforeLines = loudLines().length;
     const finish = interview(friend, victim);
     await flood();
     const { answers, slowestMs } = await finish();
@@ -134,8 +139,8 @@ export async function beginSiege(): Promise<Siege> {
     collectGarbage();
     const grownBytes = usedBytes() - beforeBytes;
     ok(grownBytes < GROWTH_LIMIT_BYTES, `${Math.round(grownBytes / MIB)} MiB more in memory`);
-    const lines = loudLines() - beforeLines;
-    ok(lines <= LINES_LIMIT, `${lines} lines more in the log`);
+    const lines = loudLines().slice(beforeLines);
+    ok(lines.length <= LINES_LIMIT, `too many log lines:\n${lines.join('\n')}`);
     ok(victim.transport.isLinked(friend.identity.peer));
     equal(victim.mesh.member(friend.identity.peer)?.status, 'alive');
   };

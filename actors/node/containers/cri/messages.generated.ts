@@ -1,6 +1,6 @@
-// What of CRI v1 this project speaks. Written by scripts/derive-cri.mjs. Do not edit.
+// The CRI v1 messages that Skein uses. Written by scripts/derive-cri.mjs. Do not edit.
 
-/** By name, as protobufjs reads them. */
+/** The message types by name, as protobufjs descriptors. */
 export const CRI_MESSAGES = {
   AttachRequest: {"fields":{"containerId":{"type":"string","id":1},"stdin":{"type":"bool","id":2},"tty":{"type":"bool","id":3},"stdout":{"type":"bool","id":4},"stderr":{"type":"bool","id":5}}},
   AttachResponse: {"fields":{"url":{"type":"string","id":1}}},

@@ -1,6 +1,6 @@
-// What of the Container Storage Interface this project speaks. Written by scripts/derive-csi.mjs. Do not edit.
+// The Container Storage Interface messages that Skein uses. Written by scripts/derive-csi.mjs. Do not edit.
 
-/** By name, as protobufjs reads them. */
+/** The message types by name, as protobufjs descriptors. */
 export const CSI_MESSAGES = {
   BoolValue: {"fields":{"value":{"type":"bool","id":1}}},
   CapacityRange: {"fields":{"requiredBytes":{"type":"int64","id":1},"limitBytes":{"type":"int64","id":2}}},

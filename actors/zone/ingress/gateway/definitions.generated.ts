@@ -1,4 +1,4 @@
-// The kinds of the Gateway API as each zone gets them, from their published definitions.
+// The Gateway API's CustomResourceDefinitions that every zone installs, derived from the published ones.
 // Written by scripts/derive-gateway.mjs. Do not edit.
 
 /** A CustomResourceDefinition each, as JSON. */

@@ -1,4 +1,4 @@
-// The kinds of volume snapshots as each zone gets them, from their published definitions.
+// The volume snapshot CustomResourceDefinitions that every zone installs, derived from the published ones.
 // Written by scripts/derive-snapshots.mjs. Do not edit.
 
 /** A CustomResourceDefinition each, as JSON. */
