@@ -188,7 +188,7 @@ describe('small texts', () => {
 
   it('changes of labels come after the objects', () => {
     assert.deepEqual(parseChanges(['node', 'peer-1', 'a=b', 'c=', 'd-'], 'label'), {
-      words: ['node', 'peer-1'],
+      args: ['node', 'peer-1'],
       changes: { a: 'b', c: '', d: null },
     });
     wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets a key, KEY- removes/);

@@ -132,7 +132,7 @@ describe('the rules that a user holds', () => {
     const wanted = rule(many, many, many);
     assert.deepEqual(uncovered([], [wanted]), {
       type: 'too-many',
-      deeds: 1_000_000,
+      actions: 1_000_000,
       limit: 50_000,
     });
     assert.deepEqual(missing([rule(['*'], ['*'], ['*'])], [wanted]), []);

@@ -112,7 +112,7 @@ describe('the mount of a snapshot', () => {
 
   it('uses short layer paths, and refuses more options than the kernel would read', () => {
     assert.deepEqual(overlay(2), {
-      words: ['-t', 'overlay', '-o', 'index=off,lowerdir=10000/fs:10001/fs,ro', '--', 'overlay'],
+      args: ['-t', 'overlay', '-o', 'index=off,lowerdir=10000/fs:10001/fs,ro', '--', 'overlay'],
       cwd: SNAPSHOTS,
     });
     assert.match(overlay(127).args[3]!, /:10126\/fs,ro$/);
