@@ -17,25 +17,25 @@ export interface AdmissionObserver {
   readonly warn: (text: string) => void;
   /** For the audit log. */
   readonly annotate: (key: string, value: string) => void;
-  /** Called before a call that may take long. */
+  /** Called before a webhook call, which may take a long time. */
   readonly waits: () => void;
 }
 
 export interface AdmissionRequest {
   readonly operation: Operation;
-  /** The kind in the version in which it is written. */
+  /** The object's kind, in the API version in which the object is written. */
   readonly served: ServedKind;
-  /** Empty for the object itself. */
+  /** The subresource of the request; empty if the request is for the object itself. */
   readonly subresource: string;
   /** The kind of `object` and `old` if it is not the served kind, such as a Scale. */
   readonly other?: GroupVersionKind;
   readonly namespace: string;
   readonly name: string;
   readonly user: Requester;
-  /** Such as CreateOptions; null for a connection. */
+  /** The request's options, such as CreateOptions; null for a CONNECT request. */
   readonly options: object | null;
   readonly isDryRun: boolean;
-  /** As it would be stored; undefined for a deletion. */
+  /** The object as it would be stored; undefined for a deletion. */
   readonly object: KubernetesObject | undefined;
   readonly old: KubernetesObject | undefined;
   /** The deadline on the monotonic clock, after which no webhook is called. */
@@ -90,7 +90,7 @@ const resourceOf = ({ names }: ServedKind) => {
   return { group, version, resource };
 };
 
-/** A Namespace counts as part of itself. */
+/** The request's namespace. For a Namespace object, this is the object's own name. */
 export const namespaceOf = ({ served, namespace, name }: AdmissionRequest): string =>
   served.id === 'Namespace' ? name : namespace;
 

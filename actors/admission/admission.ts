@@ -57,7 +57,8 @@ export function createAdmissionChain(options: AdmissionOptions): Admission {
       const { id } = request.served;
       if (concernsSecurity(view, request)) return true;
       const known = configurations();
-      // So that a webhook or policy that refuses everything can be deleted.
+      // Webhook and policy configurations skip admission, so that a webhook or policy that refuses everything can be
+      // deleted.
       if (known === undefined || isConfiguring(id)) return false;
       return (
         [...known.mutatingWebhooks, ...known.validatingWebhooks].some((hook) =>

@@ -30,7 +30,7 @@ export interface AdmittedObjectsOptions {
   readonly objects: Objects;
   readonly store: Pick<Store, 'view'>;
   readonly admission: Admission;
-  /** Whether writes on this behalf have already passed admission. */
+  /** Whether writes made on behalf of this writer have already passed admission. */
   readonly isSeen: (behalf: Behalf) => boolean;
   /** The name of this peer's Node. */
   readonly node: string;

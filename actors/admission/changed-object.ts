@@ -9,9 +9,9 @@ import { prepareCreateOf, prepareUpdateOf } from '../kinds/write-preparation.ts'
 
 export interface Change {
   readonly changed: KubernetesObject;
-  /** Undefined for a new object. */
+  /** The stored object; undefined if the object is being created. */
   readonly old: KubernetesObject | undefined;
-  /** Undefined for the whole object. */
+  /** The subresource that is written; undefined if the whole object is written. */
   readonly part?: PartName | StatusSubresource | undefined;
   readonly user: Requester;
   readonly nowMs: number;

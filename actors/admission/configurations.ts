@@ -29,7 +29,7 @@ const hooksOf = (view: Pick<ObjectView, 'list'>, kind: Kind): readonly Hook[] =>
     })),
   );
 
-/** Watches the view for as long as the view exists. */
+/** Creates the cache of webhooks and policies, which watches the object view for the view's whole lifetime. */
 export function createConfigurations(
   view: Pick<ObjectView, 'list' | 'watch'>,
 ): () => Configurations | undefined {

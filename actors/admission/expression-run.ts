@@ -15,14 +15,14 @@ import { describeRequest } from './admission-request.ts';
 import type { AdmissionRequest } from './admission-request.ts';
 import { shown } from './presented-object.ts';
 
-/** What one expression may cost, as in Kubernetes. */
+/** The CEL cost limit for one expression, as in Kubernetes. */
 const CALL_COST_LIMIT = 1_000_000;
-/** What all match conditions of a webhook or a policy may cost for one request. */
+/** The CEL cost limit for all match conditions of a webhook or a policy, per request. */
 export const CONDITIONS_COST_LIMIT = 2_500_000;
-/** What all other expressions of a policy may cost for one request. */
+/** The CEL cost limit for a policy's expressions other than match conditions, per request. */
 export const POLICY_COST_LIMIT = 10_000_000;
 
-/** Whether a user may do something. */
+/** Checks whether a user is authorized to make a request. */
 export type CheckAccess = (user: Requester, query: AccessRequest) => AccessDecision;
 
 export interface ExpressionPorts {

@@ -15,8 +15,8 @@ export interface Mutator {
   /** Whether the mutator is reinvoked after later mutations. */
   readonly repeats: boolean;
   /**
-   * The object, mutated or not; undefined if the mutator does not match the request. `place` is its position, for the
-   * audit log.
+   * Returns the object, mutated or not; undefined if the mutator does not match the request. `position` is the
+   * mutator's position in the chain, for the audit log.
    */
   readonly mutate: (
     request: AdmissionRequest,
@@ -34,7 +34,10 @@ export async function mutateInRounds(
   complete: Complete,
 ): Promise<KubernetesObject | Refusal | undefined> {
   let { object } = request;
-  /** The mutators that must be reinvoked if the object changes from now on, and those for which it has changed. */
+  /**
+   * The mutators to reinvoke if the object changes later, and the mutators after whose run the object has already
+   * changed.
+   */
   const waiting = new Set<string>();
   const again = new Set<string>();
   const take = (next: KubernetesObject): void => {

@@ -26,7 +26,8 @@ function bindingOf(pod: Pod): KubernetesObject {
 }
 
 /**
- * Undefined for the last step of a deletion, which was admitted when it began, and for a write that will fail anyway.
+ * Describes the write as an API request. Returns undefined for the last step of a deletion, which was admitted when the
+ * deletion began, and for a write that will fail anyway.
  */
 export function seenWrite(
   { type, kind, object }: ObjectWrite,

@@ -55,7 +55,7 @@ export async function convertedRequest(
   return { ...request, object: found(object), old: found(old) };
 }
 
-/** A changed object in the version in which it is written. */
+/** Converts a mutated object back to the API version in which it is written. */
 export async function convertedBack(
   convert: Convert,
   { served, other }: AdmissionRequest,

@@ -85,7 +85,7 @@ function selects(
   return objects?.length === 0 || fits(request.object) || fits(request.old);
 }
 
-/** The version of the kind in which the webhook wants to see the request; undefined if the webhook does not match. */
+/** The version of the kind in which the webhook must receive the request; undefined if the webhook does not match. */
 export function webhookForm(
   webhook: Omit<MatchResources, 'resourceRules'> & { readonly rules?: AdmissionRule[] },
   request: AdmissionRequest,
@@ -95,7 +95,7 @@ export function webhookForm(
   return form !== undefined && selects(webhook, request, view) ? form : undefined;
 }
 
-/** The same for a policy or its binding, where an empty list of rules matches everything. */
+/** Like `webhookForm`, for a policy or its binding. An empty list of rules matches every request. */
 export function policyForm(
   match: MatchResources | undefined,
   request: AdmissionRequest,

@@ -1,4 +1,4 @@
-// CustomResourceDefinitions without their schemas: enough to see which names are taken, and whether one is being
+// CustomResourceDefinitions without their schemas: enough to see which names are taken and which CRDs are being
 // deleted.
 
 import type { Stored } from '../kinds/kinds.ts';

@@ -14,12 +14,12 @@ import { hash32, hash64 } from '../kinds/values/stable-hash.ts';
 export const EVENT_RETENTION_MS = 3_600_000;
 /** Different messages make at most this many events for one object, reason and component. */
 export const EVENTS_PER_REASON = 8;
-/** This many occurrences are counted without delay. */
+/** The number of repeats of an event that are counted before rate limiting begins. */
 const COUNT_BURST = 10;
-/** After that, only one occurrence is counted per interval. */
+/** After the initial burst, only one repeat of an event is counted per interval. */
 const COUNT_INTERVAL_MS = 300_000;
 const MESSAGE_LIMIT = 1_024;
-/** How much of the object's name is used, so that the event's name stays valid. */
+/** The maximum number of characters of the object's name in an event's name, so that the event's name stays valid. */
 const NAME_LIMIT = 200;
 
 /** Something that happened to an object. */
@@ -32,9 +32,9 @@ export interface Occurrence {
   /** One word in CamelCase. */
   readonly reason: string;
   readonly message: string;
-  /** The component that reports it, such as `scheduler`. */
+  /** The component that reports the event, such as `scheduler`. */
   readonly component: string;
-  /** The node from which it is reported. */
+  /** The node that reports the event. */
   readonly host?: string;
   readonly nowMs: number;
   /** The uid for the event object, if a new one is created. */
@@ -42,8 +42,8 @@ export interface Occurrence {
 }
 
 /**
- * Returns the write that records it: a new event, or an old one with a higher count. Undefined when it repeats too
- * fast to be written.
+ * Returns the write that records an occurrence: a new Event, or an existing Event with a higher count. Returns
+ * undefined if the occurrence is rate-limited.
  *
  *   object, fieldPath, type, reason, component ---> series
  *   hash of the message modulo EVENTS_PER_REASON -> event of the series, named by both

@@ -32,8 +32,8 @@ const remove: Write = (kind, object) => ({
 });
 
 /**
- * Deletes an object without finalizers, and marks one with finalizers as being deleted. For pods, only if they have
- * ended.
+ * Deletes an object that has no finalizers, and marks an object with finalizers as being deleted. Use it for a pod only
+ * once the pod has ended.
  */
 export const deletionOf = (kind: KindId, object: KubernetesObject, nowMs: number): ObjectWrite =>
   finalizersOf(object).length === 0
@@ -47,7 +47,7 @@ export const deletionOf = (kind: KindId, object: KubernetesObject, nowMs: number
         },
       });
 
-/** Removes one finalizer. An object that is being deleted and has no other is then deleted. */
+/** Removes one finalizer. An object that is being deleted and has no other finalizer is then deleted. */
 export function withoutFinalizer(
   kind: KindId,
   object: KubernetesObject,

@@ -2,6 +2,6 @@
 
 import type { ObjectView } from './objects.ts';
 
-/** Empty if there is no such namespace. */
+/** The uid of a namespace; empty if the namespace does not exist. */
 export const uidOfNamespace = (view: Pick<ObjectView, 'get'>, namespace: string): string =>
   view.get('Namespace', '', namespace)?.metadata?.uid ?? '';

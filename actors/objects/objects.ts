@@ -16,9 +16,9 @@ import type {
 export interface ObjectChange<K extends KindId = KindId> {
   readonly kind: K;
   readonly key: ObjectKey;
-  /** Undefined when it was deleted. */
+  /** The object after the change; undefined if the object was deleted. */
   readonly object: Stored<K> | undefined;
-  /** Undefined when it was created. */
+  /** The object before the change; undefined if the object was created. */
   readonly previous: Stored<K> | undefined;
 }
 
@@ -45,9 +45,12 @@ export interface ObjectView {
   readonly getByUid: <K extends KindId>(kind: K, uid: string) => Stored<K> | undefined;
   /** Sorted by key. Without a namespace, the objects of all namespaces. */
   readonly list: <K extends KindId>(kind: K, namespace?: string) => readonly Stored<K>[];
-  /** The same objects as stored text, unparsed. It is a snapshot, so a long list can be answered in small steps. */
+  /**
+   * Like `list`, but returns the stored JSON unparsed. The result is a snapshot, so a long list can be served in small
+   * steps.
+   */
   readonly texts: (kind: KindId, namespace?: string) => readonly KeyValue[];
-  /** Parses one of those texts. */
+  /** Parses one entry returned by `texts`. */
   readonly parsed: <K extends KindId>(text: KeyValue) => Stored<K>;
   /** Objects of `kind` whose controller has this uid. */
   readonly listOwnedBy: <K extends KindId>(kind: K, ownerUid: string) => readonly Stored<K>[];
@@ -59,7 +62,7 @@ export interface ObjectView {
     namespace: string,
     selector: Selector | undefined,
   ) => readonly Stored<K>[];
-  /** The matching objects that have no controller. The others are not even parsed. */
+  /** The matching objects that have no controller. Objects with a controller are not even parsed. */
   readonly listOrphans: <K extends LabelledKind>(
     kind: K,
     namespace: string,
@@ -71,7 +74,7 @@ export interface ObjectView {
     namespace: string,
     labels: Labels | undefined,
   ) => readonly Stored<K>[];
-  /** The Services with this cluster address, or the slices with such an endpoint, in key order. */
+  /** The Services with this cluster IP, or the EndpointSlices with a matching endpoint, in key order. */
   readonly listLeadingTo: <K extends RoutingKind>(
     kind: K,
     target: RoutingTarget,
@@ -88,7 +91,10 @@ export interface ObjectView {
   ) => readonly Stored<K>[];
   /** Pods bound to this node. */
   readonly podsOnNode: (node: string) => readonly Stored<'Pod'>[];
-  /** Reports every change of these kinds from now on, after the view was updated. Returns a function that stops it. */
+  /**
+   * Reports every change of these kinds from now on, after the view was updated. Returns a function that stops the
+   * watch.
+   */
   readonly watch: (kinds: WatchedKinds, changed: (change: ObjectChange) => void) => () => void;
 }
 
@@ -102,7 +108,7 @@ export type ObjectWrite =
   | { readonly type: 'update'; readonly kind: KindId; readonly object: ObjectTypes[KindId] }
   | { readonly type: 'delete'; readonly kind: KindId; readonly object: ObjectTypes[KindId] };
 
-/** What is written together. `also` adds comparisons and operations on keys without objects. */
+/** The writes of one transaction. `also` adds comparisons and operations on keys that hold no objects. */
 export interface ProposedWrite {
   readonly writes: readonly ObjectWrite[];
   readonly also?: Pick<Transaction, 'compare' | 'success'>;
@@ -115,11 +121,11 @@ export interface RefusedWrite {
 
 /** A writer's hooks for the admission of its writes. */
 export interface AdmissionHooks {
-  /** Called before an external service is asked, which may take long. */
+  /** Called before a webhook is called, which may take a long time. */
   readonly waits?: () => void;
   /**
-   * What to write instead if admission refuses these writes. Undefined for nothing, which is the default. Called at
-   * most once.
+   * Returns a replacement transaction if admission refuses these writes, or undefined (the default) to write nothing.
+   * Called at most once.
    */
   readonly without?: (refused: readonly RefusedWrite[]) => ProposedWrite | undefined;
 }
@@ -127,9 +133,10 @@ export interface AdmissionHooks {
 export interface Objects {
   readonly view: ObjectView;
   /**
-   * Writes all of these at one revision, or none: `conflict` when one is outdated. `also` adds comparisons and
-   * operations on keys without objects, such as allocation records. `behalf` says for whom it is written; the leader
-   * checks that, and answers `forbidden` when it is not allowed. By default the peer writes for itself.
+   * Writes all objects atomically at one revision. Fails with `conflict` if any object is outdated. `also` adds
+   * comparisons and operations on keys that hold no objects, such as allocation records. `behalf` names on whose behalf
+   * the write is made (default: the peer itself); the leader checks that writer's permissions and may answer
+   * `forbidden`.
    */
   readonly write: (
     writes: readonly ObjectWrite[],

@@ -17,7 +17,7 @@ export class ExactSum {
   }
 }
 
-/** The mean, also of numbers whose sum would be too large for a number. */
+/** Computes the mean, even if the sum of the numbers would overflow. */
 export function exactMean(count: number, at: (index: number) => number): number {
   const sum = new ExactSum();
   let infinite = false;

@@ -25,7 +25,7 @@ function groupsOf<T extends { readonly labels: Labels }>(
   return groups;
 }
 
-/** NaN counts only where there is nothing else. */
+/** The minimum or maximum. The result is NaN only if all values are NaN. */
 const extreme = (values: Float64Array, better: (a: number, b: number) => boolean): number =>
   values.reduce((best, value) => (better(value, best) || Number.isNaN(best) ? value : best));
 
@@ -35,7 +35,7 @@ function sum(values: Float64Array): number {
   return exact.value;
 }
 
-/** From the results for parts of a group to that for all of it. */
+/** For each aggregation, the function that combines a group's partial results into the group's total. */
 export const ofParts: Readonly<Record<Fold['by'], (values: Float64Array) => number>> = {
   sum,
   count: sum,

@@ -8,7 +8,9 @@ import { QueryError } from './query-error.ts';
 /** For the `size` of all regular expressions in one request. */
 export const PATTERN_SIZE_LIMIT = 5_000;
 export const PATTERNS_TOO_LARGE = `the regular expressions are too large, the limit is ${PATTERN_SIZE_LIMIT} instructions together: shorten them, or repeat less with {n}`;
-/** Characters times instructions, for one series. A match cannot be paused. */
+/**
+ * The limit on label characters times regex instructions for one series. It is needed because a match cannot be paused.
+ */
 export const MATCH_LIMIT = 3_000_000;
 /** The work to compile one instruction. */
 const COMPILE_WORK = 500;
@@ -19,7 +21,9 @@ export interface LabelPattern {
   readonly instructions: number;
 }
 
-/** Throws a `QueryError`, in which `where` says where the pattern stands. */
+/**
+ * Compiles a label regex. Throws a `QueryError` whose message includes `where`, the pattern's location in the query.
+ */
 export function labelPattern(text: string, where: string, budget?: QueryBudget): LabelPattern {
   const { instructions, size } = patternSize(text);
   if (size > PATTERN_SIZE_LIMIT) throw new QueryError(PATTERNS_TOO_LARGE);

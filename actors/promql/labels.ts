@@ -1,27 +1,27 @@
 // The labels of a series, as one flat list: small in memory, quick to compare, the same on every peer.
 
 /**
- * Names and their values by turns, sorted by name: `['__name__', 'up', 'job', 'web']`. No value is empty: a label without
- * a value is a label that is not there. The metric's name is the label `__name__`.
+ * Alternating label names and values, sorted by name: `['__name__', 'up', 'job', 'web']`. No value is empty: a label
+ * with an empty value counts as absent. The metric's name is the label `__name__`.
  */
 export type Labels = readonly string[];
 
 export const METRIC_NAME = '__name__';
 
 /**
- * Distinguishes a namespace from a later one of the same name. Stored series have it and matchers see it; no result
- * shows it.
+ * The label that distinguishes a namespace from a later namespace of the same name. Stored series have it and matchers
+ * see it, but results never show it.
  */
 export const NAMESPACE_UID = '__namespace_uid__';
 
-/** Labels from pairs in any order. Of a name that comes twice, the last counts. */
+/** Builds labels from pairs in any order. If a name occurs twice, the last value wins. */
 export function labelsOf(pairs: Iterable<readonly [string, string]>): Labels {
   const known = new Map(pairs);
   const names = [...known.keys()].filter((name) => known.get(name) !== '').sort();
   return names.flatMap((name) => [name, known.get(name)!]);
 }
 
-/** Empty if there is no such label. */
+/** The value of a label; empty if the label is absent. */
 export function labelValue(labels: Labels, name: string): string {
   for (let at = 0; at < labels.length; at += 2) {
     if (labels[at] === name) return labels[at + 1]!;
@@ -29,10 +29,10 @@ export function labelValue(labels: Labels, name: string): string {
   return '';
 }
 
-/** The same text for the same labels, for a `Map`. */
+/** A string that is equal for equal labels, for use as a `Map` key. */
 export const labelsKey = (labels: Labels): string => labels.join('\u0001');
 
-/** Those labels whose names the test wants. */
+/** The labels whose names satisfy `wanted`. */
 export function chosenLabels(labels: Labels, wanted: (name: string) => boolean): Labels {
   const chosen: string[] = [];
   for (let at = 0; at < labels.length; at += 2) {
@@ -45,7 +45,7 @@ export function chosenLabels(labels: Labels, wanted: (name: string) => boolean):
 export const shownLabels = (stored: Labels): Labels =>
   chosenLabels(stored, (name) => name !== NAMESPACE_UID);
 
-/** With one label put in, in the place of another value if there is one. An empty value takes it away. */
+/** Returns the labels with one label added or replaced. An empty value removes the label. */
 export function withLabel(labels: Labels, name: string, value: string): Labels {
   const result: string[] = [];
   let isPlaced = value === '';
@@ -65,7 +65,7 @@ export function* labelPairs(labels: Labels): Generator<readonly [string, string]
   for (let at = 0; at < labels.length; at += 2) yield [labels[at]!, labels[at + 1]!];
 }
 
-/** By the first label that differs, its name first. */
+/** Orders label sets by the first label that differs, comparing its name before its value. */
 export function compareLabels(a: Labels, b: Labels): number {
   const shared = Math.min(a.length, b.length);
   for (let at = 0; at < shared; at++) {
@@ -78,7 +78,7 @@ export function compareLabels(a: Labels, b: Labels): number {
 export const isNameLabel = (name: string): boolean =>
   name === METRIC_NAME || name === '__type__' || name === '__unit__';
 
-/** As people write them: `up{job="web"}`. */
+/** Formats labels in PromQL notation: `up{job="web"}`. */
 export function labelsText(labels: Labels): string {
   const pairs = [...labelPairs(labels)]
     .filter(([name]) => name !== METRIC_NAME)

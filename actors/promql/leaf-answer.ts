@@ -20,7 +20,7 @@ const ofNewest: Readonly<Record<'newest' | 'newest_time', OfWindow>> = {
     values[end - 1] === NO_VALUE ? NO_VALUE : times[end - 1]! / 1000,
 };
 
-/** Stale marks tell where a series ended. Functions over a range look at what was before. */
+/** Removes stale markers, which record where a series ended. Range functions ignore them. */
 function withoutMarks({ times, values }: Samples): Samples {
   if (!values.includes(NO_VALUE)) return { times, values };
   const kept = (_: number, at: number): boolean => values[at] !== NO_VALUE;
@@ -29,10 +29,10 @@ function withoutMarks({ times, values }: Samples): Samples {
 
 /** How many samples may be looked at without a pause: about a millisecond of work. */
 const TURN_SAMPLES = 200_000;
-/** They sort, which takes ten times as long. */
+/** The range functions that sort their samples, which takes ten times as long. */
 const SORTING: readonly string[] = ['quantile_over_time', 'mad_over_time'];
 
-/** How many samples a function visits for one step, if there are so many for all steps. Sorting counts tenfold. */
+/** Estimates how many samples a function visits per step, from the total number of samples. Sorting counts tenfold. */
 export function visitsPerStep(
   name: string,
   { startMs, endMs }: Steps,
@@ -47,7 +47,9 @@ export function visitsPerStep(
 export const stepsInTurn = (visits: number): number =>
   Math.max(1, Math.floor(TURN_SAMPLES / visits));
 
-/** One value for each step, each from the samples in the range that ends at that step. Ends never fall. */
+/**
+ * Computes one value for each step from the samples in the range that ends at that step. `endOf` must never decrease.
+ */
 export function valuesAtSteps(
   { times, values }: Samples,
   count: number,
@@ -95,8 +97,8 @@ function answerOf(leaf: Leaf, steps: Steps, series: StoredSeries): LeafSeries {
 }
 
 /**
- * The answer to a leaf from those stored series whose labels fit its matchers: `labelsTest` in `matchers.ts` chooses
- * them. A store with many may call this for some at a time. Series without any value are left out.
+ * Evaluates a leaf query on stored series, which the caller has selected with `labelsTest` in `matchers.ts`. A store
+ * with many series may call this in batches. Series without any value are left out.
  */
 export function answerLeaf(leaf: Leaf, steps: Steps, stored: Iterable<StoredSeries>): LeafSeries[] {
   const results: LeafSeries[] = [];

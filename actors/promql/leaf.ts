@@ -5,12 +5,12 @@ import type { Matcher } from './matchers.ts';
 import type { OpenBudget } from './query-pool.ts';
 
 /**
- * In a list of values: there is none. Stored, it is a stale mark: the series ended here, because its target or the
- * series in it has gone. NaN cannot say it, because programs export NaN.
+ * Marks a missing value in a list of values. In stored samples it is the stale marker: the series ended because it or
+ * its scrape target disappeared. NaN cannot be used, because programs export NaN.
  */
 export const NO_VALUE = -1.5e-323;
 
-/** How long a sample counts as the newest one. */
+/** The lookback delta: how long a series' last sample counts as its current value. */
 export const LOOKBACK_MS = 300_000;
 /** The maximum number of series that one query may read, over all peers and leaves. */
 export const SERIES_LIMIT = 10_000;
@@ -28,10 +28,9 @@ export const stepCount = ({ startMs, endMs, stepMs }: Steps): number =>
   stepMs === 0 ? 1 : Math.floor((endMs - startMs) / stepMs) + 1;
 
 /**
- * What a leaf wants of the samples in `(step - rangeMs, step]`:
- * - `newest`: the newest value, none if that is a stale mark; `newest_time`: its time in seconds.
- * - `samples`: all samples of all steps as they are, see `LeafSeries.times`.
- * - the others: PromQL's function of that name, where stale marks do not count.
+ * What a leaf query computes from the samples in `(step - rangeMs, step]`. `newest` is the newest value, or none if
+ * that is a stale marker; `newest_time` is its time in seconds. `samples` is the raw samples of all steps: see
+ * `LeafSeries.times`. Other names are PromQL's range functions, which ignore stale markers.
  */
 export type LeafFunction = 'newest' | 'newest_time' | 'samples' | RangeFunction;
 
@@ -66,7 +65,10 @@ export type RangeFunction =
 
 export const FOLDS = ['sum', 'count', 'min', 'max'] as const;
 
-/** An aggregation that each peer does for its own series. That is exact, since a stored series names its machine. */
+/**
+ * A partial aggregation that each peer computes over its own series. The total is exact, because each stored series is
+ * labelled with its machine.
+ */
 export interface Fold {
   readonly by: (typeof FOLDS)[number];
   readonly labels: readonly string[];
@@ -74,14 +76,17 @@ export interface Fold {
   readonly without: boolean;
 }
 
-/** What one peer can answer from its own samples. Plain data, for msgpackr. `offset` and `@` are in the steps already. */
+/**
+ * A leaf query: the part of a query that one peer can evaluate on its own samples. Plain data, for msgpackr. `offset`
+ * and `@` are already applied to the steps.
+ */
 export interface Leaf {
   readonly matchers: readonly Matcher[];
   readonly apply: LeafFunction;
   readonly rangeMs: number;
   /** The numbers that the function takes besides the range, such as the quantile. */
   readonly numbers: readonly number[];
-  /** The answer then has one series for each group and metric: see `foldInto`. */
+  /** If set, the result has one series for each group and metric: see `foldInto`. */
   readonly fold?: Fold | undefined;
 }
 
@@ -91,27 +96,30 @@ export interface LeafQuery {
 }
 
 export interface LeafSeries {
-  /** As they are stored, with `__name__` and without `NAMESPACE_UID`. */
+  /** The labels as stored, with `__name__` but without `NAMESPACE_UID`. */
   readonly labels: Labels;
-  /** One for each step, `NO_VALUE` where there is none. For `samples`: one for each of `times`. */
+  /**
+   * One value for each step, with `NO_VALUE` for a step without a value. For the function `samples`: one value for each
+   * entry of `times`.
+   */
   readonly values: Float64Array;
-  /** Only for `samples`: when, in milliseconds, rising. */
+  /** Only for the function `samples`: the sample timestamps in milliseconds, ascending. */
   readonly times?: Float64Array;
 }
 
 export interface Samples {
-  /** In milliseconds, rising, none twice. */
+  /** The sample timestamps in milliseconds, strictly ascending. */
   readonly times: Float64Array;
-  /** As many as times, `NO_VALUE` for a stale mark. */
+  /** One value for each timestamp; `NO_VALUE` for a stale marker. */
   readonly values: Float64Array;
 }
 
-/** One series of the store. `answerLeaf` in `leaf-answer.ts` makes answers of them. */
+/** One stored series, the input of `answerLeaf` in `leaf-answer.ts`. */
 export interface StoredSeries {
   readonly labels: Labels;
-  /** The samples with `afterMs < time <= untilMs`. More at both ends does no harm. */
+  /** The samples with `afterMs < time <= untilMs`. Extra samples at either end are allowed. */
   readonly samples: (afterMs: number, untilMs: number) => Samples;
-  /** How long its newest sample counts, if its samples lie wider apart than `LOOKBACK_MS` allows. */
+  /** A longer lookback delta for this series, if its samples are further apart than `LOOKBACK_MS`. */
   readonly lookbackMs?: number;
 }
 
@@ -132,7 +140,7 @@ export interface MetricDescription {
  * for the memory: see `OpenBudget`.
  */
 export interface LeafSource {
-  /** For evaluating a query, from the same memory as reading its series. */
+  /** Opens a budget for evaluating a query, from the same memory pool that is used for reading series. */
   readonly openBudget: OpenBudget;
   /**
    * One list of series for each leaf query, in order. Series without a value are left out. Several peers may have the
@@ -146,8 +154,9 @@ export interface LeafSource {
     readonly missing: Missing;
   }>;
   /**
-   * The labels of all series that fit one of the selectors and have a sample between two times. With `only` it is that
-   * label alone, and with an empty text the names of all, without values: each once, so that many series may have them.
+   * The labels of all series that match one of the selectors and have a sample between two times. If `only` names a
+   * label, returns only that label's values; if `only` is empty, returns only the label names. Both are deduplicated,
+   * so they may come from very many series.
    */
   readonly find: (
     selectors: readonly (readonly Matcher[])[],
@@ -156,7 +165,7 @@ export interface LeafSource {
     only?: string,
     user?: string,
   ) => Promise<{ readonly series: readonly Labels[]; readonly missing: Missing }>;
-  /** What is known of metrics whose series fit one of the selectors. */
+  /** The metadata of the metrics whose series match one of the selectors. */
   readonly describe: (
     selectors: readonly (readonly Matcher[])[],
     user?: string,
@@ -165,8 +174,8 @@ export interface LeafSource {
     readonly missing: Missing;
   }>;
   /**
-   * The newest value of each series that fits one of the selectors, as `sampleLine` writes it, and a comment for each
-   * peer that is missing. Peer follows peer, so there may be any number of series.
+   * The newest value of each series that matches one of the selectors, formatted by `sampleLine`, and a comment for
+   * each peer that did not respond. Peers are streamed one after another, so the number of series is not limited.
    */
   readonly newest: (
     selectors: readonly (readonly Matcher[])[],

@@ -8,13 +8,13 @@ import type { QueryBudget } from './query-budget.ts';
 export interface Matcher {
   readonly label: string;
   readonly operator: '=' | '!=' | '=~' | '!~';
-  /** For `=~` and `!~` a regular expression in RE2's syntax, which the whole value must fit. */
+  /** For `=~` and `!~`, a regular expression in RE2 syntax that must match the whole label value. */
   readonly value: string;
 }
 
 /** How many results of one regular expression are cached. */
 const RESULTS_LIMIT = 1_024;
-/** Characters times instructions that `nameTest` spends on all names together. */
+/** The limit on characters times regex instructions that `nameTest` spends on all metric names together. */
 const NAMES_LIMIT = 3_000_000;
 
 /** The alternatives of `a|b` or `(a|b\.c)`, as Grafana writes a variable with several values. These need no regex engine. */
@@ -31,7 +31,7 @@ export const matcherSize = ({ operator, value }: Matcher): number =>
 interface ValueTest {
   readonly label: string;
   readonly test: (text: string) => boolean;
-  /** 0 without a regular expression. */
+  /** The number of regex instructions; 0 if the test uses no regular expression. */
   readonly instructions: number;
   readonly results: Map<string, boolean>;
 }
@@ -82,7 +82,10 @@ export function labelsTest(
   };
 }
 
-/** Whether a series of this metric may fit, before its labels are read. Once that gets expensive, every name may. */
+/**
+ * Tests by metric name alone whether a series may match, before its labels are read. Once the test has cost too much,
+ * it accepts every name.
+ */
 export function nameTest(
   matchers: readonly Matcher[],
   budget?: QueryBudget,

@@ -5,7 +5,7 @@ const words: Readonly<Record<string, number>> = { inf: Infinity, infinity: Infin
 /** Whether an identifier in a query is a number: `Inf` or `NaN`, in any case. */
 export const isNumberWord = (text: string): boolean => /^(inf|nan)$/i.test(text);
 
-/** A number as Go reads it, with `0x1f`, `0755` and `1_000`. NaN if the text is none. */
+/** Parses a number as Go does, including `0x1f`, `0755` and `1_000`. Returns NaN if the text is not a number. */
 export function numberOf(text: string): number {
   const sign = text.startsWith('-') ? -1 : 1;
   const digits = text.replace(/^[+-]/, '').replaceAll('_', '').toLowerCase();
@@ -25,7 +25,7 @@ export function numberText(value: number): string {
   return text.includes('e') ? text.replace(/e([+-])(\d)$/, 'e$10$2') : text;
 }
 
-/** With all its digits, never with an exponent, as `count_values` writes them into labels. */
+/** Formats a number with all its digits and no exponent, as `count_values` writes it into a label. */
 export function plainText(value: number): string {
   const text = numberText(value);
   const found = /^(-?)(\d)(?:\.(\d+))?e([+-]\d+)$/.exec(text);

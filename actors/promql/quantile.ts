@@ -1,11 +1,11 @@
 // The quantile of a set of values, interpolated between two neighbours.
 
-/** NaN sorts before all numbers, as PromQL wants it. */
+/** NaN sorts before all numbers, as PromQL requires. */
 export function quantileOf(quantile: number, values: Float64Array): number {
   if (values.length === 0 || Number.isNaN(quantile)) return NaN;
   if (quantile < 0) return -Infinity;
   if (quantile > 1) return Infinity;
-  // It sorts NaN to the end.
+  // `Float64Array.sort` moves NaN to the end.
   const sorted = values.slice().sort();
   const numbers = sorted.findIndex(Number.isNaN);
   const missing = numbers === -1 ? 0 : sorted.length - numbers;

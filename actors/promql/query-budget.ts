@@ -5,11 +5,11 @@ import { QueryError } from './query-error.ts';
 
 export const MIB = 1024 * 1024;
 export const MEMORY_LIMIT_BYTES = 128 * MIB;
-/** For operators and functions, at the peer that received the query. */
+/** The work limit for operators and functions, on the peer that received the query. */
 export const EVALUATION_WORK_LIMIT = 100_000_000;
-/** For finding and reading series, at each peer. */
+/** The work limit for finding and reading series, on each peer. */
 export const READ_WORK_LIMIT = 500_000_000;
-/** After so many steps, `rest` is asked whether a pause is due. */
+/** After this much work, `rest` is called to check whether the query must yield to the event loop. */
 const SLICE_WORK = 10_000;
 
 /** Undefined until a pause is due; then a promise that resolves after it. */
@@ -113,7 +113,7 @@ export class QueryBudget {
     this.hold(bytes - this.#heldBytes);
   }
 
-  /** For data that must be dropped even while the query waits. */
+  /** Registers a callback that drops data when the budget closes, even while the query is waiting. */
   onClose(release: () => void): void {
     this.#onClose.push(release);
   }

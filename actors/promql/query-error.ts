@@ -1,6 +1,9 @@
 // The error of a PromQL query that cannot be evaluated, with what the user can do about it.
 
-/** Messages quote queries and labels, which may be long. The middle of a longer one is left out. */
+/**
+ * The maximum message length. Messages quote queries and labels, which may be long; the middle of a longer message is
+ * cut out.
+ */
 const MESSAGE_LIMIT = 1_000;
 
 export const shortened = (message: string): string =>
@@ -21,7 +24,7 @@ export class QueryError extends Error {
 /** The query is refused because of other queries, and may succeed later. */
 export class OverloadError extends QueryError {}
 
-/** The same error, for a position in the query's text: `1:5: ...` is the fifth character of the first line. */
+/** Creates a `QueryError` for a position in the query's text: `1:5: ...` is the fifth character of the first line. */
 export function errorAt(text: string, at: number, problem: string): QueryError {
   return new QueryError(`${positionIn(text, at)}: ${problem}`);
 }

@@ -16,13 +16,16 @@ import { parseQuery } from './syntax/parser.ts';
 
 export interface PromQuery {
   readonly text: string;
-  /** One step (`stepMs` 0) for an instant, several for a graph. */
+  /** One step (`stepMs` 0) for an instant query, several for a range query. */
   readonly steps: Steps;
   /** The user may read series that match all matchers of one of these lists. Default: all series. */
   readonly readable?: readonly (readonly Matcher[])[];
-  /** How long a sample counts as the newest one. */
+  /** The lookback delta: how long a series' last sample counts as its current value. */
   readonly lookbackMs?: number;
-  /** Afterwards it holds the memory of the result. Default: the usual limits, and no pauses. */
+  /**
+   * The query's budget, which still accounts for the result's memory after evaluation. Default: the usual limits, and
+   * no pauses.
+   */
   readonly budget?: QueryBudget;
   /** Who is charged for reading the series. */
   readonly user?: string;
@@ -30,7 +33,7 @@ export interface PromQuery {
 
 export interface ResultRow {
   readonly labels: Labels;
-  /** One for each step, `NO_VALUE` where there is none. */
+  /** One value for each step; `NO_VALUE` for a step without a value. */
   readonly values: Float64Array;
 }
 
@@ -38,7 +41,7 @@ export type ResultValue =
   | { readonly type: 'scalar'; readonly values: Float64Array }
   | { readonly type: 'string'; readonly value: string }
   | { readonly type: 'vector'; readonly rows: readonly ResultRow[] }
-  /** Only for an instant: all samples of a range. */
+  /** Only for an instant query: a range vector, with all samples of the range. */
   | {
       readonly type: 'range';
       readonly rows: readonly { readonly labels: Labels; readonly samples: Samples }[];

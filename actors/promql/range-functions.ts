@@ -5,7 +5,9 @@ import { NO_VALUE, type RangeFunction } from './leaf.ts';
 import { lineThrough } from './regression.ts';
 import { quantileOf } from './quantile.ts';
 
-/** The samples from `first` to before `end`, of those after `startMs` and not after `endMs`. There is at least one. */
+/**
+ * The samples with indexes from `first` up to but excluding `end`, whose times lie in `(startMs, endMs]`. Never empty.
+ */
 export interface Window {
   readonly times: Float64Array;
   readonly values: Float64Array;
@@ -71,7 +73,7 @@ function bestIndexOf(
   return best;
 }
 
-/** How many neighbours differ in the way that the test wants. */
+/** Counts the pairs of consecutive samples that satisfy `test`. */
 function steps({ values, first, end }: Window, test: (a: number, b: number) => boolean): number {
   let count = 0;
   for (let at = first + 1; at < end; at++) if (test(values[at - 1]!, values[at]!)) count++;
@@ -101,8 +103,8 @@ function deviation(window: Window): number {
 }
 
 /**
- * The area below the samples, in values times seconds. Between two samples counts the left one (0), the right one (1), or
- * what lies between them (2). NaN counts as nothing.
+ * The area under the samples, in values times seconds. Between two samples, `strategy` selects the left value (0), the
+ * right value (1), or linear interpolation (2). NaN counts as 0.
  */
 function area({ times, values, first, end }: Window, strategy: number): number {
   const sum = new ExactSum();

@@ -31,7 +31,7 @@ export function lineThrough(
     xy.add(time * value);
     xx.add(time * time);
   }
-  // No rounding where there is nothing to fit.
+  // If all values are equal, return the exact flat line to avoid rounding errors.
   if (level) {
     return Number.isFinite(values[first]!)
       ? { slope: 0, height: values[first]! }

@@ -12,7 +12,10 @@ const FILLED_IN = ['instance', 'job'];
 const escaped = (text: string): string =>
   text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('"', '\\"');
 
-/** Empty for a series with names that are not plain, since it would spoil all other lines. */
+/**
+ * Returns an empty string if the metric or a label has a name that older Prometheus releases cannot parse, since one
+ * such line would fail the whole scrape.
+ */
 export function sampleLine(labels: Labels, value: number, atMs: number): string {
   const name = labelValue(labels, METRIC_NAME);
   const pairs = [...labelPairs(labels)].filter(([label]) => label !== METRIC_NAME);

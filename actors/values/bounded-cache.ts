@@ -7,8 +7,9 @@ export interface BoundedCache<V> {
 }
 
 /**
- * Holds at most `limit` values in two generations, or values of this size together. When the young one is full, it
- * becomes the old one, and values that were not used since are dropped.
+ * A cache with two generations that holds at most `limit` values, or values of that total size. When the young
+ * generation is full, it becomes the old generation, and values that have not been used since the previous swap are
+ * dropped.
  */
 export function createBoundedCache<V>(
   limit: number,
@@ -64,7 +65,7 @@ export function memoized<V>(compute: (text: string) => V): (text: string) => V {
     if (text.length > TEXT_LENGTH) return compute(text);
     const remembered = known.get(text);
     if (remembered !== undefined) return remembered;
-    // A substring would keep the whole text alive that it was cut from, such as a body of 3 MiB.
+    // Copy the text, because a substring keeps its whole source string alive, such as a request body of 3 MiB.
     const copy = structuredClone(text);
     const found = compute(copy);
     known.set(copy, found);

@@ -40,13 +40,13 @@ export const cidrContains = (outer: Cidr, inner: Cidr): boolean =>
 export const formatAddress = (address: Address): string =>
   address instanceof ipaddr.IPv6 ? address.toRFC5952String() : address.toString();
 
-/** The same address always gives the same text. Undefined when it is none. */
+/** The canonical text of an IP address; undefined if the text is not an address. */
 export function canonicalAddress(text: string): string | undefined {
   const address = parseAddress(text);
   return address && formatAddress(address);
 }
 
-/** Canonical texts of the ranges, without those that another one contains. */
+/** The canonical texts of the ranges, leaving out each range that another range contains. */
 export function widestRanges(texts: readonly string[]): readonly string[] {
   const ranges = new Map(
     texts.flatMap((text) => {

@@ -11,13 +11,13 @@ export const isIpv6 = (text: string): boolean => isIPv6(text) && !text.includes(
 export const isIpAddress = (text: string): boolean => isIpv4(text) || isIpv6(text);
 
 /**
- * Kubernetes accepts `010.0.0.1` in its older fields and means 10.0.0.1, while other programs read 8.0.0.1. So whoever
- * uses such a field takes the address without the zeros.
+ * Strips leading zeros from an IPv4 address. Kubernetes accepts `010.0.0.1` in its older fields and means 10.0.0.1,
+ * while other programs read it as 8.0.0.1.
  */
 export const withoutLeadingZeros = (text: string): string =>
   text.replaceAll(/\b0+(?=[\da-f])/gi, '');
 
-/** Like `isIpAddress`, for the older fields. */
+/** Like `isIpAddress`, but allows leading zeros, as older Kubernetes fields do. */
 export const isOldIpAddress = (text: string): boolean => isIpAddress(withoutLeadingZeros(text));
 
 /** The error for an invalid address. */

@@ -18,7 +18,7 @@ export interface PatternSize {
 
 const countOf = (text: string, part: RegExp): number => text.match(part)?.length ?? 0;
 
-/** Counting stops above this, which no caller allows. */
+/** Counting stops above this size, which exceeds every caller's limit. */
 const COUNTED_LIMIT = 1_000_000;
 
 export function patternSize(pattern: string): PatternSize {
@@ -26,7 +26,7 @@ export function patternSize(pattern: string): PatternSize {
   /** The instructions before each open group. */
   const opened: number[] = [];
   let instructions = 0;
-  /** Those of the item that a repetition would repeat. */
+  /** The instruction count of the last item, which a following repetition would repeat. */
   let last = 0;
   let surcharge = countOf(pattern, /\\p/gi) * UNICODE_CLASS_SIZE;
   for (const [token, least, most] of pattern.matchAll(TOKENS)) {

@@ -105,7 +105,7 @@ export function canonicalQuantity(text: string): string | undefined {
   return parsed && formatQuantity(parsed);
 }
 
-/** The same for an amount of a resource, which is rounded up to whole thousandths. */
+/** Like `canonicalQuantity`, for a resource amount, which is rounded up to whole thousandths. */
 export function canonicalAmount(text: string): string | undefined {
   const parsed = parseQuantity(text);
   if (parsed === undefined) return undefined;

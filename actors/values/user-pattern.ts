@@ -5,11 +5,14 @@ import { patternSize } from './pattern-size.ts';
 
 export interface UserPattern {
   readonly ok: true;
-  /** Whether it is found anywhere in the text. */
+  /** Whether the pattern matches anywhere in the text. */
   readonly test: (text: string) => boolean;
   /** The matches, each with its end position. */
   readonly findings: (text: string) => Iterable<Finding>;
-  /** What its groups find, by number or name, empty for one that found nothing. Undefined if the pattern is not found. */
+  /**
+   * Looks up capture groups by number or name; a group that did not match is empty. Undefined if the pattern does not
+   * match.
+   */
   readonly groups: (text: string) => ((group: string) => string) | undefined;
 }
 
@@ -117,7 +120,7 @@ function compile(pattern: string, onGrowth: (bytes: number) => void): UserPatter
 export function userPattern(given: string): UserPattern | RefusedPattern {
   const before = known.get(given);
   if (before !== undefined) return before.pattern;
-  // A substring would keep the whole text alive that it was cut from.
+  // Copy the pattern, because a substring keeps its whole source string alive.
   const pattern = structuredClone(given);
   let bytes = 0;
   const grow = (compiledBytes: number): void => {

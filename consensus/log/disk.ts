@@ -34,11 +34,11 @@ export interface Disk {
   readonly remove: (path: string) => Promise<void>;
   /** Removes an empty directory. */
   readonly removeDirectory: (path: string) => Promise<void>;
-  /** Makes created, deleted and renamed files in it durable. */
+  /** Syncs a directory, which makes the creation, deletion and renaming of its files durable. */
   readonly syncDirectory: (path: string) => Promise<void>;
   /**
-   * Locks a directory for this process. Rejects with `conflict` while another has it. Returns a function that releases
-   * it.
+   * Locks a directory for this process. Rejects with `conflict` while another process holds the lock. Returns a
+   * function that releases the lock.
    */
   readonly lock: (directory: string) => Promise<() => Promise<void>>;
 }
@@ -56,7 +56,7 @@ export function diskFull(path: string, cause?: unknown): SkeinError {
   );
 }
 
-/** Tells a full disk, which can recover, from all other failures of a disk, which cannot. */
+/** Distinguishes a full disk, which is recoverable, from all other disk failures, which are not. */
 export function isDiskFull(error: unknown): boolean {
   return (
     error instanceof SkeinError &&

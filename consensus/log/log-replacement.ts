@@ -20,7 +20,7 @@ const successorName = 'successor.snap';
 export interface Successor {
   readonly replicaId: ReplicaId;
   readonly hardState: HardState;
-  /** Its index must be above every index of the old log. */
+  /** The new replica's snapshot metadata. Its index must be above every index of the old log. */
   readonly meta: SnapshotMeta;
   readonly chunks: SnapshotChunks;
   readonly segmentBytes: number;
@@ -63,7 +63,7 @@ export async function finishSuccession(disk: Disk, directory: string): Promise<v
   await takeOver(disk, directory, meta, newest.sequence);
 }
 
-/** From here on the new log counts: renames the snapshot, then removes the old files. */
+/** Completes the switch to the new log: renames the snapshot, then removes the old files. */
 async function takeOver(
   disk: Disk,
   directory: string,

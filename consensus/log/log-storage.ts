@@ -19,13 +19,16 @@ export interface LogStorage {
    * has then stopped. The exception is `overloaded`, when the queue is full: nothing was written then.
    */
   readonly append: (batch: LogBatch) => Promise<void>;
-  /** False while there is no space for the next segment. That shows half a segment before appends have to wait. */
+  /**
+   * False while there is no disk space for the next segment. This is detected half a segment before appends have to
+   * wait.
+   */
   readonly hasRoom: () => boolean;
-  /** Looks for disk space again if there was none. Call it now and then. Never rejects. */
+  /** Checks for disk space again if the disk was full. Call it periodically. Never rejects. */
   readonly seekRoom: () => Promise<void>;
   /**
-   * Writes the snapshot aside, syncs and renames it; then it is the newest. Also used for one that the leader sent. On
-   * a full disk (`isDiskFull`) it leaves nothing behind.
+   * Writes the snapshot to a temporary file, syncs it and renames it, which makes it the newest snapshot. Also used for
+   * snapshots from the leader. On a full disk (`isDiskFull`) it leaves nothing behind.
    */
   readonly saveSnapshot: (meta: SnapshotMeta, chunks: SnapshotChunks) => Promise<void>;
   /** The newest snapshot's chunks, to restore from or to send. */
@@ -47,7 +50,7 @@ export interface LogStorage {
   readonly close: () => Promise<void>;
 }
 
-/** What was found on disk. */
+/** The Raft state that was recovered from disk. */
 export interface RecoveredLog {
   readonly replicaId: ReplicaId;
   readonly hardState: HardState;

@@ -17,7 +17,10 @@ import { spareName } from './spare-segment.ts';
 /** The size of a segment file, unless the options say otherwise. */
 export const defaultSegmentBytes = 64 << 20;
 
-/** A new peer waits until its first segment is filled with zeros. The later ones are made ahead of need. */
+/**
+ * The first segment is small, because a new peer must wait until it is filled with zeros. Later segments are
+ * preallocated in the background.
+ */
 const FIRST_SEGMENT_BYTES = 8 << 20;
 
 export interface LogOptions {
@@ -69,8 +72,8 @@ export async function openLog(
 }
 
 /**
- * Reads a log without changing any file; the caller must hold the directory's lock. Undefined when there is none.
- * Errors: corrupt and unsupported, as in openLog.
+ * Reads a Raft log without changing any file; the caller must hold the directory's lock. Undefined if the directory has
+ * no log. Errors: corrupt and unsupported, as in openLog.
  */
 export async function readLog(
   disk: Disk,
@@ -112,9 +115,9 @@ async function createLog(
 }
 
 /**
- * Combines the snapshot with the segments. If the log does not reach the snapshot or disagrees with it, the snapshot
- * came from the leader, and a crash prevented the restart of the log that follows. `restartAt` then says to finish
- * that.
+ * Combines the snapshot with the segments. If the log ends before the snapshot or disagrees with it, the snapshot came
+ * from the leader, and a crash prevented the log from being restarted after it. `restartAt` is then set, so that the
+ * caller finishes the restart.
  */
 function reconcile(
   directory: string,
@@ -152,7 +155,10 @@ function agrees(segments: RecoveredSegments, snapshot: SnapshotMeta): boolean {
   return entries[snapshot.index - base.index - 1]?.term === snapshot.term;
 }
 
-/** A snapshot is committed, and its term was seen. A commit index beyond a torn end of the log was never acknowledged. */
+/**
+ * Adjusts the stored hard state to the recovered log. The term and commit index must cover the snapshot. A commit index
+ * beyond a torn end of the log was never acknowledged.
+ */
 function fittedHardState(
   state: HardState,
   snapshot: SnapshotMeta | undefined,

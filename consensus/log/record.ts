@@ -20,10 +20,10 @@ const FLAG_LAST_OF_WRITE = 1;
 
 export interface LogRecord {
   readonly type: number;
-  /** Whether it is the last record of its write. */
+  /** Whether this is the last record of its disk write. */
   readonly isLastOfWrite: boolean;
   readonly previousCrc: number;
-  /** The number of the write, modulo 2^32. */
+  /** The sequence number of the disk write that contains the record, modulo 2^32. */
   readonly write: number;
   readonly term: number;
   readonly index: number;

@@ -18,8 +18,8 @@ import type { SegmentScan } from './segment.ts';
 import type { SegmentInfo, WriterState } from './segment-writer.ts';
 
 /**
- * Where a log begins. The term is unknown when the entries that were overwritten began in segments that have been
- * removed.
+ * The entry just before the start of a log. Its term is unknown if an overwrite of entries began in a segment that has
+ * been removed.
  */
 export interface LogBase {
   readonly index: number;
@@ -44,7 +44,10 @@ interface Replay {
   segments: SegmentInfo[];
 }
 
-/** Undefined when there is no log. Throws `corrupt` or `unsupported`. Cuts off a torn end, unless it may only read. */
+/**
+ * Recovers a log from its segments; undefined if there is no log. Throws `corrupt` or `unsupported`. Truncates a torn
+ * end, unless it runs read-only.
+ */
 export async function recoverSegments(
   disk: Disk,
   directory: string,
@@ -154,7 +157,7 @@ function replaySegment(path: string, replay: Replay, scan: SegmentScan): void {
       replay.hardState = { term: record.term, vote, commit: record.index };
       continue;
     }
-    // This entry may overwrite some in segments that have been removed since, after it was compacted itself.
+    // This entry may overwrite entries in segments that have since been removed, after the entry itself was compacted.
     if (record.index <= replay.base.index) {
       replay.base = { index: record.index - 1, term: undefined };
     }

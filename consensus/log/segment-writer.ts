@@ -29,7 +29,7 @@ export interface SegmentInfo {
   readonly maxIndex: number;
 }
 
-/** Where the log ends, and what the next record needs to know of it. */
+/** The end of the log, with the state needed to append the next record. */
 export interface WriterState {
   readonly replicaId: ReplicaId;
   readonly segments: readonly SegmentInfo[];
@@ -49,7 +49,10 @@ export interface SegmentWriter {
   readonly restart: (index: number, term: number, hardState: HardState) => Promise<void>;
   /** Removes the segments before the newest whose entries are all at or below `index`. */
   readonly removeUpTo: (index: number) => Promise<void>;
-  /** False while there is no disk space for the next segment. That shows half a segment before it is needed. */
+  /**
+   * False while there is no disk space for the next segment. This is detected half a segment before the segment is
+   * needed.
+   */
   readonly hasRoom: () => boolean;
   /** Tries again to create the next segment, if there was no space for it. */
   readonly seekRoom: () => Promise<void>;
@@ -101,8 +104,8 @@ export async function createSegment(
 }
 
 /**
- * A full disk is harmless only while a file is preallocated. Inside a segment, on file systems that copy on write,
- * part of the data may have been written. That is as final as any other failure.
+ * A full disk is recoverable only while a file is preallocated. Inside a segment, a copy-on-write file system may have
+ * written part of the data, so a full disk is as fatal as any other failure.
  */
 async function orStop(path: string, work: () => Promise<void>): Promise<void> {
   try {

@@ -5,7 +5,10 @@ import type { ReplicaId } from '../raft/types.ts';
 import type { ReadRecord } from './record.ts';
 import { readRecord, nextWrite, recordBytes, recordTypes, writesBetween } from './record.ts';
 
-/** Raise it when data on disk changes its meaning; a program refuses versions that it does not know. */
+/**
+ * The version of the log format. Raise it when data on disk changes its meaning; a release refuses versions that it
+ * does not know.
+ */
 export const LOG_FORMAT_VERSION = 1;
 export const PREAMBLE_BYTES = 16;
 const magic = Buffer.from('SKEINLOG');

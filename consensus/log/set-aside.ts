@@ -13,15 +13,17 @@ import { readSmallFile, writeSmallFile } from './small-file.ts';
 /** How many logs that were set aside are kept for inspection. */
 export const KEPT_ASIDE = 3;
 
-/** The first file marks the log; the second notes, at the end, what was set aside. */
+/**
+ * The file `markName` marks a log to be set aside. When that is done, the file `noteName` records what was set aside.
+ */
 const markName = 'fenced';
 const noteName = 'set-aside';
 const NAME_LIMIT = 2 ** 32;
 
 const noteSchema = z.object({
-  /** The reason, as a sentence. */
+  /** Why the log was set aside, as a sentence. */
   why: z.string(),
-  /** The names of the directories beside the log's, newest first. */
+  /** The names of the sibling directories that hold logs which were set aside, newest first. */
   directories: z.array(z.string()),
 });
 type Note = z.infer<typeof noteSchema>;
@@ -68,7 +70,9 @@ export async function setMarkedLogAside(
   }
 }
 
-/** Whether the present log replaced one that was set aside. If so, an empty log does not mean that the peer is new. */
+/**
+ * Whether the current log replaced a log that was set aside. If so, an empty log does not mean that the peer is new.
+ */
 export async function wasSetAside(disk: Disk, directory: string): Promise<boolean> {
   return (await disk.list(directory)).includes(noteName);
 }
@@ -83,7 +87,7 @@ async function moveFiles(disk: Disk, directory: string, target: string): Promise
   await disk.syncDirectory(directory);
 }
 
-/** It is fine if somebody has already removed an old one. */
+/** Removes a log that was set aside earlier. It is no error if the log has already been removed. */
 async function removeLog(disk: Disk, directory: string, name: string): Promise<void> {
   const path = beside(directory, name);
   await disk.makeDirectory(path);

@@ -3,7 +3,7 @@
 import { SkeinError } from '../../runtime/index.ts';
 import type { Disk } from './disk.ts';
 
-/** The largest such file; the ones in use are far smaller. */
+/** The maximum size of a small JSON file; the files in use are far smaller. */
 const maxBytes = 64 << 10;
 
 /** When it resolves, the file with this content survives any crash. */

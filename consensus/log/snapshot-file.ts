@@ -9,7 +9,10 @@ import { crc32c } from './crc32c.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import type { SnapshotChunks } from './log-storage.ts';
 
-/** Raise it when data in the file changes its meaning; a program refuses versions that it does not know. */
+/**
+ * The version of the snapshot format. Raise it when data in the file changes its meaning; a release refuses versions
+ * that it does not know.
+ */
 export const SNAPSHOT_FORMAT_VERSION = 1;
 const magic = Buffer.from('SKEINSNP');
 const PREAMBLE_BYTES = 16;
@@ -37,7 +40,7 @@ export function writeSnapshot(
   return writeSnapshotAs(disk, directory, snapshotName(meta), meta, chunks);
 }
 
-/** Writes it under another name, which no log looks for. */
+/** Writes a snapshot under a custom name, which is ignored when a log is opened. */
 export async function writeSnapshotAs(
   disk: Disk,
   directory: string,

@@ -1,4 +1,4 @@
-// Manages the snapshots of one log: the newest whole one, and the one before it to fall back to.
+// Manages the snapshots of one Raft log: the newest intact snapshot, and the previous one as a fallback.
 
 import { SkeinError } from '../../runtime/index.ts';
 import type { SnapshotMeta } from '../raft/types.ts';
@@ -23,12 +23,12 @@ export interface Snapshots {
   readonly read: () =>
     | { readonly meta: SnapshotMeta; readonly chunks: AsyncIterable<Uint8Array> }
     | undefined;
-  /** Removes all but the newest, because the log no longer continues the others. */
+  /** Removes all snapshots but the newest, because the log no longer continues from the older ones. */
   readonly forgetOlder: () => Promise<void>;
   readonly idle: () => Promise<void>;
 }
 
-/** The newest whole snapshot, and a damaged one that would have been newer. */
+/** The newest intact snapshot, and any newer snapshot that is damaged. */
 export interface FoundSnapshots {
   readonly snapshots: Snapshots;
   readonly broken: SkeinError | undefined;
@@ -86,7 +86,10 @@ function createSnapshots(
     }
   }
 
-  /** A snapshot that is being read stays until the next one is saved. Damaged ones do not count. */
+  /**
+   * A snapshot that is being read is kept until the next snapshot is saved. Damaged snapshots do not count towards
+   * `keep`.
+   */
   const prune = async (keep: number) => {
     const current = newest === undefined ? undefined : snapshotName(newest);
     const names = (await disk.list(directory)).filter(

@@ -10,18 +10,20 @@ import { isDiskFull } from './disk.ts';
 export const spareName = 'next.tmp';
 
 export interface SpareSegment {
-  /** Starts to create the file, unless it exists. After a failure by a full disk only `retry` tries again. */
+  /**
+   * Starts to preallocate the spare segment file, unless it exists. After the disk was full, only `retry` tries again.
+   */
   readonly prepare: () => void;
   /**
    * Resolves when there is a file of that size, which then belongs to the caller. Rejects with `isDiskFull` when there
    * is no space.
    */
   readonly take: (bytes: number) => Promise<void>;
-  /** Whether there was no space for it, and still is none as far as known. */
+  /** Whether the disk had no space for the spare segment at the last attempt. */
   readonly isShort: () => boolean;
   /** Tries again if there was no space. */
   readonly retry: () => Promise<void>;
-  /** Removes a file that nobody took. */
+  /** Removes the spare segment file if it was never used. */
   readonly close: () => Promise<void>;
 }
 

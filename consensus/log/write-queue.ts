@@ -37,11 +37,11 @@ type Job = Batch | Task;
 
 export interface WriteQueue {
   readonly append: (batch: LogBatch) => Promise<void>;
-  /** Runs a task alone, in its turn or while batches wait for space. */
+  /** Runs a task exclusively: in queue order, or ahead of batches that wait for disk space. */
   readonly performAhead: (run: () => Promise<void>) => Promise<void>;
   /**
-   * Runs a task alone, in its turn; batches queued from now on continue `index`. On a full disk it is rejected, with
-   * all that is queued behind it.
+   * Runs a task exclusively, in queue order; batches queued from now on continue from `index`. On a full disk the task
+   * is rejected, along with everything queued behind it.
    */
   readonly performRestart: (index: number, run: () => Promise<void>) => Promise<void>;
   /** Call this when there may be space again. */
@@ -52,7 +52,7 @@ export interface WriteQueue {
   readonly close: () => Promise<void>;
 }
 
-/** The queue, and how far the log is written and will be. */
+/** The queued jobs, and the log's last index before and after they are written. */
 interface QueueState {
   jobs: Job[];
   bytes: number;

@@ -7,8 +7,8 @@ export interface RaftConfig {
   readonly id: ReplicaId;
   /**
    * How many ticks a follower waits for its leader before it campaigns; each wait is random in [electionTicks, 2 *
-   * electionTicks). It is also how long a leader leads without hearing from a quorum, and how long a replica that
-   * heard from a leader refuses to help depose it. With ten heartbeats or more, the zone survives short pauses.
+   * electionTicks). It is also how long a leader stays leader without contact to a quorum, and how long a replica
+   * refuses votes after a message from its leader. With ten heartbeats or more, the zone survives short pauses.
    */
   readonly electionTicks: number;
   /** Ticks between a leader's heartbeats. */

@@ -18,7 +18,7 @@ interface WaitingRead {
   readonly contexts: readonly number[];
   /** The commit index when the read arrived. */
   readonly index: number;
-  /** The round that confirms it, which must start after the read arrived. */
+  /** The heartbeat round that confirms the read, which must start after the read arrived. */
   readonly round: number;
 }
 
@@ -41,10 +41,10 @@ export interface ReadQueue {
 export interface Batch {
   readonly token: number;
   readonly mustSync: boolean;
-  /** The commit index that it stores. */
+  /** The commit index that this write stores. */
   readonly commit: number;
   readonly snapshot: SnapshotMeta | undefined;
-  /** Messages that may be sent once it is durable. */
+  /** Messages that may be sent once this write is durable. */
   readonly held: Message[];
 }
 
@@ -67,7 +67,7 @@ export interface RaftCore {
   readonly rules: Rules;
 
   term: number;
-  /** The candidate that it voted for in `term`; 0 for none. */
+  /** The candidate that this replica voted for in `term`; 0 for none. */
   vote: ReplicaId;
   role: Role;
   leader: ReplicaId;
@@ -86,11 +86,11 @@ export interface RaftCore {
   heartbeatElapsed: number;
   /** Random in [electionTicks, 2 * electionTicks) after each change of role; shorter while the leader is suspected. */
   electionTimeout: number;
-  /** How many more campaigns start early because the leader is suspected; 0 as soon as it is heard again. */
+  /** How many more campaigns start early because the leader is suspected; reset to 0 by any message from the leader. */
   hurriedCampaigns: number;
-  /** The leader when it was suspected. */
+  /** The leader that the failure detector suspected. */
   suspectedLeader: ReplicaId;
-  /** When a leader was last heard, in ticks. */
+  /** The tick at which the last message from a leader arrived. */
   leaderContact: number;
   /** This replica would be a poor leader, so it lets others campaign first. */
   isReluctant: boolean;
@@ -138,7 +138,10 @@ export function knownCommit(core: RaftCore): {
   return { commit, commitTerm: termAt(core.log, commit) ?? 0 };
 }
 
-/** Another replica knows that this entry is committed. If it is in this log, then this log is committed up to it. */
+/**
+ * Handles another replica's report that an entry is committed. If this log has that entry, the commit index advances to
+ * it.
+ */
 export function learnCommit(core: RaftCore, commit: number, commitTerm: number): void {
   if (core.role === 'leader' || commitTerm === 0) return;
   if (termAt(core.log, commit) === commitTerm) commitTo(core, commit);
@@ -188,7 +191,7 @@ export function drawElectionTimeout(core: RaftCore): void {
 export const currentElectionTicks = ({ config, timeoutFactor }: RaftCore): number =>
   config.electionTicks * timeoutFactor;
 
-/** Whether it may campaign: it votes in the configuration that it knows, and its state machine is complete. */
+/** Whether this replica may campaign: it is a voter in its own configuration, and its state machine is complete. */
 export function isPromotable(core: RaftCore): boolean {
   return isVoter(core.conf, core.config.id) && core.pendingSnapshot === undefined;
 }

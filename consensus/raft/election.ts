@@ -33,13 +33,13 @@ import { abandonReads } from './read-queue.ts';
 type Campaign = 'pre-vote' | 'vote' | 'transfer';
 
 /**
- * Counts down to a campaign. A reluctant replica gives all others time to campaign first, so it leads only where
- * nobody else can.
+ * Counts down to a campaign. A replica with `isReluctant` set gives all other voters time to campaign first, so it
+ * leads only if no other voter can.
  */
 export function tickElection(core: RaftCore): void {
   core.electionElapsed++;
   const extraTicks = core.isReluctant ? 2 * core.config.electionTicks : 0;
-  // A hurried campaign follows a verdict of the failure detector, which has allowed for lag already.
+  // An early campaign follows a verdict of the failure detector, which has already allowed for lag.
   const factor = core.hurriedCampaigns > 0 ? 1 : core.timeoutFactor;
   const timeout = (core.electionTimeout + extraTicks) * factor;
   if (core.electionElapsed < timeout || !isPromotable(core)) return;
@@ -48,15 +48,15 @@ export function tickElection(core: RaftCore): void {
 }
 
 /**
- * How many campaigns start early after a suspicion. One may be lost to another voter's campaign, and the limit stops a
- * replica with a slow disk from campaigning for ever.
+ * How many campaigns start early after the leader is suspected. One campaign may lose to another voter's, and the limit
+ * stops a replica with a slow disk from campaigning forever.
  */
 const HURRIED_CAMPAIGNS = 3;
 
 /**
- * The failure detector suspects the leader, and a heartbeat is missing: campaign soon, and support others who do. A
- * single voter that is wrong changes nothing, because a pre-vote needs a majority that has not heard the leader
- * either, or suspects it too (thesis section 9.6).
+ * Called when the failure detector suspects the leader. If a heartbeat is missing too, campaigns soon and supports
+ * other candidates. One mistaken voter changes nothing, because a pre-vote needs a majority that has also lost contact
+ * with the leader or suspects it (thesis section 9.6).
  */
 export function suspectLeader(core: RaftCore): void {
   const { role, leader, leaderContact, now, config } = core;
@@ -91,8 +91,8 @@ function askForPreVotes(core: RaftCore): void {
 }
 
 /**
- * Enters the next term and votes for itself. Both must be on disk before anybody is asked and before its own vote
- * counts. So the vote is a reply to itself, which waits for the disk like all others.
+ * Enters the next term and votes for itself. Term and vote must be on disk before votes are requested and before its
+ * own vote counts. So its vote is sent as a reply to itself, which waits for the disk like all vote replies.
  */
 function askForVotes(core: RaftCore, isTransfer: boolean): void {
   resetRole(core, core.term + 1);
@@ -113,8 +113,8 @@ function votersBesides(core: RaftCore): number[] {
 }
 
 /**
- * Answers a request for a vote or a pre-vote. Learners answer too: one may have become a voter without knowing it yet,
- * and without its vote there might be no leader to tell it.
+ * Answers a request for a vote or a pre-vote. Learners answer too: a learner may have been promoted without knowing it
+ * yet, and without its vote no leader might be elected to inform it.
  */
 export function stepVoteRequest(core: RaftCore, message: Vote | PreVote): void {
   const { rules } = core;
@@ -137,8 +137,8 @@ export function stepVoteRequest(core: RaftCore, message: Vote | PreVote): void {
 }
 
 /**
- * Whether a request comes too soon after the leader was heard. It is then ignored, whatever its term, so that removed
- * or partly connected replicas cannot depose a leader that serves its quorum (thesis section 4.2.3).
+ * Whether a vote request arrives too soon after the leader's last message. It is then ignored, whatever its term, so
+ * that removed or partly connected replicas cannot depose a leader that serves its quorum (thesis section 4.2.3).
  */
 export function isTooSoon(core: RaftCore, message: Vote | PreVote): boolean {
   if (message.type === 'vote' && message.isTransfer) return false;

@@ -93,7 +93,7 @@ export function stepInstallSnapshot(core: RaftCore, message: InstallSnapshot): v
   const { meta } = message;
   if (meta.index <= core.apply.commit) return accept(core, message, core.apply.commit);
   if (termAt(core.log, meta.index) === meta.term) {
-    // The log contains all of it, and only did not know that it is committed.
+    // The log already has every entry that the snapshot covers, so only the commit index must advance.
     commitTo(core, meta.index);
     return accept(core, message, meta.index);
   }

@@ -56,7 +56,7 @@ export function freeInflights(inflights: Inflights, index: number): void {
   }
 }
 
-/** Forgets all of them, because the follower is probed again. */
+/** Drops all in-flight appends, because the follower is probed again. */
 export function resetInflights(inflights: Inflights): void {
   inflights.flights = [];
   inflights.head = 0;

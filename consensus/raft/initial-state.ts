@@ -14,7 +14,7 @@ import { createReadQueue } from './read-queue.ts';
 import type { Rules } from './rules.ts';
 import type { Entry, HardState, ReplicaId, SnapshotMeta } from './types.ts';
 
-/** What a replica finds on its disk, after its state machine was restored from the snapshot. */
+/** The state that a replica loads from disk, after its state machine was restored from the snapshot. */
 export interface InitialState {
   readonly hardState: HardState;
   /** The snapshot in the state machine, whose configuration applies. Absent in a replica that never had one. */

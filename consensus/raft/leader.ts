@@ -1,4 +1,4 @@
-// The leader role: taking office, ticks, and the answers of followers.
+// The Raft leader role: becoming leader, ticks, and handling followers' responses.
 
 import { assert } from '../../runtime/index.ts';
 import { membersOf } from './conf-change/draft.ts';
@@ -59,7 +59,7 @@ export function tickLeader(core: RaftCore): void {
   broadcastHeartbeat(core);
 }
 
-/** The number of ticks since a quorum, with the leader itself, was last heard. */
+/** The number of ticks since the leader last had contact with a quorum, counting itself. */
 export function ticksSinceQuorum(core: RaftCore): number {
   const contact = committedIndex(core.conf, (id) =>
     id === core.config.id ? core.now : core.progress.get(id)?.lastContact,
@@ -80,7 +80,7 @@ export function stepLeader(core: RaftCore, message: Extract<Message, { type: ToL
   else stepHeartbeatReply(core, message, progress);
 }
 
-/** Messages to `id` seem to get lost, so it is no longer sent entries ahead of its answers. */
+/** Messages to `id` seem to get lost, so the leader stops pipelining entries to it. */
 export function reportUnreachable(core: RaftCore, id: ReplicaId): void {
   const progress = core.progress.get(id);
   if (progress?.state === 'replicate' && id !== core.config.id) becomeProbe(progress);

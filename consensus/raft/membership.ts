@@ -94,7 +94,7 @@ export function switchConf(core: RaftCore, conf: ConfState, added: readonly Repl
   core.isSendDue = true;
 }
 
-/** A leader leaves a joint configuration automatically, once that and everything before it is applied. */
+/** A leader leaves a joint configuration automatically, once that configuration and all earlier entries are applied. */
 export function proposeAutoLeave(core: RaftCore): void {
   if (core.role !== 'leader' || !core.conf.autoLeave || !isJoint(core.conf)) return;
   if (core.pendingConfIndex > core.apply.applied || core.transfer !== undefined) return;
@@ -110,9 +110,9 @@ export function hasUnappliedConf(core: RaftCore): boolean {
 }
 
 /**
- * The index up to which the log itself proves that it is committed. A leader proposes a change only after it has
- * applied all earlier ones, so in any log all config entries but the last are committed. If a crash lost the commit
- * index, this tells the replica what it must apply before it campaigns.
+ * The highest index that the log's own contents prove to be committed. A leader proposes a configuration change only
+ * after applying all earlier changes, so all config entries but the last are committed. If a crash lost the commit
+ * index, the replica must apply up to this index before it campaigns.
  */
 export function commitProvenByConf(core: RaftCore): number {
   let isLast = true;

@@ -19,9 +19,9 @@ interface Envelope {
 }
 
 /**
- * What the sender knows to be committed. Every message of an election carries it. A receiver that has the entry learns
- * that it is committed, and perhaps of a configuration that needs no vote of removed members. Without this, a removed
- * replica with a longer log, which may not campaign and will not vote, could block all others for ever.
+ * The sender's commit index, carried by every election message. A receiver that has the entry learns that it is
+ * committed, and may learn of a configuration that needs no votes from removed members. Without this, a removed replica
+ * with a longer log, which may not campaign and will not vote, could block elections forever.
  */
 interface KnownCommit {
   readonly commit: number;
@@ -44,7 +44,10 @@ export interface Vote extends Envelope, KnownCommit {
   readonly type: 'vote';
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** True when leadership is being transferred: the vote is granted even if a leader was heard just now. */
+  /**
+   * True when leadership is being transferred: the vote is granted even if the receiver has had recent contact with a
+   * leader.
+   */
   readonly isTransfer: boolean;
 }
 
@@ -62,8 +65,8 @@ export interface Append extends Envelope {
 }
 
 /**
- * Entries up to `commit` are committed. It means nothing to a log without `prevTerm` at `prevIndex`. It is never
- * answered; if it is lost, the next append or heartbeat carries the same.
+ * Announces that entries up to `commit` are committed. A follower without `prevTerm` at `prevIndex` ignores it. It is
+ * never answered; if it is lost, the next append or heartbeat carries the same commit index.
  */
 export interface CommitNotice extends Envelope {
   readonly type: 'commit';

@@ -1,4 +1,4 @@
-// Collects a replica's pending output into a Ready, and takes note when the shell has carried it out.
+// Collects a Raft replica's pending output into a Ready, and records when the shell (the I/O layer) has carried it out.
 //
 // Messages that must wait for the disk are held with the newest write. When the shell reports that write as durable,
 // they come out with the next Ready. So the shell cannot promise anything that is not on disk yet.

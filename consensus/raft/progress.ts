@@ -31,19 +31,22 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export interface Progress {
   state: ProgressState;
-  /** The follower's log is known to be on its disk and equal to the leader's up to here. 0 <= match < next. */
+  /**
+   * The highest index up to which the follower's log is known to be on disk and equal to the leader's. 0 <= match <
+   * next.
+   */
   match: number;
   /** The next entry to send; those between `match` and `next` are sent but not acknowledged. */
   next: number;
-  /** The highest commit index that it was sent. */
+  /** The highest commit index that was sent to the follower. */
   sentCommit: number;
   /** In state snapshot: the index of the snapshot that is being sent. */
   pendingSnapshot: number;
-  /** Whether nothing more is sent until it answers. */
+  /** Whether sending is paused until the follower responds. */
   isPaused: boolean;
   /** Whether an append is due even without entries. */
   isAppendDue: boolean;
-  /** The leader's tick count when it was last heard. */
+  /** The leader's tick count when the follower's last message arrived. */
   lastContact: number;
   readonly inflights: Inflights;
 }
@@ -70,7 +73,10 @@ function enter(progress: Progress, state: ProgressState): void {
   resetInflights(progress.inflights);
 }
 
-/** Searches for the last entry that both logs share; after a snapshot, right behind that. */
+/**
+ * Enters the probe state, which searches for the last entry that both logs share. After a snapshot, probing starts
+ * right after the snapshot's index.
+ */
 export function becomeProbe(progress: Progress): void {
   const base = Math.max(progress.match, progress.pendingSnapshot);
   enter(progress, 'probe');
@@ -125,7 +131,7 @@ export function canBumpCommit(progress: Progress, commit: number): boolean {
   return commit > progress.sentCommit && progress.sentCommit < progress.next - 1;
 }
 
-/** The follower has everything up to `index`. False when that was known. */
+/** Records that the follower has all entries up to `index`. Returns false if that was already known. */
 export function acknowledge(progress: Progress, index: number): boolean {
   if (index <= progress.match) return false;
   progress.match = index;
@@ -145,7 +151,7 @@ export function stepBack(progress: Progress, rejected: number, hint: number): bo
     becomeProbe(progress);
     return true;
   }
-  // There is only one probe at a time, so a current rejection names that one.
+  // Only one probe is in flight at a time, so a current rejection must refer to that probe.
   if (progress.state === 'snapshot' || rejected !== progress.next - 1) return false;
   progress.next = Math.max(Math.min(rejected, hint + 1), progress.match + 1);
   progress.sentCommit = Math.min(progress.sentCommit, progress.next - 1);

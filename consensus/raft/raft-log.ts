@@ -21,7 +21,7 @@ interface PendingWrite {
 export interface RaftLog {
   /** The last compacted entry, which a snapshot covers; 0 for none. */
   compacted: LogEnd;
-  /** The entries after it, without a gap. */
+  /** The entries after `compacted`, without a gap. */
   entries: Entry[];
   /** The last index on disk. compacted.index <= stable <= handed <= lastIndex. */
   stable: number;
@@ -31,7 +31,7 @@ export interface RaftLog {
   bytes: number;
 }
 
-/** What an entry takes besides its data: index, term, type and framing. */
+/** The size of an entry besides its data: index, term, type and framing. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
 export function entryBytes(entry: Entry): number {

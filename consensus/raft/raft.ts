@@ -67,8 +67,8 @@ export interface Raft {
   /** Call this once per tick of the clock. */
   readonly tick: () => void;
   /**
-   * Handles a message from another replica. Throws `invalid`, with nothing changed, when it is malformed or not for
-   * this one.
+   * Handles a message from another replica. Throws `invalid`, with nothing changed, if the message is malformed or
+   * addressed to a different replica.
    */
   readonly step: (message: Message) => void;
   /** Appends all of these commands, or none. Throws `invalid` when one is empty. */
@@ -85,20 +85,20 @@ export interface Raft {
   readonly transferLeader: (to: ReplicaId) => TransferOutcome;
   /** Campaigns now, with a pre-vote. Does nothing in a leader or without a vote. */
   readonly campaign: () => void;
-  /** While set, this replica campaigns only after all others had time to; nothing else changes. */
+  /** While set, this replica campaigns only after all other voters have had time to campaign; nothing else changes. */
   readonly setReluctant: (isReluctant: boolean) => void;
-  /** Multiplies the election timeout, and the time for which a leader leads without hearing from a quorum. */
+  /** Multiplies the election timeout, and the time for which a leader stays leader without contact to a quorum. */
   readonly setTimeoutFactor: (factor: number) => void;
   /**
-   * The failure detector suspects the leader: elect another soon, unless it was heard just now. Call this with each
-   * tick while the suspicion lasts.
+   * Reports that the failure detector suspects the leader, which starts an early election unless the leader has just
+   * sent a message. Call this on each tick while the suspicion lasts.
    */
   readonly suspectLeader: () => void;
   /** Messages to `id` seem to get lost. */
   readonly reportUnreachable: (id: ReplicaId) => void;
   /** Whether the snapshot offered to `id` was delivered. */
   readonly reportSnapshot: (id: ReplicaId, isDelivered: boolean) => void;
-  /** Whether there may be something to do. It is sometimes true when there is nothing. */
+  /** Whether `ready` may return any work. False positives are possible. */
   readonly hasReady: () => boolean;
   /** Returns what to do now. It counts as accepted: nothing in it is returned again. */
   readonly ready: () => Ready;
@@ -107,11 +107,13 @@ export interface Raft {
   /** Everything up to `index` is in the state machine. */
   readonly applied: (index: number) => void;
   /**
-   * The term of a kept entry, or of the last compacted one; for the meta of a snapshot. Undefined for an entry that
-   * was just applied means that a snapshot from the leader is being installed: do not take one then.
+   * The term of a retained entry, or of the last compacted entry; used for snapshot metadata. If it is undefined for an
+   * entry that was just applied, a snapshot from the leader is being installed: do not take a snapshot then.
    */
   readonly termAt: (index: number) => number | undefined;
-  /** A snapshot of this replica's state machine is durable. Followers that lag far behind get this one. */
+  /**
+   * Reports that a snapshot of this replica's state machine is durable. It is sent to followers that lag far behind.
+   */
   readonly snapshotTaken: (meta: SnapshotMeta) => void;
   /** The lowest index to cut the log at, so that at most this much of it remains up to `index`. */
   readonly trailingIndex: (
@@ -124,7 +126,7 @@ export interface Raft {
    */
   readonly compact: (index: number) => void;
   readonly status: () => RaftStatus;
-  /** What a leader knows of every other member; empty in other roles. */
+  /** The leader's status of every other member; empty in other roles. */
   readonly followers: () => ReadonlyMap<ReplicaId, FollowerStatus>;
 }
 
@@ -189,7 +191,7 @@ function snapshotTaken(core: RaftCore, meta: SnapshotMeta): void {
     meta.index <= core.apply.applied,
     `a snapshot at ${meta.index}, but only ${core.apply.applied} is applied`,
   );
-  // A newer snapshot from the leader may be there already, or be on its way.
+  // A newer snapshot from the leader may already be installed, or be pending.
   const known = Math.max(core.snapshot?.index ?? 0, core.pendingSnapshot?.index ?? 0);
   if (meta.index <= known) return;
   assert(

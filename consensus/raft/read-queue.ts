@@ -1,4 +1,5 @@
-// Reads that wait: at a leader until a quorum confirms it, at a follower until they are forwarded together.
+// The queue of linearizable reads: on a leader they wait until a quorum confirms its leadership, on a follower until
+// they are forwarded in a batch.
 
 import type { RaftCore, ReadQueue } from './core.ts';
 import type { ReplicaId } from './types.ts';
@@ -15,7 +16,7 @@ export function abandonReads(core: RaftCore): void {
   Object.assign(reads, createReadQueue());
 }
 
-/** Tells the replica that asked to ask again. */
+/** Refuses reads, so that the requesting replica retries them. */
 export function refuseRead(core: RaftCore, from: ReplicaId, contexts: readonly number[]): void {
   const { id } = core.config;
   if (from === id) core.refusedReads.push(...contexts);

@@ -41,6 +41,6 @@ export interface Ready {
   readonly reads: readonly ReadState[];
   /** The contexts of reads that must be asked again. */
   readonly refusedReads: readonly number[];
-  /** Present when it changed. */
+  /** The soft state; present only if it changed. */
   readonly softState: SoftState | undefined;
 }

@@ -103,7 +103,7 @@ function sendCommit(core: RaftCore, to: ReplicaId, progress: Progress): void {
   progress.sentCommit = commit;
 }
 
-/** Offers the newest snapshot, unless the follower seems dead and would only block a transfer. */
+/** Offers the newest snapshot, unless the follower seems dead, in which case the transfer would only hang. */
 function sendSnapshot(core: RaftCore, to: ReplicaId, progress: Progress): boolean {
   if (core.now - progress.lastContact >= core.config.electionTicks) return false;
   const meta = core.snapshot;
@@ -120,14 +120,15 @@ export function broadcastHeartbeat(core: RaftCore): void {
   sendHeartbeats(core, (id, progress) => !isSpared(core, id, progress));
 }
 
-/** Tells members that this term has a leader, and up to which index they may commit. */
+/** Sends heartbeats, which announce this term's leader and the index up to which each member may commit. */
 function sendHeartbeats(
   core: RaftCore,
   isDue: (id: ReplicaId, progress: Progress) => boolean,
 ): void {
   for (const [id, progress] of core.progress) {
     if (id === core.config.id || !isDue(id, progress)) continue;
-    // Limited to the index that surely matches, since the end of its log may be another leader's.
+    // Limit the commit index to the follower's match index, since the end of the follower's log may be from another
+    // leader.
     const commit = Math.min(progress.match, core.apply.commit);
     const readRound = core.reads.round;
     send(core, { ...envelope(core, id), type: 'heartbeat', commit, readRound });
@@ -136,8 +137,8 @@ function sendHeartbeats(
 }
 
 /**
- * Whether a member can skip this heartbeat: nothing depends on its answer, and it gets another within
- * learnerHeartbeatTicks.
+ * Whether this heartbeat to a member can be skipped: nothing depends on the response, and the member gets another
+ * heartbeat within learnerHeartbeatTicks.
  */
 function isSpared(
   { config, conf, now, log }: RaftCore,
@@ -187,8 +188,8 @@ export function stepAccepted(core: RaftCore, message: AppendAccepted, progress: 
 }
 
 /**
- * Handles an acknowledgement during a snapshot. If the log reaches back that far, it continues from there; otherwise
- * it probes for another snapshot.
+ * Handles an acknowledgement during a snapshot transfer. If the leader's log reaches back to the acknowledged index,
+ * replication continues from there; otherwise the follower is probed for another snapshot.
  */
 function resumeAfterSnapshot(core: RaftCore, progress: Progress): void {
   if (progress.match + 1 >= firstIndex(core.log)) becomeReplicate(progress);

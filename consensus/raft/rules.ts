@@ -1,4 +1,4 @@
-// The rules that Raft's safety hangs on, each a sentence of the paper, in one place.
+// Raft's safety rules in one place, each taken from a sentence of the paper.
 //
 // Production always runs `raftRules`. They are values so that a test can break one and prove that
 // the checkers notice.

@@ -37,7 +37,10 @@ export interface RaftStatus {
   readonly conf: ConfState;
   /** The replica to which leadership is being transferred; 0 for none. */
   readonly transferee: ReplicaId;
-  /** For a leader: ticks since a quorum was heard. For others: since a leader was heard. */
+  /**
+   * On a leader: the ticks since the last contact with a quorum. On other replicas: the ticks since the last message
+   * from a leader.
+   */
   readonly ticksSinceContact: number;
 }
 
@@ -63,7 +66,7 @@ export function statusOf(core: RaftCore): RaftStatus {
   };
 }
 
-/** For a leader: all other members. */
+/** The status of all other members, if this replica is the leader. */
 export function followersOf(core: RaftCore): Map<ReplicaId, FollowerStatus> {
   const followers = new Map<ReplicaId, FollowerStatus>();
   for (const [id, progress] of core.progress) {

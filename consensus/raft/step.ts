@@ -30,7 +30,8 @@ export function stepMessage(core: RaftCore, message: Message): void {
 function stepFromPast(core: RaftCore, message: Message): void {
   const { from } = message;
   if (isFromLeader(message)) {
-    // The sender may never learn of the current term by votes, since these are ignored while there is a leader.
+    // Send the current term explicitly: the sender may never learn it through elections, since vote requests are
+    // ignored while there is a leader.
     send(core, { ...envelope(core, from), type: 'newer-term' });
   } else if (message.type === 'pre-vote') {
     const header = { ...envelope(core, from), ...knownCommit(core) };

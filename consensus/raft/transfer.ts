@@ -12,8 +12,8 @@ export type TransferOutcome =
   | { readonly accepted: false; readonly reason: 'not-a-voter' };
 
 /**
- * Starts to transfer leadership to `to`. Proposals are refused until it leads or an election timeout has passed.
- * Naming another replica replaces the first; naming this one cancels the transfer.
+ * Starts to transfer leadership to `to`. Proposals are refused until `to` leads or an election timeout has passed. A
+ * later call with another replica replaces the target; naming the leader itself cancels the transfer.
  */
 export function transferLeader(core: RaftCore, to: ReplicaId): TransferOutcome {
   if (core.role !== 'leader') return { accepted: false, reason: 'not-leader', leader: core.leader };

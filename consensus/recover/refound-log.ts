@@ -24,11 +24,11 @@ import { withLog } from './stored-replica.ts';
 
 export interface Refounding {
   readonly disk: Disk;
-  /** Where the log will be; there must be none. */
+  /** The directory for the new Raft log, which must not contain a log yet. */
   readonly directory: string;
-  /** What `ZoneLog.snapshot` gave. All of it is read before anything is written. */
+  /** The state as returned by `ZoneLog.snapshot`. All of it is read before anything is written. */
   readonly state: SnapshotChunks;
-  /** The term of the zone at that time. */
+  /** The zone's Raft term at the time of the backup. */
   readonly term: number;
   /** Further changes to make, as lists of operations that are applied in order. */
   readonly changes: (view: StoreView) => Iterable<readonly Operation[]>;
@@ -87,7 +87,7 @@ function applyRestoreChanges(
   return index;
 }
 
-/** A blank log is what a crash may have left. */
+/** Throws if the directory already has a Raft log. A blank log is accepted, since a crash may have left it. */
 async function assertNoLog(disk: Disk, directory: string): Promise<void> {
   await disk.makeDirectory(directory);
   await finishSuccession(disk, directory);

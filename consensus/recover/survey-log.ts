@@ -1,4 +1,5 @@
-// Reports what a stopped replica's log holds and what others may have had besides, to choose where to recover.
+// Inspects a stopped replica's Raft log, and what other replicas may have had beyond it, to choose the replica to
+// recover from.
 
 import type { Disk } from '../log/disk.ts';
 import type { ReplicaId } from '../raft/types.ts';
@@ -17,14 +18,14 @@ export interface Member {
 export interface Survey {
   readonly replica: ReplicaId;
   readonly epoch: number;
-  /** The last term that it was in. */
+  /** The replica's last term. */
   readonly term: number;
   /**
-   * To compare two replicas: the one whose last entry has the higher term has more; with equal terms, the one with the
-   * higher index.
+   * The replica's last log entry. Of two replicas, the one with the higher term is more up to date; with equal terms,
+   * the one with the higher index.
    */
   readonly lastEntry: { readonly term: number; readonly index: number };
-  /** The index up to which it knows that a majority had the log. */
+  /** The replica's commit index. */
   readonly commit: number;
   /** The revision with all entries applied. */
   readonly revision: number;

@@ -1,4 +1,4 @@
-// What a replica does when its disk is full: frees space, tells its leader, and leads only if no other replica can.
+// Handles a full disk on a Raft replica: frees space, reports to the leader, and leads only if no other replica can.
 
 import { SkeinError } from '../../runtime/index.ts';
 import { diskFullReason } from '../log/disk.ts';
@@ -46,15 +46,15 @@ function diskSpaceChanged(replica: Replica, ctx: ReplicaContext, isShort: boolea
 }
 
 /**
- * Reports at once when it changed or there is a new leader, and repeats it while it lasts, since any message may be
- * lost.
+ * Reports the disk state to the leader: at once when the state or the leader changes, and repeatedly while the disk is
+ * full, since messages may be lost.
  */
 function tellLeader(replica: Replica, nowMs: number): void {
   const { diskSpace, self } = replica;
   const { isShort, told } = diskSpace;
   const peer = leadingPeer(replica);
   if (peer === undefined || peer === self.peer) return;
-  // A replica without a report counts as having space, so there is nothing to say.
+  // The leader assumes that a replica without a report has space, so no report is needed.
   if (!isShort && told === undefined) return;
   if (isShort && told?.peer === peer && nowMs - told.atMs < DISK_REPORT_INTERVAL_MS) return;
   diskSpace.told = isShort ? { peer, atMs: nowMs } : undefined;
@@ -95,7 +95,10 @@ function majorityFull(fullDisks: readonly string[]): SkeinError {
   );
 }
 
-/** First gives others time to report that they are no better: disks with the same log fill up together. */
+/**
+ * Transfers leadership away from a full disk. First waits for other replicas to report full disks too, since disks with
+ * the same log fill up together.
+ */
 function handOverIfShort(replica: Replica, nowMs: number): void {
   const { raft, diskSpace } = replica;
   const { role, transferee } = raft.status();

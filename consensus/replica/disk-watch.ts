@@ -26,10 +26,10 @@ export interface DiskWatch {
 
 export function createDiskWatch(): DiskWatch {
   let pending = 0;
-  /** Since the disk last completed a write, or was given one while idle. */
+  /** The time since the disk last completed a write, or was given a write while idle. */
   let waitedMs = 0;
   let completed = 0;
-  /** Slow writes do not overlap, so the window bounds their number. */
+  /** The recent slow writes. They do not overlap, so the time window bounds their number. */
   let recent: readonly { readonly tookMs: number; readonly atMs: number }[] = [];
   let warnedAtMs = Number.NEGATIVE_INFINITY;
   let hasWarned = false;

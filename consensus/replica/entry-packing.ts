@@ -51,7 +51,7 @@ export function unpackEntries(packed: Uint8Array, firstIndex: number): Entry[] {
 const brokenOff = (): SkeinError =>
   new SkeinError('invalid', 'packed entries are truncated: do the replicas run the same version?');
 
-/** Encodes entries for followers and remembers the last result, since all followers that keep pace get the same ones. */
+/** Encodes entries for followers and caches the last result, since all up-to-date followers get the same entries. */
 export function createEntryPacker(): (entries: readonly Entry[]) => Uint8Array {
   let last: { readonly from: Entry; readonly to: Entry; readonly packed: Uint8Array } | undefined;
   return (entries) => {

@@ -11,7 +11,7 @@ import { replicaRecord, replicaRecords } from './replica-records.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 import { SEEK_AFTER_TICKS } from './timing.ts';
 
-/** How many peers are asked at once by a replica without a leader; the next round asks others. */
+/** How many peers a replica without a leader queries at once; the next round queries other peers. */
 const SOUGHT_AT_ONCE = 5;
 
 /** This replica is fenced; its peer must restart and join as a new one. */
@@ -20,12 +20,17 @@ function fencedError(why: string): SkeinError {
   return new SkeinError('stopped', sentence, { reason: 'fenced' });
 }
 
-/** Tells a fenced replica, which recovers when its peer restarts, from every other failure. */
+/**
+ * Whether the error means that the replica is fenced. Unlike other failures, a fenced replica recovers when its peer
+ * restarts.
+ */
 export function isFenced(error: unknown): boolean {
   return error instanceof SkeinError && error.details['reason'] === 'fenced';
 }
 
-/** The replica stops acting at once. It ends once that is stored, so that a crash cannot undo it. */
+/**
+ * Fences this replica: it stops acting at once, and exits once the fence is on disk, so that a crash cannot undo it.
+ */
 function fence(
   replica: Replica,
   ctx: ReplicaContext,
@@ -49,7 +54,8 @@ function rolledBack(replica: Replica, ctx: ReplicaContext, what: string): void {
   const { voters, votersOutgoing } = replica.raft.status().conf;
   const isOnly = voters.length === 1 && votersOutgoing.length === 0;
   const why = `this replica's directory is an old copy: ${what}`;
-  // Two peers with one identity look like that to each other: then one of them ends, and no log is given up.
+  // Two peers with the same identity each look rolled back to the other. In that case one peer exits, and no log is
+  // discarded.
   if (!isOnly || voters[0] !== replica.self.replica) {
     return fence(replica, ctx, why, replica.beforeSetAside);
   }
@@ -117,7 +123,7 @@ function tellFenced(replica: Replica, to: Sender, why: Fenced['why']): void {
   });
 }
 
-/** Another replica says that this one is fenced. A message for an earlier start is ignored. */
+/** Handles another replica's message that this replica is fenced. A message for an earlier incarnation is ignored. */
 export function fencedByOther(replica: Replica, message: Fenced, ctx: ReplicaContext): void {
   const { self } = replica;
   if (message.replica !== self.replica || message.life !== self.life) return;
@@ -129,14 +135,14 @@ export function fencedByOther(replica: Replica, message: Fenced, ctx: ReplicaCon
       if (message.term < replica.raft.status().term) return;
       return fence(replica, ctx, 'this replica was removed from the zone');
     case 'epoch':
-      // The sender's epoch is not above this one.
+      // The sender's epoch is not newer than this replica's.
       return;
   }
 }
 
 /**
- * Whether a leader's heartbeat names more than this replica has, although this replica acknowledged it: then its data
- * was lost.
+ * Whether a leader's heartbeat commits an index that this replica acknowledged but no longer has, which proves that it
+ * lost data.
  */
 export function isLossProven(replica: Replica, message: WireMessage, ctx: ReplicaContext): boolean {
   if (message.type !== 'heartbeat') return false;
@@ -147,7 +153,7 @@ export function isLossProven(replica: Replica, message: WireMessage, ctx: Replic
   return true;
 }
 
-/** Call this when a replica's record changes: cached results about its starts are dropped. */
+/** Call this when a replica's record changes: cached checks of incarnation numbers are dropped. */
 export function recordsChanged(replica: Replica, ctx: ReplicaContext): void {
   replica.lives.clear();
   const { self, machine } = replica;
@@ -157,7 +163,7 @@ export function recordsChanged(replica: Replica, ctx: ReplicaContext): void {
 }
 
 /**
- * When no leader was heard for long, asks the zone's peers in turn, as the zone may have continued without this
+ * After a long time without a leader, queries the zone's peers in turn, since the zone may have continued without this
  * replica.
  */
 export function seekLeader(replica: Replica, nowMs: number): void {

@@ -1,4 +1,4 @@
-// Decides which replicas are fenced, that is no longer or not yet part of this zone, from what a message says.
+// Fencing of Raft replicas: decides from a message whether a replica is no longer, or not yet, part of this zone.
 //
 // A replica is fenced for one of two reasons. It then stops at once, and its peer returns as a new replica with an
 // empty log.
@@ -34,7 +34,7 @@ export type EpochVerdict =
   | 'answer'
   /** This replica's own epoch is over, so it stops. */
   | 'stop'
-  /** A replica without data adopts the newest epoch that it hears of. */
+  /** A replica without data adopts the newest epoch that it sees in a message. */
   | 'adopt';
 
 /** `holdsNothing` is true until a configuration has reached this replica. */
@@ -44,21 +44,24 @@ export function decideEpoch(own: number, theirs: number, holdsNothing: boolean):
   return holdsNothing ? 'adopt' : 'stop';
 }
 
-/** Whether a replica recorded with start number `recorded` can now have number `seen` without having lost data. */
+/**
+ * Whether a replica whose recorded incarnation is `recorded` can now have the incarnation `seen` without having lost
+ * data.
+ */
 export function isIncarnationCredible(recorded: number | undefined, seen: number): boolean {
   if (recorded === undefined || seen === recorded) return true;
   return startsOf(seen) > startsOf(recorded);
 }
 
 /**
- * Whether a leader names more entries than this replica has, although this replica acknowledged them in that leader's
+ * Whether a leader's heartbeat commits entries that this replica lacks, although it acknowledged them in that leader's
  * term.
  */
 export function provesLoss(
   message: WireMessage,
   { id, term, lastIndex }: Pick<RaftStatus, 'id' | 'term' | 'lastIndex'>,
 ): boolean {
-  // A message for another replica that lived on this peer proves nothing about this one.
+  // A message for an earlier replica on the same peer proves nothing about the current replica.
   if (message.type !== 'heartbeat' || message.to !== id) return false;
   return message.term >= term && message.commit > lastIndex;
 }

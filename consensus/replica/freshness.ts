@@ -3,7 +3,9 @@
 
 import type { Replica, ReplicaContext, Freshness } from './replica.ts';
 
-/** How often a replica makes a quorum round when nobody asks for one, so that it knows how old its data is, in ticks. */
+/**
+ * How often, in ticks, a replica runs a quorum round when no read requests one, so that it knows the age of its data.
+ */
 export const REFRESH_INTERVAL_TICKS = 100;
 const REFRESH_TIMEOUT_MS = 2_000;
 

@@ -21,7 +21,7 @@ export interface LagMeter {
   readonly ownMs: () => number;
   /** Records the lag in a message of another replica. */
   readonly report: (id: ReplicaId, lagMs: number, nowMs: number) => void;
-  /** 0 for a replica that reports none, which includes those of release 0.2.0. */
+  /** The lag that a replica has reported; 0 if it reports none, as replicas of release 0.2.0 never do. */
   readonly reportedMs: (id: ReplicaId) => number;
 }
 
@@ -31,7 +31,7 @@ interface Sample {
 }
 
 export function createLagMeter(): LagMeter {
-  /** Longest first. Stalls do not overlap, so the window bounds their number. */
+  /** The recent stalls, longest first. Stalls do not overlap, so the time window bounds their number. */
   let stalls: readonly Sample[] = [];
   const reports = new Map<ReplicaId, Sample>();
   return {

@@ -5,18 +5,18 @@ import type { ReplicaId } from '../raft/types.ts';
 export interface LeaderCandidate {
   readonly id: ReplicaId;
   readonly isWitness: boolean;
-  /** Somebody has cordoned or drained its peer. */
+  /** Whether the replica's peer is cordoned or drained. */
   readonly isWithdrawn: boolean;
-  /** Whether its disk has space for more of the log. */
+  /** Whether the replica's disk has space for more log entries. */
   readonly hasRoom: boolean;
   readonly alive: boolean;
-  /** Whether it follows closely enough to take over without a pause. */
+  /** Whether the replica is close enough to the leader's log to take over without a pause. */
   readonly caughtUp: boolean;
-  /** The last entry that it surely has. */
+  /** The replica's match index: the last entry that it is known to have. */
   readonly match: number;
 }
 
-/** A lower value is better. */
+/** Ranks a voter as a potential leader; lower is better. */
 const unfitness = ({ hasRoom, isWitness, isWithdrawn }: LeaderCandidate): number =>
   (hasRoom ? 0 : 3) + (isWitness ? 2 : isWithdrawn ? 1 : 0);
 

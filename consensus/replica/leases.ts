@@ -13,7 +13,9 @@ import type { Replica, ReplicaContext } from './replica.ts';
 /** If the proposed end of a lease is not applied after this time, it is proposed again. */
 const PROPOSE_RETRY_MS = 2_000;
 
-/** The leader starts the clock of a lease that was just granted, and stops that of one that ended. */
+/**
+ * On the leader, starts the expiry timer of a lease that was just granted, and stops the timer of a lease that ended.
+ */
 export function followLease(replica: Replica, result: CommandAnswer, nowMs: number): void {
   if (result.type === 'lease-granted') replica.lessor.granted(result.lease, nowMs);
   if (result.type !== 'lease-ended') return;
@@ -113,7 +115,7 @@ function renew(
 ): void {
   const settle = (confirmed: Result<number>): void => {
     if (!confirmed.ok) return result(confirmed);
-    // Another leader may have answered the round; then this one no longer knows the leases.
+    // Another leader may have confirmed the round; this replica's lease deadlines are then out of date.
     if (!replica.wasLeader) return result(failed(leaderChanged()));
     const renewed = replica.lessor.renewed(lease, ctx.clock.monotonicMs());
     return result(renewed === undefined ? failed(ended(lease)) : ok(renewed));

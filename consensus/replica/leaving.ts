@@ -21,7 +21,10 @@ export function handOver(replica: Replica): void {
   if (to !== undefined) replica.raft.transferLeader(to);
 }
 
-/** Also true while it joins, as there is no other replica to leave the zone to. */
+/**
+ * Whether this is the zone's only replica. Also true while it joins, since it then knows no other replica to leave the
+ * zone to.
+ */
 const isAlone = ({ raft, self }: Replica): boolean =>
   membersOf(raft.status().conf).every((id) => id === self.replica);
 
@@ -51,11 +54,12 @@ export function continueLeaving(replica: Replica, nowMs: number): void {
   if (replica.raft.status().role === 'leader') {
     // All others have left meanwhile, so this replica stays and is recorded again.
     if (isAlone(replica)) return finishLeaving(replica, lastOfZone());
-    // Its record is removed first: then nobody transfers leadership to it, and a learner can replace a lone voter.
+    // A leaving leader removes its own record first, so that no replica transfers leadership to it and a learner can
+    // replace a lone voter.
     leaveAsked(replica, replica.self);
     return handOver(replica);
   }
-  // Once it is removed it hears from no leader any more, and any peer may lead.
+  // A removed replica gets no more messages from a leader, so any peer may be the leader by now.
   const peer = leadingPeer(replica);
   for (const each of peer === undefined ? replica.joinThrough() : [peer]) {
     replica.replicaAt(each).tell({ type: 'leave', from: replica.self });

@@ -21,7 +21,7 @@ export interface Installation {
   readonly chunks: readonly Uint8Array[];
   /** The hard state of the new log. */
   readonly hardState: HardState;
-  /** Restores it into the state machine. */
+  /** Restores the snapshot into the state machine. */
   readonly finish: () => void;
 }
 
@@ -30,7 +30,7 @@ export interface LogWrites {
   readonly append: (batch: LogBatch) => Promise<void>;
   /** Makes the snapshot durable, restarts the log behind it, then calls `finish`. */
   readonly install: (installation: Installation) => Promise<void>;
-  /** Whether too much waits to accept more. */
+  /** Whether too many bytes are waiting for the disk to accept more entries. */
   readonly isFull: () => boolean;
   readonly hasRoom: () => boolean;
   /** Looks for disk space again. Never rejects. */

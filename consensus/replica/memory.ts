@@ -21,7 +21,7 @@ export interface ZoneMemory {
 }
 
 const mebibyte = 1 << 20;
-/** The most that is useful, even with unlimited memory. */
+/** The upper bounds of the memory shares: more would not be useful, even with unlimited memory. */
 const most: MemoryShares = {
   stateBytes: Number.POSITIVE_INFINITY,
   logBytes: 96 * mebibyte,
@@ -30,9 +30,9 @@ const most: MemoryShares = {
 };
 /** Reading a state also needs memory for the log after it, and for garbage that is not collected yet. */
 const READING_BYTES = 48 * mebibyte;
-/** For example, a state of 512 MB takes about 600 MB. */
+/** The memory needed per byte of state. For example, a state of 512 MB takes about 600 MB. */
 const MEMORY_PER_BYTE = 1.1;
-/** Enough for a new zone. */
+/** The lowest limit on the state's size, which is enough for a new zone. */
 const MIN_STATE_BYTES = 16 * mebibyte;
 
 export function sharesOf(memory: ZoneMemory | undefined): MemoryShares {
@@ -49,7 +49,7 @@ export function sharesOf(memory: ZoneMemory | undefined): MemoryShares {
   };
 }
 
-/** From this part of its limit, a replica reports the limit to the leader. */
+/** Once the state reaches this fraction of a replica's memory limit, the replica reports the limit to the leader. */
 const NEAR_PART = 7 / 8;
 /** A report that was not repeated for this long no longer counts. */
 const REPORT_TIMEOUT_MS = 5_000;
@@ -108,8 +108,8 @@ export function refusalForMemory(
 export const memoryFullReason = 'memory-full';
 
 /**
- * Checks the size of a state before it is read, because a too large one would crash this process. Rejects overloaded,
- * with the remedy.
+ * Checks the size of a state before it is read, because a state that is too large would crash this process. Rejects
+ * with `overloaded` and the remedy.
  */
 export async function assertHeld(
   disk: Disk,

@@ -47,7 +47,7 @@ export interface ZoneLogOptions {
   readonly snapshotFloorBytes?: number;
   /** How much history is kept for watchers; default `defaultRetention`. */
   readonly retention?: Retention;
-  /** Default: unlimited. */
+  /** The memory available for the zone's log and state. Default: unlimited. */
   readonly memory?: ZoneMemory;
   /** This peer's failure domain. Voters are spread over the domains. */
   readonly domain: string;
@@ -60,7 +60,7 @@ export interface ZoneLogOptions {
   /** The format level of a new zone; default the newest. */
   readonly foundingLevel?: number;
   readonly health: PeerHealth;
-  /** Whether somebody cordoned or drained this peer: then it does not lead while another can. */
+  /** Whether a peer is cordoned or drained. Such a peer does not lead while another peer can. */
   readonly isWithdrawn?: (peer: string) => boolean;
   /**
    * The write guard: checks at the leader which commands may become entries. Without it every member may write

@@ -7,26 +7,29 @@ import { failed, SkeinError } from '../../runtime/index.ts';
 const PENDING_LIMIT = 4_000;
 /** A write that was sent to the leader but not applied after this time is sent again. */
 const RETRY_AFTER_MS = 400;
-/** How often such writes are looked for. */
+/** How often pending writes are checked for a retry. */
 const CHECK_INTERVAL_MS = 100;
 
 export interface PendingWrite<R> {
   readonly sequence: number;
   readonly command: Uint8Array;
-  /** On whose behalf it is written, for the leader's check. */
+  /** On whose behalf the write is made, for the leader's write guard. */
   readonly onBehalfOf?: string | undefined;
-  /** By the monotonic clock. */
+  /** The write's deadline, by the monotonic clock. */
   readonly deadlineAtMs: number;
-  /** `isApplied` means that the log itself has answered, so that it knows this session. */
+  /**
+   * Delivers the write's result. `isApplied` means that the result came from applying the Raft log, so the state
+   * machine knows this session.
+   */
   readonly settle: (result: Result<R>, isApplied: boolean) => void;
 }
 
 interface Tracked<R> extends PendingWrite<R> {
-  /** When it was last sent to a leader; undefined when surely no leader has it. */
+  /** When the write was last sent to a leader; undefined if no leader can have it. */
   handedAtMs: number | undefined;
-  /** It was sent to another peer, or there was no answer, so it is unknown whether it was done. */
+  /** Whether the write's outcome is unknown, because it was forwarded to another peer or got no response. */
   isUncertain: boolean;
-  /** How often it was sent without an answer yet. */
+  /** How many sends of the write are still unanswered. */
   unanswered: number;
 }
 
@@ -41,8 +44,8 @@ export interface PendingWrites<R> {
   /** The leader surely did not take these writes, so they are sent again at once. */
   readonly notTaken: (sequences: readonly number[]) => void;
   /**
-   * The leader refused these writes permanently. Those that cannot have been accepted elsewhere are settled; others
-   * stay until they are applied or reach their deadline.
+   * The leader refused these writes permanently. Writes that no other leader can have accepted are settled; the rest
+   * stay pending until they are applied or reach their deadline.
    */
   readonly refused: (sequences: readonly number[], error: SkeinError) => void;
   /** The leader may have changed: all writes are sent again, with the same numbers. */
@@ -51,13 +54,13 @@ export interface PendingWrites<R> {
   /** Settles writes past their deadline. */
   readonly expire: (nowMs: number) => void;
   readonly size: () => number;
-  /** Settles all writes; with `stopped` only when surely nothing was done. */
+  /** Settles all pending writes. The error is `stopped` only for writes that were certainly not applied. */
   readonly close: () => void;
 }
 
 export function createPendingWrites<R>(): PendingWrites<R> {
   const writes = new Map<number, Tracked<R>>();
-  /** The writes that no leader has, in the order in which they became so. */
+  /** The writes that no leader has, in the order in which they became due for sending. */
   const fresh = new Map<number, Tracked<R>>();
   let checkedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -151,7 +154,7 @@ export function createPendingWrites<R>(): PendingWrites<R> {
   };
 }
 
-/** Whether some leader may have it. */
+/** Whether some leader may have received the write. */
 const isUnknown = ({
   isUncertain,
   handedAtMs,

@@ -32,7 +32,7 @@ export function leadershipChanged(replica: Replica, isLeader: boolean, ctx: Repl
   if (!isLeader) takeWaiting(replica, Number.POSITIVE_INFINITY, ctx);
 }
 
-/** Checks the writes that waited for these entries. */
+/** Passes to the write guard the writes that waited for the leader to apply entries up to `applied`. */
 export function takeWaiting(replica: Replica, applied: number, ctx: ReplicaContext): void {
   const { briefing } = replica;
   while (briefing.waiting.length > 0 && briefing.waiting[0]!.awaits <= applied) {
@@ -71,7 +71,7 @@ function guardAndPropose(replica: Replica, { from, writes }: HandOver, ctx: Repl
   propose(replica, from, isLeader ? allowedWrites(replica, from, known, ctx) : known);
 }
 
-/** Returns the writes that may be proposed, and tells the senders of the others why not. */
+/** Returns the writes that may be proposed, and sends a refusal for each other write. */
 function allowedWrites(
   replica: Replica,
   from: Sender,
@@ -111,7 +111,7 @@ function guardWrite(
   }
 }
 
-/** What a command does to keys; undefined when it does nothing to them. Throws for a malformed command. */
+/** A command's effect on keys, as a transaction; undefined if it changes no keys. Throws for a malformed command. */
 function transactionIn(replica: Replica, bytes: Uint8Array): Transaction | SkeinError | undefined {
   const { command } = readAhead(bytes);
   switch (command.type) {
@@ -143,7 +143,7 @@ function notTaken(replica: Replica, from: Sender, writes: readonly HandedWrite[]
   else replica.replicaAt(from.peer).tell({ type: 'not-taken', from: replica.self, sequences });
 }
 
-/** None of these is proposed, and repeating them would give the same answer. */
+/** Refuses these writes permanently: none is proposed, and a retry would get the same answer. */
 function refuse(
   replica: Replica,
   from: Sender,

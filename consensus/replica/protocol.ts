@@ -6,9 +6,9 @@ import type { ReplicaId, SnapshotMeta } from '../raft/types.ts';
 import type { CommandAnswer } from '../store/state-machine.ts';
 import type { Lease, Revision } from '../store/store.ts';
 
-/** What a replica tells about itself when it asks to join. */
+/** The attributes that a replica sends with its request to join. */
 export interface ReplicaTraits {
-  /** Its failure domain. */
+  /** The replica's failure domain. */
   readonly domain: string;
   /** True for a witness, which votes and keeps the log but runs no pods; absent for a full peer. */
   readonly isWitness?: true;
@@ -42,15 +42,15 @@ export interface Sender {
   readonly peer: string;
   /** The zone's epoch, as far as the sender knows; see `epoch.ts`. */
   readonly epoch: number;
-  /** The replica's start number, which grows with each start; see `incarnation-file.ts`. */
+  /** The replica's incarnation number, which grows with each start; see `incarnation-file.ts`. */
   readonly life: number;
 }
 
-/** A command on its way to the leader, numbered by the session of the peer that wants it. */
+/** A command forwarded to the leader, numbered within the session of the proposing peer. */
 export interface HandedWrite {
   readonly sequence: number;
   readonly command: Uint8Array;
-  /** On whose behalf that peer writes; absent for its own writes. */
+  /** On whose behalf the proposing peer writes; absent for the peer's own writes. */
   readonly onBehalfOf?: string | undefined;
 }
 
@@ -88,11 +88,11 @@ export type RemoteMessage =
   | { readonly type: 'room'; readonly from: Sender; readonly hasRoom: boolean }
   /** The state is near the sender's memory limit. Repeated as long as this is so. */
   | { readonly type: 'holds'; readonly from: Sender; readonly bytes: number }
-  /** A new replica asks to follow; repeated until it hears from the leader. */
+  /** A new replica asks to join as a learner; repeated until it gets a message from the leader. */
   | ({ readonly type: 'join'; readonly from: Sender } & ReplicaTraits)
   /** This replica is leaving permanently; repeated until it is removed. */
   | { readonly type: 'leave'; readonly from: Sender }
-  /** The leader of `term` has removed this replica, which nothing else would tell it. */
+  /** The leader of `term` has removed the receiving replica, which would not learn of its removal otherwise. */
   | { readonly type: 'left'; readonly from: Sender; readonly term: number }
   /** A member without a leader asks whether the zone continues without it. */
   | { readonly type: 'seek'; readonly from: Sender }
@@ -113,13 +113,13 @@ export type RemoteMessage =
       readonly isLate: boolean;
     };
 
-/** Tells a replica, in its current start, that it is fenced. */
+/** Notifies one incarnation of a replica that it is fenced. */
 export interface Fenced {
   readonly type: 'fenced';
   readonly from: Sender;
   readonly replica: ReplicaId;
   readonly life: number;
-  /** Only a leader can say `removed`, and it counts from the term in which it led. */
+  /** The reason for the fence. Only a leader may send `removed`, which is valid as of that leader's term. */
   readonly why: 'epoch' | 'rolled-back' | 'removed';
   readonly term: number;
 }
@@ -149,7 +149,7 @@ export type LocalRequest =
       readonly command: Uint8Array;
       readonly onBehalfOf: string | undefined;
       readonly deadlineAtMs: number;
-      /** `isApplied` means that the log itself has answered. */
+      /** Delivers the write's result. `isApplied` means that the result came from applying the Raft log. */
       readonly settle: (result: Result<CommandAnswer>, isApplied: boolean) => void;
     }
   | {

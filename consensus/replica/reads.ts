@@ -18,10 +18,10 @@ interface Waiting {
   readonly deadlineAtMs: number;
   readonly haste: ReadHaste;
   readonly settle: (result: Result<number>) => void;
-  /** The context of its last request; undefined when it must be requested. */
+  /** The Raft read context of the round's last request; undefined if the round must still be requested. */
   context: number | undefined;
   askedAtMs: number;
-  /** Set when it is confirmed: this replica must have applied everything up to here. */
+  /** The read index, set once the round is confirmed. This replica must apply all entries up to this index. */
   index: number | undefined;
 }
 
@@ -35,14 +35,17 @@ export interface QuorumRounds {
   /** Requests what is due; `ask` says whether Raft accepted the request. */
   readonly askDue: (nowMs: number, ask: (context: number, haste: ReadHaste) => boolean) => void;
   readonly confirmed: (context: number, index: number) => void;
-  /** There will be no answer, so it is requested again. */
+  /** Raft refused the round with this context, so the round is requested again. */
   readonly refused: (context: number) => void;
   readonly applied: (index: number) => void;
   readonly expire: (nowMs: number) => void;
   readonly close: () => void;
 }
 
-/** `incarnation` differs for each start, so that a response to an earlier start's request matches none of this one. */
+/**
+ * `incarnation` differs for each start, so that a response to a request from an earlier start matches no current
+ * request.
+ */
 export function createQuorumRounds(self: ReplicaId, incarnation: number): QuorumRounds {
   const waiting = new Set<Waiting>();
   const byContext = new Map<number, Waiting>();

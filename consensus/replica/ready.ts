@@ -17,7 +17,7 @@ import { coverLog, installation } from './snapshots.ts';
 import { offerSnapshot } from './snapshot-transfers.ts';
 import { votersChanged } from './voters.ts';
 
-/** Does everything that Raft wants done now. Called after every message. */
+/** Carries out Raft's pending output (its Ready). Called after every message. */
 export function handleReady(replica: Replica, ctx: ReplicaContext): void {
   const { raft } = replica;
   while (raft.hasReady()) {
@@ -101,7 +101,7 @@ function append(replica: Replica, ctx: ReplicaContext, token: number, batch: Log
   );
 }
 
-/** The append queued behind it reports when it is done. */
+/** Starts to install a received snapshot. Completion is reported by the append that is queued behind it. */
 function install(replica: Replica, ctx: ReplicaContext, meta: SnapshotMeta): void {
   ctx.run(
     () => replica.writes.install(installation(replica, meta)),

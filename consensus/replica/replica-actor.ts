@@ -94,7 +94,7 @@ export const replicaActor: Actor<ReplicaMessage, Replica, ReplicaOptions> = {
     }
     ctx.after('tick', TICK_MS, { type: 'tick' });
     handleReady(replica, ctx);
-    // A lone voter need not wait for an election, since no other can stand.
+    // A lone voter need not wait for the election timeout, since no other replica can campaign.
     const { voters } = replica.raft.status().conf;
     if (voters.length === 1 && voters[0] === options.self.replica) replica.raft.campaign();
     handleReady(replica, ctx);
@@ -321,14 +321,16 @@ function flush(replica: Replica, ctx: ReplicaContext): void {
   }
 }
 
-/** A replica outside every configuration asks the members that it knows of, until one of them sends it data. */
+/**
+ * A replica that is in no configuration sends join requests to the members it knows, until one of them sends it data.
+ */
 function askToJoin(replica: Replica, nowMs: number): void {
   if (nowMs - replica.askedAtMs < MEMBERSHIP_RETRY_MS) return;
   const { conf, leader } = replica.raft.status();
   if (conf.voters.length > 0) return seekLeader(replica, nowMs);
   if (leader !== 0) return;
   for (const peer of replica.joinThrough()) {
-    // While the mesh knows nobody, the next tick looks again.
+    // While the mesh knows no other peer, the next tick checks again.
     replica.askedAtMs = nowMs;
     const { self, traits } = replica;
     replica.replicaAt(peer).tell({ type: 'join', from: self, ...traits });

@@ -37,7 +37,7 @@ const fencedWhys: ReadonlySet<unknown> = new Set(['epoch', 'rolled-back', 'remov
 
 type Fields = Unchecked;
 
-/** A message from another replica. It names the peer that it is from, and only that peer may send it. */
+/** A message from another replica. The message names its sending peer, and only that peer may send it. */
 const fromReplica = (payloadFault: (value: Fields) => string | undefined) => ({
   faultOf: (value: Fields) => (isSender(value['from']) ? payloadFault(value) : 'invalid sender'),
   senderOf: ({ from }: RemoteMessage) => from.peer,
@@ -88,7 +88,7 @@ export const replicaProtocol: Protocol<RemoteMessage> = {
   },
 };
 
-/** Chunks of snapshots go to an actor of their own, because a lane belongs to an actor's path. */
+/** Snapshot chunks go to a separate actor, because the mesh assigns its traffic lanes by actor path. */
 export const snapshotsProtocol: Protocol<SnapshotChunk> = {
   path: 'zone-log-snapshots',
   lane: 'bulk',
@@ -119,7 +119,7 @@ const isSender = (from: unknown): boolean =>
   isCount(from['epoch']) &&
   isCount(from['life']);
 
-/** A Raft message names its replica itself, which must be the sender. */
+/** Checks that the replica id inside a Raft message matches the sender. */
 const isOfReplica = (message: unknown, sender: Sender): boolean =>
   isObject(message) && (message as Partial<WireMessage>).from === sender.replica;
 
@@ -128,7 +128,7 @@ const isHandedWrite = (value: unknown): boolean =>
   isCount(value['sequence']) &&
   value['command'] instanceof Uint8Array &&
   (value['onBehalfOf'] === undefined || isText(value['onBehalfOf'], BEHALF_LIMIT)) &&
-  // An empty command is a new leader's own entry, and nobody else may send one.
+  // An empty command is reserved for a new leader's no-op entry, so other replicas may not send one.
   (value as unknown as HandedWrite).command.length > 0;
 
 const isRefusal = ({ sequences, code, message, reason }: Fields): boolean =>

@@ -8,7 +8,7 @@ import type { Sender, ReplicaTraits } from './protocol.ts';
 export interface ReplicaRecord extends ReplicaTraits {
   readonly replica: ReplicaId;
   readonly peer: string;
-  /** The highest start number that leaders have heard from it; absent in records of older versions. */
+  /** The highest incarnation number that leaders have seen from the replica; absent in records of older releases. */
   readonly life?: number;
 }
 
@@ -52,7 +52,7 @@ export function recordReplica({ replica, peer, life }: Sender, traits: ReplicaTr
   };
 }
 
-/** Stores a new start number in an existing record, unless that was changed or removed meanwhile. */
+/** Stores a new incarnation number in an existing record, unless the record was changed or removed meanwhile. */
 export function recordIncarnation(
   view: StoreView,
   replica: ReplicaId,
@@ -81,8 +81,8 @@ export function onlyReplica(before: ReplicaRecord | undefined, replica: ReplicaI
 }
 
 /**
- * Removes all replicas of a peer. The leader then gives their votes to others, and no message of theirs brings them
- * back.
+ * Removes the records of all replicas of a peer. The leader then gives their votes to other replicas, and no message
+ * from a removed replica restores it.
  */
 export const forgetReplicasOf = (view: StoreView, peer: string): readonly Operation[] =>
   replicaRecords(view)

@@ -24,7 +24,7 @@ export function postStatus(replica: Replica): void {
     voters: peersOf(replica, conf.voters),
     learners: peersOf(replica, conf.learners),
     witnesses: peersOf(replica, [...conf.voters, ...conf.learners].filter(isWitness)),
-    // A leader hears from its quorum within two heartbeats.
+    // A healthy leader gets responses from its quorum within two heartbeats.
     staleMs: hasQuorum ? 0 : ticksSinceContact * TICK_MS,
     ...(replica.diskSpace.short.size === 0
       ? {}

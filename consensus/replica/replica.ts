@@ -36,9 +36,9 @@ export interface HandOver {
 
 /** The entries that a new leader must apply before it checks writes, and the writes that wait for that. */
 export interface Briefing {
-  /** The index of the first entry of its term, or an earlier one. */
+  /** The index of the first entry of the leader's term, or an earlier index. */
   termBegins: number;
-  /** In order of arrival, which is also the order of the entries that they wait for. */
+  /** The waiting writes in order of arrival, which is also the order of the entries that they wait for. */
   waiting: (HandOver & { readonly awaits: number })[];
   waitingBytes: number;
 }
@@ -51,16 +51,16 @@ export type ProposalGuard = (proposal: Proposal) => SkeinError | undefined;
 
 /** A transaction that is to become an entry. The end of a lease counts as a transaction that deletes its keys. */
 export interface Proposal {
-  /** The peer that proposes it, as its link proves. */
+  /** The peer that proposes the transaction, as authenticated by its mesh connection. */
   readonly peer: string;
-  /** Whether that peer is this one, the leader. */
+  /** Whether the proposing peer is the leader itself. */
   readonly isOwn: boolean;
-  /** On whose behalf it is written, as that peer claims; see `WriteOptions`. */
+  /** On whose behalf the proposing peer claims to write; see `WriteOptions`. */
   readonly onBehalfOf: string | undefined;
   readonly transaction: Transaction;
 }
 
-/** What the newest snapshot covers, and how much log it does not. */
+/** The newest snapshot's position, and how much log has been written since. */
 export interface Coverage {
   /** The index and the size of the newest snapshot. */
   index: number;
@@ -73,43 +73,49 @@ export interface Coverage {
   notBeforeMs: number;
 }
 
-/** Which disks are full, here and at other replicas. */
+/** Which replicas have a full disk, including this replica. */
 export interface DiskSpace {
   readonly table: DiskFullTable;
   /** Whether this replica's disk is full. */
   isShort: boolean;
-  /** All replicas with a full disk, as far as this one knows; only the leader knows all. */
+  /** All replicas with a full disk, as far as this replica knows; only the leader knows all. */
   short: ReadonlySet<number>;
   soughtAtMs: number;
-  /** The leader that was told of the full disk here. */
+  /** The leader to which this replica last reported its full disk, and when. */
   told: { readonly peer: string; readonly atMs: number } | undefined;
-  /** Since when this replica leads with a full disk. */
+  /** Since when this replica has been the leader with a full disk. */
   shortLeadSinceMs: number | undefined;
   /** For a leader: why it accepts no writes now. */
   refusal: SkeinError | undefined;
 }
 
-/** Only rounds that this replica started count, since a leader's message may have been delayed for long. */
+/**
+ * Tracks the age of this replica's data. Only quorum rounds that this replica started count, since a leader's message
+ * may have been delayed for long.
+ */
 export interface Freshness {
-  /** A quorum confirmed a round that began then, by the monotonic clock, and what it confirmed is applied. */
+  /**
+   * Records that a quorum confirmed a round that began at `beganMs` (monotonic clock), and that the confirmed index is
+   * applied.
+   */
   readonly confirmed: (beganMs: number) => void;
-  /** Infinity before the first. */
+  /** The age of this replica's data; Infinity before the first confirmed round. */
   readonly ageMs: (nowMs: number) => number;
 }
 
 /** What the mesh knows about the peers of replicas. */
 export interface PeerHealth {
   readonly isAlive: (peer: string) => boolean;
-  /** 0 while it is alive. */
+  /** How long a peer has been dead; 0 while it is alive. */
   readonly deadForMs: (peer: string) => number;
 }
 
 /** How the memory is divided. The rest is for data that is being read, written or sent. */
 export interface MemoryShares {
   readonly stateBytes: number;
-  /** For the log between two snapshots. */
+  /** The memory for the Raft log between two snapshots. */
   readonly logBytes: number;
-  /** For old revisions that are kept for watchers. */
+  /** The memory for old revisions that are retained for watchers. */
   readonly historyBytes: number;
   /** The largest state that may be read from disk or from another replica. A larger one would crash this process. */
   readonly snapshotBytes: number;
@@ -122,7 +128,7 @@ export interface Holdings {
 }
 
 export interface ReplicaOptions {
-  /** The epoch in it is that of the replica's data, or of the first replica that sent it some. */
+  /** This replica's identity. Its epoch is that of the replica's data, or of the first replica that sent it data. */
   self: Sender;
   /** The failure domain of this peer, and whether it is a witness. */
   readonly traits: ReplicaTraits;
@@ -139,7 +145,7 @@ export interface ReplicaOptions {
   readonly freshness: Freshness;
   readonly retention: Retention;
   readonly health: PeerHealth;
-  /** Whether somebody cordoned or drained this peer: then it does not lead while another can. */
+  /** Whether a peer is cordoned or drained. Such a peer does not lead while another peer can. */
   readonly isWithdrawn: (peer: string) => boolean;
   /**
    * The write guard, which checks every command that is to become an entry. Without it every member may write anything.
@@ -155,13 +161,15 @@ export interface ReplicaOptions {
   readonly snapshotFloorBytes: number;
   /** How much memory of this peer each part may use. */
   readonly shares: MemoryShares;
-  /** The peers that a replica asks to join, while it is not a member; undefined for a founder. */
+  /** The peers to which a replica sends join requests while it is not a member. */
   readonly joinThrough: () => readonly string[];
-  /** The log that was set aside for this one; it is reported once. */
+  /** The earlier log that was set aside when this log was created; it is reported once. */
   readonly setAside: SetAside | undefined;
   /** Marks the log durably: it is never used again, and the next start begins an empty one. */
   readonly markLog: (why: string) => Promise<void>;
-  /** Awaited before a log that seems to be an old copy is marked; rejects when its peer is to end instead. */
+  /**
+   * Awaited before a log that seems to be an old copy is marked as unusable; rejects if the peer should exit instead.
+   */
   readonly beforeSetAside: () => Promise<void>;
 }
 
@@ -172,7 +180,7 @@ export type SelfMessage =
   | { readonly type: 'persisted'; readonly token: number }
   | { readonly type: 'room-sought' }
   | { readonly type: 'snapshot-saved'; readonly meta: SnapshotMeta; readonly bytes: number }
-  /** The disk had no space for it. */
+  /** The disk had no space for the snapshot. */
   | { readonly type: 'snapshot-dropped' }
   | {
       readonly type: 'chunk-read';
@@ -202,9 +210,9 @@ export interface Replica extends ReplicaOptions {
   readonly holdings: Holdings;
   readonly sender: SnapshotSender;
   readonly receiver: SnapshotReceiver;
-  /** The peers from which replicas were heard; the log's records fill in the rest. */
+  /** The peer of each replica, learned from received messages. The replica records in the store cover the rest. */
   readonly routes: Map<ReplicaId, string>;
-  /** The start number with which each replica was last heard. Cleared whenever a replica's record changes. */
+  /** The incarnation number in each replica's last message. Cleared whenever a replica's record changes. */
   readonly lives: Map<ReplicaId, number>;
   /** Why this replica is fenced; it stops as soon as that is on its disk. */
   fenced: string | undefined;
@@ -219,7 +227,7 @@ export interface Replica extends ReplicaOptions {
   /** When the next tick should come, by the monotonic clock. */
   tickDueMs: number;
   readonly lag: LagMeter;
-  /** The lag that its timeouts allow for: its own, and in a leader that of its quorum. */
+  /** The lag that this replica's timeouts allow for: its own lag and, on a leader, the lag of its quorum. */
   lagMs: number;
   readonly diskWatch: DiskWatch;
   /** When the voters are checked next, by the monotonic clock. */
@@ -229,10 +237,10 @@ export interface Replica extends ReplicaOptions {
   compactingTo: number;
   /** Leases whose end was proposed, and when. It is proposed again only if it is not applied. */
   readonly endingLeases: Map<number, number>;
-  /** When it last asked to join or to be removed. */
+  /** When this replica last asked to join or to be removed. */
   askedAtMs: number;
   /** Set while this replica is leaving the zone permanently. */
   leaving: Extract<LocalRequest, { type: 'leave-zone' }>['settle'] | undefined;
-  /** It was removed, so it is normal that it hears from no leader any more. */
+  /** Whether this replica was removed from the zone, in which case the absence of a leader is expected. */
   hasLeft: boolean;
 }

@@ -5,9 +5,9 @@ import { replicaRecord } from './replica-records.ts';
 import type { Replica } from './replica.ts';
 import { raftTiming } from './timing.ts';
 
-/** The log's records count first; what was heard only fills in. */
+/** The peer of a replica. The replica records in the store take precedence over routes learned from messages. */
 export const peerOf = (replica: Replica, id: number): string | undefined =>
-  // A founder leads before there is any record of it.
+  // The replica that bootstraps a zone leads before it has a record.
   id === replica.self.replica
     ? replica.self.peer
     : (replicaRecord(replica.machine.view, id)?.peer ?? replica.routes.get(id));
@@ -16,7 +16,10 @@ export const peerOf = (replica: Replica, id: number): string | undefined =>
 export const peersOf = (replica: Replica, ids: Iterable<number>): readonly string[] =>
   [...ids].map((id) => peerOf(replica, id) ?? `replica ${id}`).sort();
 
-/** The peer that leads. A learner never campaigns, so a leader that it has not heard for long counts as none. */
+/**
+ * The leader's peer. A learner never campaigns, so after a long time without a message from its leader it reports no
+ * leader.
+ */
 export function leadingPeer(replica: Replica): string | undefined {
   const { leader, role, ticksSinceContact } = replica.raft.status();
   const timeoutTicks = 2 * raftTiming.electionTicks * timeoutFactorOf(replica.lagMs);

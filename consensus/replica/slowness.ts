@@ -41,8 +41,9 @@ export function writeEnded(replica: Replica, ctx: ReplicaContext): void {
 }
 
 /**
- * A leader applies only entries that are on its own disk, so that disk stalls all writes of the zone while heartbeats
- * prevent an election. A commit index beyond its disk proves that a majority works without it.
+ * Transfers leadership away from a slow disk. A leader applies only entries that are on its own disk, so that disk
+ * stalls all writes of the zone while heartbeats prevent an election. A commit index beyond the leader's durable index
+ * proves that a majority works without it.
  */
 function leaveSlowDisk(replica: Replica, ctx: ReplicaContext, nowMs: number): void {
   const { raft, voterWatch } = replica;

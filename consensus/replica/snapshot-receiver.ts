@@ -14,7 +14,7 @@ const CHUNK_RETRY_MS = 1_000;
 const CHUNK_RETRY_LIMIT_MS = 8_000;
 /** A transfer without any chunk for this long was given up, or the log made it unnecessary. */
 const TRANSFER_TIMEOUT_MS = 60_000;
-/** The most chunks kept that arrived early, more than a sender has unconfirmed. */
+/** The maximum number of out-of-order chunks to buffer, which is more than a sender's window. */
 const AHEAD_LIMIT = 32;
 /** A malformed snapshot is refused for this long; other snapshots are accepted. */
 const REFUSED_FOR_MS = 10_000;
@@ -33,7 +33,7 @@ interface Gathering {
   askAfterMs: number;
 }
 
-/** Tells the sender that everything before this chunk has arrived. Naming the one after the last ends the transfer. */
+/** Acknowledges all chunks before the named chunk. Naming the chunk after the last ends the transfer. */
 export interface ChunkRequest {
   readonly from: SnapshotChunk['from'];
   readonly index: number;
@@ -58,9 +58,9 @@ export interface SnapshotReceiver {
   readonly take: (chunk: SnapshotChunk, nowMs: number) => ChunkOutcome;
   /** Returns the snapshot at `index` if it is complete; only once. */
   readonly collect: (index: number) => Received | undefined;
-  /** Raft did not want the complete snapshot; a new offer of it starts from the beginning. */
+  /** Discards a complete snapshot that Raft rejected; a new offer of that snapshot starts from the beginning. */
   readonly discardWhole: () => void;
-  /** What to request again. */
+  /** The chunk request to repeat now, if any. */
   readonly due: (nowMs: number) => ChunkRequest | undefined;
 }
 
@@ -113,8 +113,8 @@ export function createSnapshotReceiver(
       const expected = current.chunks.length;
       const isAhead = chunk.chunk > expected;
       if (isAhead && current.ahead.size < AHEAD_LIMIT) current.ahead.set(chunk.chunk, chunk);
-      // Every chunk is answered, so that the sender knows that this side is alive, and one that starts again learns
-      // what is here already.
+      // Every chunk is answered, so that the sender knows the receiver is alive, and a restarted sender learns which
+      // chunks have already arrived.
       if (isAhead || chunk.chunk < expected || current.isWhole) return wanted(current, false);
       try {
         readOn(current, chunk);
@@ -173,7 +173,10 @@ const wanted = (gathering: Gathering, isWhole: boolean): ChunkOutcome => ({
   isWhole,
 });
 
-/** Restores this chunk and those that arrived early. Throws the state's error for a malformed one. */
+/**
+ * Restores this chunk and any following chunks that arrived early. Throws the state machine's error for a malformed
+ * chunk.
+ */
 function readOn(gathering: Gathering, first: SnapshotChunk): void {
   const { restoration, chunks, ahead } = gathering;
   let chunk: SnapshotChunk | undefined = first;

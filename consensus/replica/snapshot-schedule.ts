@@ -1,6 +1,8 @@
 // When a replica saves its state machine, and how much of the log it keeps behind the snapshot. Pure.
 
-/** The least bytes of log between two snapshots. With less, a snapshot is not worth a file even for an empty state. */
+/**
+ * The minimum bytes of log between two snapshots. With less, a snapshot is not worth writing even for an empty state.
+ */
 export const defaultSnapshotFloorBytes = 16 << 20;
 /** The most bytes of log between two snapshots, since all of it is read and kept in memory when the log is opened. */
 const ceilingBytes = 96 << 20;
@@ -11,20 +13,22 @@ const ceilingBytes = 96 << 20;
 const OPENING_MS = 4_000;
 const SNAPSHOT_BYTES_PER_MS = 200_000;
 const ENTRIES_PER_MS = 50;
-/** However large the state is, this part of the time remains for entries. */
+/** However large the state is, this much of `OPENING_MS` remains for replaying entries. */
 const OPENING_FOR_ENTRIES_MS = 1_000;
-/** No entry stays uncovered for longer, in ms, so that a quiet zone also removes deleted data. */
+/**
+ * The maximum age in ms of an entry that no snapshot covers, so that an idle zone also removes deleted data from disk.
+ */
 const AGE_LIMIT_MS = 30 * 60_000;
 /** The most entries kept behind a snapshot, which spare a slow follower the whole snapshot. */
 export const TRAILING_ENTRIES = 5_000;
-/** For followers that are catching up more is kept: at most this many bytes of log. */
+/** The maximum bytes of log retained for followers that are catching up. */
 const keptForFollowersBytes = ceilingBytes;
 
 /** The part of the log that the newest snapshot does not cover. */
 export interface Uncovered {
   readonly entries: number;
   readonly bytes: number;
-  /** The time since the oldest of them was applied here. */
+  /** The time since this replica applied the oldest entry that the snapshot does not cover. */
   readonly ageMs: number;
 }
 
@@ -55,8 +59,8 @@ export interface FedFollower {
 }
 
 /**
- * The index up to which the log may be cut: `wanted`, but not beyond what a reachable follower still needs. Otherwise
- * it would need another snapshot, and on a busy zone yet another after that.
+ * The index up to which the log may be compacted: `wanted`, but not beyond the entries that a reachable follower still
+ * needs. Otherwise the follower would need another snapshot, and in a busy zone yet another after that.
  */
 export function cutIndex(
   wanted: number,

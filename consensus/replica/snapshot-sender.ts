@@ -31,7 +31,9 @@ interface Transfer {
   last: number | undefined;
   /** Chunks that were read and are not confirmed, in order. */
   window: SentChunk[];
-  /** The number of the current read. The result of an earlier one, for a transfer that this one replaced, is dropped. */
+  /**
+   * The id of the current chunk read. The result of an earlier read, which belongs to a replaced transfer, is dropped.
+   */
   reading: number | undefined;
   heardAtMs: number;
 }
@@ -48,7 +50,7 @@ export type SenderStep =
   | { readonly type: 'done' };
 
 export interface SnapshotSender {
-  /** Starts a transfer, and replaces another one to the same replica. */
+  /** Starts a snapshot transfer, replacing any transfer in progress to the same replica. */
   readonly start: (
     to: ReplicaId,
     announcement: InstallSnapshot,
@@ -69,7 +71,7 @@ export interface SnapshotSender {
     isLate: boolean,
     nowMs: number,
   ) => readonly SenderStep[];
-  /** Removes and returns the transfers whose receivers are silent. */
+  /** Removes the transfers whose receivers have stopped responding, and returns those receivers. */
   readonly expired: (nowMs: number) => readonly ReplicaId[];
 }
 

@@ -21,7 +21,7 @@ export const snapshotChunksActor: Actor<
   ActorRef<SnapshotChunk>,
   ActorRef<SnapshotChunk>
 > = {
-  // More than all senders can have unconfirmed, since only one of them leads.
+  // The mailbox holds more chunks than senders can have unacknowledged, since only the leader sends.
   mailboxLimit: 100,
   ...receiverChecksOf(snapshotsProtocol),
   start: (replica) => replica,
@@ -31,7 +31,10 @@ export const snapshotChunksActor: Actor<
   },
 };
 
-/** Raft wants `message.to` to get a snapshot: sends the newest one, then its announcement. */
+/**
+ * Handles Raft's request to send a snapshot to `message.to`: sends the newest snapshot, then the message that announces
+ * it.
+ */
 export function offerSnapshot(
   replica: Replica,
   ctx: ReplicaContext,
@@ -89,7 +92,7 @@ export function chunkReceived(replica: Replica, ctx: ReplicaContext, chunk: Snap
   if (taken.isWhole) stepChecked(replica, chunk.announcement, ctx);
 }
 
-/** Called with each tick: requests late chunks again, and gives up on silent receivers. */
+/** Called with each tick: requests late chunks again, and gives up on receivers that have stopped responding. */
 export function nudgeTransfers(replica: Replica, nowMs: number): void {
   const late = replica.writes.hasRoom() ? replica.receiver.due(nowMs) : undefined;
   if (late !== undefined) askForChunk(replica, late);

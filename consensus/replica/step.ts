@@ -5,9 +5,11 @@ import { unpackEntries } from './entry-packing.ts';
 import type { WireMessage } from './protocol.ts';
 import type { Replica, ReplicaContext } from './replica.ts';
 
-/** A message from another replica may be malformed or meant for an earlier start; that must not stop this one. */
+/**
+ * A message from another replica may be malformed or meant for an earlier incarnation; that must not stop this replica.
+ */
 export function stepChecked(replica: Replica, message: WireMessage, ctx: ReplicaContext): void {
-  // Treated like a lost message, so the leader sends the entries again.
+  // While the disk is behind, drop the append like a lost message. The leader sends the entries again.
   if (message.type === 'append' && message.entries?.length > 0 && replica.writes.isFull()) return;
   try {
     if (message.type === 'append') {

@@ -3,7 +3,10 @@
 /** One tick of Raft in milliseconds. With 50, a lone idle peer used 1.5 % of a core instead of 0.8. */
 export const TICK_MS = 100;
 
-/** A heartbeat every 200 ms, since each wakes every peer; an election after 0.8 to 1.6 s of silence. */
+/**
+ * A heartbeat every 200 ms, since each heartbeat wakes every peer; an election after 0.8 to 1.6 s without a message
+ * from the leader.
+ */
 export const raftTiming = {
   heartbeatTicks: 2,
   learnerHeartbeatTicks: 4,
@@ -25,11 +28,11 @@ export const VOTER_CHECK_INTERVAL_MS = 500;
 /** How often a replica with a full disk looks for space. */
 export const SPACE_CHECK_INTERVAL_MS = 1_000;
 
-/** How often it reports this to its leader while it lasts. */
+/** How often a replica reports its full disk to the leader. */
 export const DISK_REPORT_INTERVAL_MS = 1_000;
 
 /** How often a new replica asks to join, and a leaving one to be removed. */
 export const MEMBERSHIP_RETRY_MS = 500;
 
-/** A member without a leader for this many ticks asks whether the zone continues without it. */
+/** After this many ticks without a leader, a member asks other peers whether the zone has continued without it. */
 export const SEEK_AFTER_TICKS = raftTiming.electionTicks * 4;

@@ -10,21 +10,24 @@ import type { ReplicaId } from '../raft/types.ts';
 import { bestSwap, penaltyOf, isLower, witnessSeats } from './voter-spread.ts';
 
 export interface VoterLimits {
-  /** An odd number, at most `VOTERS_LIMIT`. */
+  /** The maximum number of voters: an odd number, at most `VOTERS_LIMIT`. */
   readonly maxVoters: number;
   /** A voter that is dead for longer than this is replaced. */
   readonly replaceAfterMs: number;
-  /** A learner that fits better takes a living voter's seat once it has been steady for this long. */
+  /** A better-placed learner replaces a live voter once the learner has been alive and caught up for this long. */
   readonly improveAfterMs: number;
 }
 
-/** With more voters, every write would wait for more disks than surviving one more failure is worth. */
+/**
+ * The hard limit on voters. With more, the cost of every write waiting for more disks would outweigh surviving one more
+ * failure.
+ */
 export const VOTERS_LIMIT = 7;
 
 /**
- * Five voters survive two failures, and no zone gets more by itself: seven would survive a third, but every write
- * would wait for a fourth disk. A restart takes less than ten seconds; a replica that comes and goes is not steady for
- * thirty.
+ * Five voters survive two failures, and no zone gets more automatically: seven would survive a third, but every write
+ * would wait for a fourth disk. A restart takes less than ten seconds, and a flapping replica does not stay caught up
+ * for thirty.
  */
 export const voterLimits: VoterLimits = {
   maxVoters: 5,
@@ -48,13 +51,13 @@ export interface Configuration {
   readonly learners: readonly ReplicaId[];
 }
 
-/** All candidates for a seat. */
+/** All replicas that could be voters. */
 interface Pool {
-  /** Undefined while it leaves. */
+  /** The leader; undefined while it is leaving the zone. */
   readonly leader: Candidate | undefined;
   /** The voters that did not leave. */
   readonly staying: readonly Candidate[];
-  /** Of these, the voters that keep their seat: the leader, and all that are alive or died only recently. */
+  /** The staying voters that keep their vote: the leader, and all voters that are alive or died only recently. */
   readonly kept: readonly Candidate[];
   /** Learners that are ready to vote. */
   readonly ready: readonly Candidate[];
@@ -102,7 +105,7 @@ const change = (fields: Partial<VoterChange>): VoterChange => ({
   ...fields,
 });
 
-/** The voters after the next change; undefined when there is no other replica for now. */
+/** The voters after the next change; undefined if no change is possible or needed now. */
 function seats(
   current: Configuration,
   leader: ReplicaId,
@@ -119,7 +122,8 @@ function seats(
   if (chosen === undefined) return undefined;
   const isSame = chosen.every(({ id }) => current.voters.includes(id));
   if (!isSame || chosen.length !== current.voters.length) return chosen.map(idOf);
-  // Moving votes between living replicas is not urgent: it happens only when all are well, and one at a time.
+  // Moving votes between live replicas is not urgent: it happens only when all voters are healthy, and one vote at a
+  // time.
   const isCalm = chosen.every(({ alive, superseded }) => alive && !superseded);
   if (!isCalm || pool.leader.isWitness) return undefined;
   const steady = pool.ready.filter(({ steadyForMs }) => steadyForMs >= limits.improveAfterMs);
@@ -148,8 +152,8 @@ function poolOf(
 }
 
 /**
- * A leader that leaves first transfers its leadership, and its successor continues. If no other full voter is alive, a
- * learner takes its seat.
+ * A leaving leader first transfers its leadership, and its successor removes it. If no other non-witness voter is
+ * alive, a learner replaces it as a voter.
  */
 function withoutLeader(
   { voters }: Configuration,
@@ -162,9 +166,9 @@ function withoutLeader(
 }
 
 /**
- * The replica that should replace a lone voter while both are present. If the voter was cordoned and may be switched
- * off next, a learner that was not. If it is a witness, which is alone only after all others were permanently lost, any
- * full learner.
+ * The learner that should replace a lone voter while both are alive. A cordoned voter, which may be switched off next,
+ * is replaced by a learner that is not cordoned. A witness, which is alone only after all other voters were permanently
+ * lost, is replaced by any non-witness learner.
  */
 function reliefOf({ voters }: Configuration, { leader, ready }: Pool): Candidate | undefined {
   if (voters.length > 1 || leader === undefined) return undefined;
@@ -174,8 +178,8 @@ function reliefOf({ voters }: Configuration, { leader, ready }: Pool): Candidate
 }
 
 /**
- * Fills the seats: the leader, living voters, recently dead voters, learners, and voters dead for long if there is
- * nobody else.
+ * Picks voters in order of preference: the leader, live voters, recently dead voters, learners, and long-dead voters as
+ * a last resort.
  */
 function filled(
   { staying, kept, ready }: Pool,
@@ -185,8 +189,8 @@ function filled(
   const witnessed = witnessSeats([...kept, ...ready]);
   const full = [...kept, ...ready].filter(isFull).length;
   const wanted = full === 2 ? 2 + witnessed : full;
-  // Only living replicas let the number of voters grow. Dead voters without a replacement keep their seat, and a
-  // witness never ends up alone.
+  // Only live replicas let the number of voters grow. Dead voters without a replacement stay voters, and a witness is
+  // never the only voter.
   const least = leader.isWitness ? 3 : 1;
   const size = Math.max(oddFloor(Math.min(maxVoters, wanted)), oddFloor(staying.length), least);
   const others = kept.filter(({ id }) => id !== leader.id);

@@ -9,22 +9,22 @@ export interface Candidate {
   readonly domain: string;
   /** A witness votes and keeps the log, but runs no pods. */
   readonly isWitness: boolean;
-  /** Somebody has cordoned or drained its peer. */
+  /** Whether the replica's peer is cordoned or drained. */
   readonly isWithdrawn: boolean;
   readonly alive: boolean;
-  /** How long it has been dead; 0 while alive. */
+  /** How long the replica has been dead; 0 while it is alive. */
   readonly deadForMs: number;
-  /** Whether it follows closely enough to vote without delaying commits. */
+  /** Whether the replica is close enough to the leader's log to vote without delaying commits. */
   readonly caughtUp: boolean;
-  /** How long it has been alive and caught up without a break, as far as this leader saw; 0 while it is not. */
+  /** How long the replica has been continuously alive and caught up, as observed by this leader; 0 while it is not. */
   readonly steadyForMs: number;
-  /** Its peer returned with a newer replica id, so this one is permanently gone. */
+  /** Whether the replica's peer has returned with a newer replica id, so that this replica is permanently gone. */
   readonly superseded: boolean;
 }
 
 /**
- * How far the number of witnesses is off, then how crowded the domains are. Lower is better, and the first number
- * counts first.
+ * The penalty of a voter set: first its distance from the ideal number of witnesses, then its crowding in failure
+ * domains. Compared in that order; lower is better.
  */
 export type Penalty = readonly [witnesses: number, crowding: number];
 
@@ -32,8 +32,9 @@ const domainsOf = (candidates: readonly Candidate[]): Set<string> =>
   new Set(candidates.map(({ domain }) => domain));
 
 /**
- * How many witnesses should vote, out of all that can: one as the third voter besides two full peers, and one in a
- * third domain when all full peers are in two, since the zone then survives the loss of either. Otherwise none.
+ * How many witnesses should vote. One witness votes as the third voter beside two full peers, or from a third failure
+ * domain when all full peers are in two domains, since the zone then survives the loss of either domain. Otherwise no
+ * witness votes.
  */
 export function witnessSeats(available: readonly Candidate[]): 0 | 1 {
   const full = available.filter(({ isWitness }) => !isWitness);
@@ -55,13 +56,16 @@ export function penaltyOf(voters: readonly Candidate[], witnessed: number): Pena
 export const isLower = (a: Penalty, b: Penalty): boolean =>
   a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
 
-/** Among a thousand learners, most would have the same effect, so one of each kind is enough. */
+/**
+ * Keeps one learner of each equivalent group, because among a thousand learners most would have the same effect on the
+ * spread.
+ */
 const oneOfEachKind = (learners: readonly Candidate[]): Iterable<Candidate> =>
   new Map(learners.map((each) => [JSON.stringify([each.domain, each.isWitness]), each])).values();
 
 /**
- * The voters after the one swap that improves the spread most; undefined when none does, so that swaps come to an end.
- * The leader keeps its seat; another voter in its domain moves instead.
+ * The voters after the single swap that improves the spread most; undefined if no swap improves it, so that swapping
+ * terminates. The leader stays a voter; another voter in its domain is swapped instead.
  */
 export function bestSwap(
   voters: readonly Candidate[],

@@ -3,11 +3,11 @@
 import type { ReplicaId } from '../raft/types.ts';
 
 export interface VoterWatch {
-  /** Records which replicas are alive and caught up now; for all others, the steady time ends. */
+  /** Records which replicas are alive and caught up now, and resets the steady time of all other replicas. */
   readonly look: (term: number, steady: readonly ReplicaId[], nowMs: number) => void;
-  /** How long it has been steady without a break; 0 when it is not. */
+  /** How long a replica has been continuously alive and caught up; 0 if it is not. */
   readonly steadyForMs: (id: ReplicaId, nowMs: number) => number;
-  /** Whether leadership may be offered to a better voter now; then not again for a while. */
+  /** Whether leadership may be offered to a better voter now. After returning true, returns false for a while. */
   readonly mayYield: (nowMs: number) => boolean;
 }
 

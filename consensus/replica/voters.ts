@@ -29,7 +29,7 @@ import type { Candidate } from './voter-spread.ts';
 const CAUGHT_UP_ENTRIES = 1_000;
 
 /**
- * How many start numbers are recorded per check when a whole zone has restarted; the rest follows with the next
+ * How many incarnation numbers are recorded per check after a whole zone has restarted; the rest are recorded by later
  * checks.
  */
 const INCARNATIONS_PER_CHECK = 32;
@@ -37,7 +37,7 @@ const INCARNATIONS_PER_CHECK = 32;
 const propose = (replica: Replica, transaction: Transaction): void =>
   void proposeOwn(replica, [{ type: 'transaction', transaction }]);
 
-/** A new replica asks to follow, and repeats it until it is recorded. */
+/** Handles a new replica's request to join, which the replica repeats until it is recorded. */
 export function joinAsked(
   replica: Replica,
   { from, ...traits }: Extract<RemoteMessage, { type: 'join' }>,
@@ -61,8 +61,8 @@ export function leaveAsked(replica: Replica, from: Sender): void {
 }
 
 /**
- * Writes the founder's own record, or that of a leader that was never recorded. True once there is one, or none is
- * needed.
+ * Writes the leader's own replica record if it has none, as after bootstrapping a zone. True once the record exists, or
+ * if none is needed.
  */
 function isRecorded(replica: Replica): boolean {
   const { self, traits, machine } = replica;
@@ -73,7 +73,10 @@ function isRecorded(replica: Replica): boolean {
   return false;
 }
 
-/** Writes one entry for each start of a replica, so that its record tells this start from all others. */
+/**
+ * Writes one entry for each start of a replica, so that its record distinguishes the current incarnation from all
+ * others.
+ */
 function recordIncarnations(replica: Replica): void {
   const { machine, self, lives } = replica;
   const lastContact = (id: ReplicaId): number | undefined =>
@@ -87,7 +90,7 @@ function recordIncarnations(replica: Replica): void {
   }
 }
 
-/** Checks the voters now and then; there is at most one change at a time. */
+/** Checks the voters periodically, and proposes at most one configuration change at a time. */
 export function considerVoters(replica: Replica, ctx: ReplicaContext): void {
   const nowMs = ctx.clock.monotonicMs();
   if (nowMs < replica.votersDueMs) return;
@@ -125,7 +128,7 @@ export function votersChanged(replica: Replica): void {
 
 /** A witness, or a cordoned peer, leads only while no other can. True when it transfers its leadership. */
 function yieldLeadership(replica: Replica, ctx: ReplicaContext, status: RaftStatus): boolean {
-  // A full disk is handled in disk-full.ts, where the leader first hears which other disks are full.
+  // A full disk is handled in disk-full.ts, where the leader first waits for reports of other full disks.
   if (replica.leaving !== undefined || replica.diskSpace.isShort) return false;
   const { machine, self, voterWatch, raft } = replica;
   const record = replicaRecord(machine.view, self.replica);
@@ -187,7 +190,7 @@ const leaderCandidate = (
   match: replica.raft.followers().get(record.replica)?.match ?? status.lastIndex,
 });
 
-/** The voters that could replace this leader. One that leaves is no longer listed. */
+/** The voters that could replace this leader, excluding voters that are leaving. */
 function otherVoters(replica: Replica, status: RaftStatus): LeaderCandidate[] {
   const { machine, self } = replica;
   return status.conf.voters

@@ -12,9 +12,14 @@ import type { Freshness } from './replica.ts';
 import type { LocalRequest } from './protocol.ts';
 import type { StatusCell } from './status-cell.ts';
 
-/** Shorter than five seconds, so that a caller who was promised an answer by then still receives it. */
+/**
+ * The default write timeout. It is under five seconds, so that a caller with a five-second deadline still receives the
+ * result.
+ */
 const WRITE_TIMEOUT_MS = 3_500;
-/** The replica keeps deadlines itself. If it has stopped or is overloaded, it is not waited for longer than this. */
+/**
+ * The replica enforces deadlines itself. If it has stopped or is overloaded, the caller waits at most this much longer.
+ */
 const SILENCE_GRACE_MS = 1_000;
 /** Lease ids are random, positive and below this. */
 const LEASE_ID_LIMIT = 2 ** 47;

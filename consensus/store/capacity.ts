@@ -9,13 +9,16 @@ import type { Keyspace } from './keyspace.ts';
 import type { Operation } from './store.ts';
 import { weightOf } from './weights.ts';
 
-/** As counted in `weights.ts`: about 230,000 objects of 2 KB, which take 693 MB of memory when they are ASCII. */
+/**
+ * The store's size limit, as counted in `weights.ts`: about 230,000 objects of 2 KB, which take 693 MB of memory when
+ * they are ASCII.
+ */
 export const maxStoreBytes = 512 * (1 << 20);
 /** This part of the limit is reserved for changes of existing keys and for the zone's own keys. */
 const RESERVED_PART = 1 / 8;
 /** The prefix of locks, leases and replica records: without them a full zone could not even clean up. */
 const ownPrefix = '/skein/';
-/** More than one command can add. */
+/** An upper bound on the bytes that one command can add to the store. */
 const commandGrowthBytes = 4 * (1 << 20);
 
 /** Why there is no space for these operations; undefined when there is. Deletions do not count. */

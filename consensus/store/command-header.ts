@@ -7,7 +7,7 @@ import { commandCodes, COMMAND_VERSION } from './command.ts';
 const SHORT_ARRAY = 0x90;
 const SHORT_ARRAY_MASK = 0xf0;
 const NIL = 0xc0;
-/** An array of three: session, sequence, lowest. */
+/** The MessagePack header of a request id, an array of three: session, sequence, lowest. */
 const requestId = SHORT_ARRAY | 3;
 
 /** How many elements each kind of command has after version, kind and request id. */
@@ -20,8 +20,8 @@ const lengths = new Map<number, number>(
 );
 
 /**
- * Returns why a command must not become an entry: every replica that does not know it would have to stop, and with
- * them the zone. Undefined for a known command. Only the header is checked.
+ * Returns why a command must not become a log entry, or undefined for a known command. An unknown command would stop
+ * every replica that applies it, and with them the zone. Only the header is checked.
  */
 export function refuseCommand(bytes: Uint8Array): SkeinError | undefined {
   const [array = 0, version = -1, code = -1, id = 0] = bytes;

@@ -11,8 +11,9 @@ import type { Compare, Operation, Revision, Transaction } from './store.ts';
 import type { RequestId } from './request-table.ts';
 
 /**
- * From level 2 of a zone on, each command names that level by its version, and a replica that does not know the version
- * must stop. Before, a command carries the lowest version that has all it needs.
+ * The command version for a format level. From level 2 on, each command's version names the zone's level, and a replica
+ * that does not know the version must stop. At level 1, a command carries the lowest version that supports its
+ * contents.
  */
 const versionAt = (level: number): number => level + 1;
 /** The newest version that this program knows. */
@@ -27,9 +28,9 @@ export type Command =
   | { readonly type: 'transaction'; readonly transaction: Transaction }
   /** Id and term are chosen by the proposer; the id is random, positive and below 2^53. */
   | { readonly type: 'grant-lease'; readonly id: number; readonly ttlMs: number }
-  /** The holder revoked it, or the leader found it expired. All its keys are deleted in one revision. */
+  /** Ends a lease that its holder revoked or the leader found expired. All its keys are deleted in one revision. */
   | { readonly type: 'end-lease'; readonly id: number }
-  /** Removes what only revisions before this one can see. */
+  /** Removes the versions of keys that are visible only at revisions before `revision`. */
   | { readonly type: 'compact'; readonly revision: Revision }
   /** Changes nothing. */
   | { readonly type: 'none' };
@@ -56,7 +57,10 @@ const targets = ['create', 'mod', 'version', 'lease', 'value'] as const;
 
 type Wire = readonly unknown[];
 
-/** `level` is that of the zone. Errors: too-large; invalid for text that cannot be stored unchanged. */
+/**
+ * Encodes a command; `level` is the zone's format level. Errors: too-large; invalid for text that cannot be stored
+ * unchanged.
+ */
 export function encodeCommand(
   command: Command,
   request?: RequestId,

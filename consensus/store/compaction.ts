@@ -7,7 +7,10 @@ import type { Revision } from './store.ts';
 
 /** How many revisions are kept for watchers that fell behind. */
 export const keptRevisions = 10_000;
-/** The most bytes kept for them, as counted in `weights.ts`: with large values, fewer revisions are kept. */
+/**
+ * The maximum bytes of history kept for watchers, as counted in `weights.ts`. With large values, fewer revisions are
+ * kept.
+ */
 export const keptHistoryBytes = 64 * (1 << 20);
 /** How many revisions one command removes; more at once would block the event loop for too long. */
 export const compactionStep = 1_000;
@@ -48,8 +51,8 @@ export function compactionsDue(
   const target = Math.max(byCount, targetForBytes(history, start, retainedBytes));
   const due: Revision[] = [];
   for (let at = start; at < target && due.length < STEPS_AT_ONCE;) {
-    // By count it is compacted in whole steps, so that an idle zone does nothing and a busy one need not for each
-    // write.
+    // Compaction by revision count proceeds in whole steps, so that an idle zone does nothing and a busy zone need not
+    // compact on each write.
     const isOverBytes = target > byCount;
     if (!isOverBytes && target - at < retention.compactionStep) break;
     at = Math.min(at + retention.compactionStep, target);

@@ -10,9 +10,9 @@ import { createWeights } from './weights.ts';
 const BTree = sorted.default;
 
 /**
- * The versions of one key, oldest first. The newest is a field of its own, because most keys have only that. A version
- * of 0 is a deletion. Only `put` and `remove` change this object, by adding to it. Removing versions replaces it, so
- * that a clone of the tree keeps what it had.
+ * The versions of one key, oldest first. The newest version has its own field, because most keys have no other. A
+ * version of 0 is a deletion. Only `put` and `remove` mutate this object, by appending. Removing versions replaces the
+ * object, so that clones of the tree are unaffected.
  */
 interface History {
   newest: KeyValue;
@@ -31,7 +31,7 @@ export interface KeyspaceImage {
   readonly revision: Revision;
   /** The keys that existed at the compacted revision, in order. */
   readonly base: () => Iterable<KeyValue>;
-  /** All changes since then. */
+  /** All changes after the compacted revision. */
   readonly changes: readonly Change[];
 }
 
@@ -50,7 +50,7 @@ export interface Keyspace {
    * anything was written.
    */
   readonly write: (transaction: (writer: KeyspaceWriter) => void) => Change | undefined;
-  /** Removes what only revisions before this one can see. */
+  /** Removes the versions of keys that are visible only at revisions before `revision`. */
   readonly compact: (revision: Revision) => void;
   readonly image: () => KeyspaceImage;
   /** The bytes of the newest versions, as counted in `weights.ts`. */

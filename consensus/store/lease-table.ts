@@ -7,11 +7,11 @@ export const LEASES_LIMIT = 100_000;
 
 export interface LeaseTable {
   readonly get: (id: number) => Lease | undefined;
-  /** In the order in which they were granted. */
+  /** All leases, in the order in which they were granted. */
   readonly all: () => readonly Lease[];
   readonly count: () => number;
   readonly grant: (lease: Lease) => void;
-  /** The keys that are deleted when it ends, in no order. */
+  /** The keys that are deleted when the lease ends, in no particular order. */
   readonly keysOf: (id: number) => readonly string[];
   /** Removes the lease, and returns its keys in order. */
   readonly end: (id: number) => readonly string[];

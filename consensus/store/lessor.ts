@@ -12,7 +12,7 @@ export const EXPIRED_AT_ONCE_LIMIT = 256;
 interface Held {
   readonly lease: Lease;
   deadlineAtMs: number;
-  /** Its end was proposed, so it can no longer be renewed, even if the proposal fails. */
+  /** Whether the lease's end was proposed. The lease can then no longer be renewed, even if the proposal fails. */
   isEnding: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface Lessor {
    * which renewals the old leader confirmed.
    */
   readonly lead: (leases: Iterable<Lease>, nowMs: number) => void;
-  /** Another replica leads, so this one ends no leases. */
+  /** Call this when another replica becomes the leader; this replica then expires no leases. */
   readonly resign: () => void;
   readonly granted: (lease: Lease, nowMs: number) => void;
   readonly ended: (id: number) => void;
@@ -33,7 +33,7 @@ export interface Lessor {
   readonly renewed: (id: number, nowMs: number) => Lease | undefined;
   /** Leases past their deadline, oldest first; they are returned at every call until `ended`. */
   readonly expired: (nowMs: number) => readonly number[];
-  /** Undefined for an unknown lease. */
+  /** The time until a lease expires; undefined for an unknown lease. */
   readonly remainingMs: (id: number, nowMs: number) => number | undefined;
 }
 

@@ -34,14 +34,14 @@ export type SessionRow<A> = readonly [
 
 export interface RequestTable<A> {
   /**
-   * The answer if the request was applied before; an error when that is unknown or it must not be applied; undefined
-   * when it is new.
+   * The stored answer if the request was applied before; undefined if the request is new; an error if that cannot be
+   * determined, or the request must not be applied.
    */
   readonly recall: (request: RequestId) => { readonly answer: A } | SkeinError | undefined;
   readonly remember: (request: RequestId, answer: A) => void;
   /** Records a request that may be applied again: its session is known from now on, but its answer is not kept. */
   readonly touch: (request: RequestId) => void;
-  /** In the order in which sessions would be dropped. */
+  /** All sessions, in the order in which they would be evicted. */
   readonly rows: () => readonly SessionRow<A>[];
   readonly restore: (row: SessionRow<A>) => void;
 }
@@ -116,8 +116,8 @@ export interface RequestSession {
   /** The same request for a repetition, with an updated `lowest`. */
   readonly again: (request: RequestId) => RequestId;
   /**
-   * Either the log has answered, or (`isApplied` false) nobody will repeat the request, although it may still be
-   * applied.
+   * Closes a request: either its answer was applied, or (`isApplied` false) it will not be retried, although it may
+   * still be applied.
    */
   readonly finish: (request: RequestId, isApplied: boolean) => void;
   readonly open: () => number;
@@ -127,8 +127,8 @@ export function createRequestSession(session: number): RequestSession {
   // The open requests, in order, since they are added in order.
   const open = new Set<number>();
   let next = 1;
-  // Before its first answer the log does not know the session, and would take a higher start for a session that it has
-  // dropped.
+  // Until the first answer, the state machine does not know the session, and would mistake a first sequence above 1 for
+  // an evicted session.
   let isKnown = false;
   const lowest = () => (isKnown ? (open.values().next().value ?? next) : 1);
   return {

@@ -40,13 +40,13 @@ export type CommandAnswer =
 export interface Applied {
   /** A refusal is part of the state as well: every replica refuses alike. */
   readonly answer: Result<CommandAnswer>;
-  /** The store's revision after it. */
+  /** The store's revision after the entry. */
   readonly revision: Revision;
-  /** Empty unless something was written; watchers have already been told. */
+  /** The entry's watch events; empty unless something was written. Watchers have already been notified. */
   readonly events: readonly WatchEvent[];
   /** The id of the request, if somebody waits for the answer. */
   readonly request?: RequestId | undefined;
-  /** The command was applied before, and this is the answer from then. */
+  /** Whether the command was applied before, in which case `answer` is the stored answer. */
   readonly isRepeated: boolean;
 }
 
@@ -69,9 +69,9 @@ export interface StateMachine {
   readonly appliedIndex: () => number;
   readonly view: StoreView;
   readonly watch: WatchHub['watch'];
-  /** Tells watches without events since the last call the current revision. */
+  /** Sends the current revision to watches that have had no events since the last call. */
   readonly notifyProgress: () => void;
-  /** Revisions before this one are no longer kept. */
+  /** The compacted revision: older revisions are no longer kept. */
   readonly compacted: () => Revision;
   /** The bytes of the existing keys, as counted in `weights.ts`. */
   readonly liveBytes: () => number;
@@ -83,7 +83,7 @@ export interface StateMachine {
   readonly lease: (id: number) => Lease | undefined;
   /** The keys that are deleted when this lease ends. */
   readonly keysOfLease: (id: number) => readonly string[];
-  /** Equal on replicas that applied the same entries. Reads the whole state. */
+  /** A hash of the state, equal on replicas that applied the same entries. Reads the whole state. */
   readonly digest: () => string;
   /** The state at the time of this call, encoded lazily in chunks of at most 1 MiB while the store continues. */
   readonly snapshot: () => Iterable<Uint8Array>;
@@ -141,8 +141,8 @@ export function createStateMachine({ limitBytes = maxStoreBytes } = {}): StateMa
         };
       }
       const { answer, change } = perform(state, command, limitBytes);
-      // A command that can never write may simply be repeated. For all others the first answer is kept, even when
-      // nothing was written: later the comparisons might succeed, after the client was told that they did not.
+      // A read-only command may simply be repeated. For all other commands the first answer is stored, even if nothing
+      // was written: on a retry the comparisons might succeed after the client was told that they failed.
       const isLasting = command.type !== 'transaction' || canWrite(command.transaction);
       if (request !== undefined && isLasting) state.requests.remember(request, answer);
       else if (request !== undefined) state.requests.touch(request);

@@ -18,13 +18,10 @@ export interface KeyValue {
 
 export type Compare =
   | {
-      /** For a key that does not exist, each of these is 0. */
+      /** The field to compare. For a key that does not exist, each of these fields is 0. */
       readonly target: 'create' | 'mod' | 'version' | 'lease';
       readonly key: string;
-      /**
-       * With it, all keys in [key, end) must match; if there are none, the comparison is made with a key that does not
-       * exist.
-       */
+      /** If set, all keys in [key, end) must match. An empty range is compared like a key that does not exist. */
       readonly end?: string;
       readonly is: '=' | '!=' | '<' | '>';
       readonly to: number;
@@ -134,7 +131,7 @@ export interface Lease {
 }
 
 export interface WriteOptions {
-  /** Default 3,500. */
+  /** The write's timeout in milliseconds. Default: 3,500. */
   readonly deadlineMs?: number;
   /**
    * On whose behalf it is written, in the form that the leader's check expects (`replica/proposals.ts`), at most 64
@@ -147,11 +144,11 @@ export interface WriteOptions {
 export interface SlowDisk {
   /** How long the current write has taken if it is slow, otherwise 0. */
   readonly hangingMs: number;
-  /** Since the peer started. */
+  /** The number of slow writes since the peer started. */
   readonly total: number;
-  /** In the last ten minutes. */
+  /** The number of slow writes in the last ten minutes. */
   readonly recent: number;
-  /** Of the recent ones. */
+  /** The duration of the longest slow write in the last ten minutes. */
   readonly longestMs: number;
 }
 
@@ -170,13 +167,15 @@ export interface StoreStatus {
   readonly witnesses: readonly string[];
   /** Milliseconds since this replica was last surely in touch with a leader that has a quorum; 0 for such a leader. */
   readonly staleMs: number;
-  /** Peers with a full disk, as far as this one knows; only the leader knows all. Absent for none. */
+  /** The peers with a full disk, as far as this peer knows; only the leader knows all. Absent if there are none. */
   readonly fullDisks?: readonly string[];
   /** The size of all keys and values, without history. Absent until the replica runs. */
   readonly stateBytes?: number;
-  /** How long this peer, its leader or the leader's quorum have stalled repeatedly of late. Absent if they have not. */
+  /**
+   * The length of recent, recurring stalls of this peer, its leader or the leader's quorum. Absent if there were none.
+   */
   readonly lagMs?: number;
-  /** Absent until the first slow write. */
+  /** Statistics on slow disk writes; absent until the first slow write. */
   readonly slowDisk?: SlowDisk;
 }
 
@@ -200,9 +199,9 @@ export interface Store {
    */
   readonly barrier: (deadlineMs: number) => Promise<Result<Revision>>;
   /**
-   * The data of this replica, if it surely contains all that was committed `maxAgeMs` ago. Every barrier refreshes it;
-   * without any, it is at most some ten seconds old while there is a quorum. Infinity accepts any age. Errors:
-   * unavailable, with the age in `details.ageMs`.
+   * This replica's data, provided it contains everything that was committed `maxAgeMs` ago. Every barrier refreshes the
+   * data; without barriers it is at most about ten seconds old while there is a quorum. Infinity accepts any age.
+   * Errors: unavailable, with the age in `details.ageMs`.
    */
   readonly local: (maxAgeMs: number) => Result<LocalRead>;
   /**
@@ -222,7 +221,7 @@ export interface Store {
   readonly onStatus: (changed: (status: StoreStatus) => void) => () => void;
 }
 
-/** Above every key, as no key starts with it: the end of the range of all keys. */
+/** The end of the range of all keys. It sorts above every key, since no key starts with this character. */
 export const endOfKeys = '\uffff';
 
 /** The end of the range of all keys that start with `prefix`, as a string that can be stored. */

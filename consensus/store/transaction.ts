@@ -88,7 +88,7 @@ export interface TransactionRules {
   readonly limitBytes: number;
 }
 
-/** Whether it would write anything if its comparisons had the right result. */
+/** Whether either branch of the transaction contains a write. */
 export function canWrite({ success, failure = [] }: Transaction): boolean {
   const writes = ({ type }: Operation): boolean => type !== 'range';
   return success.some(writes) || failure.some(writes);
@@ -99,7 +99,7 @@ function outcomeOf(keyspace: Keyspace, { compare, success, failure = [] }: Trans
   return { succeeded, operations: succeeded ? success : failure };
 }
 
-/** Why the store has no space for the writes of this transaction. Undefined if it has. */
+/** Why the store has no space for this transaction's writes; undefined if they fit. */
 export const growthRefusal = (
   keyspace: Keyspace,
   transaction: Transaction,

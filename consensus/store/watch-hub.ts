@@ -26,7 +26,7 @@ export interface WatchHub {
    */
   readonly watch: (from: string, end: string, after: Revision, watcher: Watcher) => () => void;
   readonly publish: (change: Change) => void;
-  /** Tells watches without events since the last call the current revision. Call it at a bounded rate. */
+  /** Sends the current revision to watches that have had no events since the last call. Call it at a bounded rate. */
   readonly notifyProgress: (revision: Revision) => void;
   /** The keyspace was replaced; the watches know everything up to `seen`. */
   readonly resume: (seen: Revision) => void;

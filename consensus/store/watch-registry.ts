@@ -13,7 +13,10 @@ export interface Watch {
   readonly watcher: Watcher;
   /** Everything up to this revision has been reported. */
   sentRevision: Revision;
-  /** The value of `told` at the last progress report: a watch with events since then needs none. */
+  /**
+   * The value of `sentRevision` at the last progress report. A watch that has had events since then needs no new
+   * report.
+   */
   sentBefore: Revision;
 }
 
@@ -26,7 +29,7 @@ interface Group {
 
 export interface WatchRegistry {
   readonly add: (watch: Watch) => void;
-  /** Returns whether it was there. */
+  /** Removes a watch, and returns whether it was registered. */
   readonly remove: (watch: Watch) => boolean;
   readonly has: (watch: Watch) => boolean;
   readonly size: () => number;
@@ -92,7 +95,7 @@ function isOneKey({ from, end }: Watch): boolean {
   return end === `${from}\0`;
 }
 
-/** No two ranges have the same name, because the length says where `from` ends. */
+/** A unique key for a watch's range. It includes the length of `from`, so that no two ranges share a key. */
 function nameOf(watch: Watch): string {
   return isOneKey(watch) ? watch.from : `${watch.from.length}:${watch.from}${watch.end}`;
 }

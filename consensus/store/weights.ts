@@ -2,10 +2,10 @@
 
 import type { KeyValue, WatchEvent } from './store.ts';
 
-/** About what a version of a key takes besides its text: objects, index entries, string headers. */
+/** The approximate memory that one version of a key takes besides its text: objects, index entries, string headers. */
 const VERSION_BYTES = 256;
 
-/** One byte per character, as for text in Latin-1; other text takes twice as much. */
+/** Counts one byte per character, as for Latin-1 text; other text takes twice as much memory. */
 export const weightOf = ({ key, value }: Pick<KeyValue, 'key' | 'value'>): number =>
   key.length + value.length + VERSION_BYTES;
 

@@ -143,7 +143,7 @@ export const procMount: Rule = (pod) => {
   };
 };
 
-/** The same rule, except for pods with their own user namespace. */
+/** Wraps a rule so that it exempts pods with their own user namespace. */
 export const unlessOwnUsers =
   (rule: Rule): Rule =>
   (pod) =>

@@ -85,7 +85,7 @@ export const namesWhere = (
 ): readonly string[] =>
   containers.filter((one) => isViolation(one.settings, one)).map(({ name }) => name);
 
-/** Names what sets a forbidden value: the pod, its containers, or both; '' if nothing does. */
+/** Names the parts that set a forbidden value: the pod, its containers, or both; '' if no part sets the value. */
 export function settersOf(
   pod: CheckedPod,
   isViolation: (settings: SecuritySettings) => boolean,

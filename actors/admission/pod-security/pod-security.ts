@@ -79,7 +79,7 @@ function podIn(object: KubernetesObject): { metadata?: ObjectMeta; spec?: PodSpe
   return template ?? spec?.template ?? spec?.jobTemplate?.spec?.template ?? object;
 }
 
-/** Such as `host namespaces (hostPID=true), privileged (...)`. */
+/** Formats violations, for example as `host namespaces (hostPID=true), privileged (...)`. */
 const formatViolations = (violations: readonly Violation[]): string =>
   violations.map(({ reason, detail }) => `${reason} (${detail})`).join(', ');
 
@@ -137,7 +137,10 @@ const invalidLabels = (
   },
 });
 
-/** Validates the labels. A request that makes them stricter gets warnings about the pods that would be refused. */
+/**
+ * Validates a namespace's Pod Security labels. A request that makes them stricter gets warnings about existing pods
+ * that would be refused.
+ */
 function checkNamespace(view: View, request: AdmissionRequest): Refusal | undefined {
   const { object, old, name, observer } = request;
   const next = standardsOf((object as Namespace).metadata?.labels);
@@ -177,7 +180,7 @@ function podWarnings(view: View, namespace: string, standard: Standard): readonl
   ];
 }
 
-/** Pods with the same owner are alike. */
+/** Moves one pod of each controller to the front of the list, because pods with the same controller are alike. */
 function onePerOwnerFirst<P extends KubernetesObject>(pods: readonly P[]): readonly P[] {
   const seen = new Set<string>();
   const [first, others]: [P[], P[]] = [[], []];

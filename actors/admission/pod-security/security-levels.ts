@@ -1,4 +1,4 @@
-// Reads which Pod Security Standard a namespace wants, from its labels.
+// Reads a namespace's Pod Security Standards from its labels.
 
 import { invalid } from '../../kinds/rules/field-errors.ts';
 import type { FieldError } from '../../kinds/rules/field-errors.ts';
@@ -13,7 +13,7 @@ export type Mode = (typeof MODES)[number];
 
 export interface Standard {
   readonly level: Level;
-  /** The minor version of Kubernetes whose rules hold; Infinity for the latest. */
+  /** The Kubernetes minor version whose rules apply; Infinity for the latest. */
   readonly version: number;
 }
 export type Standards = Readonly<Record<Mode, Standard>>;

@@ -10,11 +10,11 @@ const { unlessOwnUsers, unlessWindows } = baseline;
 interface StandardRule {
   /** Each rule applies from its version onwards. */
   readonly versions: readonly (readonly [since: number, rule: Rule])[];
-  /** For a restricted rule: the baseline rule that it makes needless. */
+  /** For a `restricted` rule: the name of the `baseline` rule that it supersedes. */
   readonly replaces?: string;
 }
 
-/** In the order in which violations are reported. */
+/** The `baseline` rules, in the order in which violations are reported. */
 const BASELINE: Readonly<Record<string, StandardRule>> = {
   appArmorProfile: { versions: [[0, baseline.appArmorProfile]] },
   capabilities: { versions: [[0, baseline.capabilities]] },

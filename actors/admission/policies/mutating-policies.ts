@@ -30,7 +30,7 @@ export const policyMutator = (ports: MutatingPorts, policy: BoundMutation): Muta
   mutate: (request) => mutatedByAll(ports, policy, request),
 });
 
-/** Each binding and each of its parameters may change the object. */
+/** Applies the policy once for each matching binding and each of the binding's parameters. */
 async function mutatedByAll(
   ports: MutatingPorts,
   policy: BoundMutation,
@@ -116,7 +116,7 @@ interface Operation {
   readonly op: string;
 }
 
-/** A `test` that fails is a condition: then nothing is changed. */
+/** Applies a JSON patch. A failed `test` operation is not an error: the object is left unchanged. */
 function patched(
   { jsonPatch }: ChangeRules,
   target: object,

@@ -16,7 +16,7 @@ import type { ObjectField, ValueType } from '../../cel/value-type.ts';
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 
-/** All other scalars may have several types. */
+/** The CEL types of scalar schema types. Scalars that are not listed may have several CEL types. */
 const SCALARS: Readonly<Record<string, ValueType>> = {
   string: STRING,
   bytes: BYTES,

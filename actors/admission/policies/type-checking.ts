@@ -12,10 +12,10 @@ import {
 import type { ServedKind, ServedKinds } from '../../kinds/served-kinds.ts';
 import { objectTypeOf } from './object-type.ts';
 
-/** The most kinds that a policy is checked with. */
+/** The maximum number of kinds that a policy is type-checked against. */
 const KINDS_LIMIT = 10;
 
-/** The kinds that the rules name. Rules for all groups or versions name none. */
+/** The kinds that the policy's rules name explicitly. Rules with a wildcard group or version are skipped. */
 function namedKinds(spec: ValidatingPolicySpec, kinds: ServedKinds): readonly ServedKind[] {
   const found = new Map<string, ServedKind>();
   for (const rule of spec.matchConstraints?.resourceRules ?? []) {
@@ -37,7 +37,7 @@ function namedKinds(spec: ValidatingPolicySpec, kinds: ServedKinds): readonly Se
 const nameOf = ({ names: { group, version, kind } }: ServedKind): string =>
   `${group}/${version}, Kind=${kind}`;
 
-/** The warnings do not affect what the policy does. */
+/** Returns type-checking warnings for the policy's expressions. They do not affect how the policy is enforced. */
 export function expressionWarnings(
   spec: ValidatingPolicySpec,
   kinds: ServedKinds,

@@ -14,7 +14,7 @@ import type { BoundValidation, BindingMatch } from './bound-policy.ts';
 
 const MESSAGE_LIMIT_BYTES = 5 * 1024;
 const ANNOTATION_LIMIT_BYTES = 10 * 1024;
-/** The most failures in one annotation. */
+/** The maximum number of validation failures in one audit annotation. */
 const FAILURES_LIMIT = 50;
 const FAILURES = 'validation.policy.admission.k8s.io/validation_failure';
 

@@ -39,7 +39,7 @@ export interface WebhookPorts extends ExpressionPorts {
   readonly onCall?: ((call: WebhookCall) => void) | undefined;
 }
 
-/** A request in the version of the kind that a webhook wants to see. */
+/** An admission request, with the version of the kind in which the matching webhook receives it. */
 export interface WebhookMatch {
   readonly form: ServedKind;
   readonly request: AdmissionRequest;
@@ -61,7 +61,10 @@ export async function matchOf(
   return forbidden(request, verdict.error);
 }
 
-/** The result of `take` for the webhook's response; undefined if the call failed and failures are ignored. */
+/**
+ * Calls the webhook and passes its response to `take`. Returns undefined if the call failed and `failurePolicy` is
+ * `Ignore`.
+ */
 export async function callHook<T extends object>(
   ports: WebhookPorts,
   hook: Hook,
@@ -149,7 +152,7 @@ const QUOTED_LENGTH_LIMIT = 256;
 function describeFailure(answered: Result<ServiceResponse>): string | undefined {
   if (!answered.ok) {
     const { code, message } = answered.error;
-    // Clients look for Go's wording.
+    // Clients match on Go's wording for a timeout.
     return code === 'timeout' ? `context deadline exceeded: ${message}` : message;
   }
   const { status, body } = answered.value;

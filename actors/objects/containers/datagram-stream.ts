@@ -3,7 +3,7 @@
 import { Duplex } from 'node:stream';
 
 const LENGTH_BYTES = 2;
-/** The maximum of unread bytes. Further datagrams are dropped, as in any network. */
+/** The maximum number of unread bytes. Further datagrams are dropped, as in any network. */
 const BUFFER_LIMIT_BYTES = 256 * 1024;
 
 export interface DatagramStream {
@@ -12,7 +12,10 @@ export interface DatagramStream {
   readonly take: (datagram: Buffer) => void;
 }
 
-/** Each datagram is preceded by its length, in two bytes. `send` gets those that are written to the stream. */
+/**
+ * Each datagram is preceded by its length, in two bytes. `send` is called with each datagram that is written to the
+ * stream.
+ */
 export function createDatagramStream(
   send: (datagram: Buffer) => void,
   closed: () => void,

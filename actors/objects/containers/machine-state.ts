@@ -2,7 +2,7 @@
 
 export interface DiskState {
   readonly capacityBytes: number;
-  /** The space for users other than root. */
+  /** The free space available to users other than root. */
   readonly availableBytes: number;
   readonly inodes: number;
   readonly inodesFree: number;
@@ -18,7 +18,7 @@ export interface MachineState {
   readonly disk: DiskState;
   /** The disk with images; absent when there are none. */
   readonly imageDisk?: DiskState;
-  /** Images are on another disk than pods and their logs. Default: false. */
+  /** Whether images are on a different disk from pods and their logs. Default: false. */
   readonly hasOwnImageDisk?: boolean;
   readonly pidsMost: number;
   readonly pids: number;

@@ -3,7 +3,9 @@
 import type { StoreView, Transaction } from '../../../consensus/index.ts';
 import { allocationKey, readAllocation } from '../scheduling/allocation.ts';
 
-/** What the transaction that deletes these pods must also do to their allocation record; empty when they hold nothing. */
+/**
+ * The update of the allocation record that must accompany the deletion of these pods; empty if they hold no resources.
+ */
 export function releasePods(
   records: Pick<StoreView, 'get'>,
   node: string,

@@ -29,7 +29,7 @@ export interface ExecOptions {
 
 export interface AttachOptions {
   readonly container: string;
-  /** Whether the client wants to write to standard input. It can if the container's spec keeps that open. */
+  /** Whether to attach standard input. This works only if the container's spec keeps stdin open. */
   readonly stdin: boolean;
 }
 
@@ -42,8 +42,9 @@ export interface ExecSession {
   readonly stderr: Readable;
   readonly resize: (columns: number, rows: number) => void;
   /**
-   * The command's exit code; an error when it could not run. For an attached container it is 0, because its status
-   * shows the exit code. It may wait for a reader of the output, and may come before the last of it was read.
+   * The command's exit code, or an error if it could not run. For an attached container the code is 0, because the
+   * container's status shows the exit code. The promise may stay pending until the output is read, and may also resolve
+   * before all output has been read.
    */
   readonly exited: Promise<Result<number>>;
   /** Ends the command, or detaches from the container. */

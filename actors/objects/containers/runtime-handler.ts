@@ -15,7 +15,7 @@ export const hasRuntimeClass = (
   return name === '' || DRIVERS.includes(name) || view.get('RuntimeClass', '', name) !== undefined;
 };
 
-/** Undefined when the node may choose. */
+/** The pod's runtime handler; undefined if the node may choose the handler. */
 export function runtimeHandlerOf(
   { spec }: Readonly<Pod>,
   view: Pick<ObjectView, 'get'>,

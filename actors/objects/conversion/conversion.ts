@@ -103,7 +103,7 @@ export function createConversion(
     if (kind.converter === undefined) {
       return ok(objects.map((object) => (isThere(object) ? object : shaped(object))));
     }
-    /** Undefined for an object that is not stored yet. */
+    /** The object's key in the conversion cache; undefined for an object that is not stored yet. */
     const markOf = ({ metadata }: KubernetesObject): string | undefined =>
       metadata?.resourceVersion === undefined
         ? undefined

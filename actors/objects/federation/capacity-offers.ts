@@ -7,7 +7,7 @@ export const OFFER_REPLICAS_LIMIT = 512;
 
 export const offerRequest = z.object({
   namespace: z.string().min(1).max(253),
-  /** The Deployment, which may already have replicas in that zone. */
+  /** The name of the Deployment, which may already have replicas in the zone that is asked. */
   name: z.string().min(1).max(253),
   /** A pod template. */
   template: z.record(z.string(), z.unknown()),
@@ -26,9 +26,9 @@ export type Tranche = Readonly<z.infer<typeof tranche>>;
 export const offer = z.object({
   /** How many more replicas fit, the cheapest first. */
   fits: z.array(tranche).max(OFFER_REPLICAS_LIMIT),
-  /** The replicas that are currently scheduled in that zone. */
+  /** The replicas that are currently scheduled in the offering zone. */
   runs: z.array(tranche).max(100_000),
-  /** Whether any price is set in that zone. If not, all prices are 0. */
+  /** Whether any price is set in the offering zone. If not, all prices are 0. */
   isPriced: z.boolean(),
 });
 export type Offer = z.infer<typeof offer>;

@@ -13,7 +13,7 @@ export interface ZoneEntry {
   readonly membershipKey: string;
   /** The certificate authority of the zone's API, in PEM. */
   readonly apiAuthority: string;
-  /** The keys that are going to replace these. */
+  /** The membership key and API certificate authority that will replace the current ones. */
   readonly next?: Pick<ZoneEntry, 'membershipKey' | 'apiAuthority'>;
   /** Current and former addresses of the zone's voters: `host:port`, newest first. */
   readonly addresses: readonly string[];
@@ -34,19 +34,25 @@ export interface SharedNamespace {
   readonly leaving?: readonly string[];
 }
 
-/** A surviving zone continued without the votes of the others, because an operator declared them lost. */
+/**
+ * Records that a surviving zone continued without the other zones' votes, because an operator declared those zones
+ * lost.
+ */
 export interface CharterRecovery {
   readonly zone: string;
-  /** The last earlier version that the survivor knew. A zone with a later version of that epoch has diverged. */
+  /**
+   * The last version of the previous epoch that the surviving zone knew. A zone with a later version of that epoch has
+   * diverged.
+   */
   readonly after: number;
-  /** Milliseconds since the Unix epoch, by the clock of that zone. */
+  /** The time of the recovery in milliseconds since the Unix epoch, by the surviving zone's clock. */
   readonly atMs: number;
 }
 
 export interface Charter {
   /** Incremented when a surviving zone continues without the others' votes. */
   readonly epoch: number;
-  /** How each later epoch began. */
+  /** The recoveries that started each epoch after the first. */
   readonly recoveries?: readonly CharterRecovery[];
   /** Incremented with each decision. */
   readonly version: number;
@@ -73,9 +79,9 @@ export interface CharterClient {
    */
   readonly adopt: (charter: Charter, self: string) => Promise<Result<void>>;
   /**
-   * Removes a zone, by the votes of the others. Each of its homes moves to the zone that has mirrored it furthest; a
-   * namespace that no other zone has is no longer shared. Errors: as for `change`; not-found; conflict, while the zone
-   * is reachable and is a home zone.
+   * Removes a zone, by the votes of the other zones. Each namespace whose home zone is removed moves to the zone that
+   * has mirrored it furthest; a namespace that no other zone has is no longer shared. Errors: as for `change`;
+   * not-found; conflict, while the zone is reachable and is a home zone.
    */
   readonly remove: (zone: string) => Promise<Result<Charter>>;
   /**
@@ -112,7 +118,7 @@ export interface Sharing extends SharedNamespace {
   /** The name of this zone. */
   readonly self: string;
   readonly isHome: boolean;
-  /** The zones that run it, by name. */
+  /** The names of the zones that run the namespace. */
   readonly among: readonly string[];
 }
 

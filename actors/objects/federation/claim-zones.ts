@@ -40,14 +40,14 @@ export const deploymentsMounting = (
 ): readonly Stored<'Deployment'>[] =>
   view.list('Deployment', namespace).filter((one) => templateClaims(one).includes(claim));
 
-/** The zones that the user has chosen. Names that no zone has are ignored, so that a typo stops nothing. */
+/** The zones that the user has chosen for the claim. Unknown zone names are ignored, so that a typo blocks nothing. */
 export function chosenZones(records: Records, { metadata }: Claim): readonly string[] {
   const { zones = {} } = charterOf(records) ?? {};
   const names = (metadata?.annotations?.[CLAIM_ZONES] ?? '').split(',').map((name) => name.trim());
   return [...new Set(names)].filter((name) => Object.hasOwn(zones, name)).sort();
 }
 
-/** The zones that have a volume for the claim. A removed zone counts until another zone has one. */
+/** The zones that have a volume for the claim. A removed zone counts until another zone has a volume for the claim. */
 export function zonesWithVolume(records: Records, claim: Claim): readonly string[] {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   const self = ownZone(records) ?? '';
@@ -78,7 +78,7 @@ function deploymentZones(
     if (distribution === undefined) return undefined;
     const isPinned = distribution.claims !== undefined;
     if (isPinned && distribution.claims[name] !== creationOf(claim)) return undefined;
-    // A home zone of 0.2.0 pins nothing, and lists all zones.
+    // A home zone that runs release 0.2.0 pins no workloads, and lists all zones.
     for (const [zone, count] of Object.entries(distribution.copies)) {
       if (isPinned || count > 0) zones.add(zone);
     }
@@ -89,7 +89,10 @@ function deploymentZones(
 export const chooseZoneCommand = ({ metadata }: Claim, zone: string): string =>
   `skein annotate pvc ${metadata?.name} -n ${metadata?.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
 
-/** Why this zone may neither provision a volume for the claim nor start a pod on it; undefined when it may. */
+/**
+ * Why this zone may neither provision a volume for the claim nor start a pod that uses the claim; undefined if it may
+ * do both.
+ */
 export function zoneRefusal(
   view: Pick<ObjectView, 'list'>,
   records: Records,

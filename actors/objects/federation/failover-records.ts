@@ -8,7 +8,7 @@ import { failoverStateOf } from './zone-records.ts';
 type Records = Pick<StoreView, 'get'>;
 
 /**
- * Which of these zones have their replicas run by other zones now. A zone that is no longer in the charter never
+ * The zones among `zones` whose replicas currently run in other zones. A zone that is no longer in the charter never
  * returns. If `order` gives a workload's position in the failover order, its replicas do not fail over until their
  * stage has begun.
  */

@@ -13,19 +13,28 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { charterOf, ownZone, zonesPrefix } from './charter.ts';
 import type { Charter } from './charter.ts';
 
-/** Attached to the lease that another zone holds here: it exists while that zone is reachable. */
+/**
+ * The prefix of keys that exist while another zone is reachable. Each is attached to the lease which that zone holds in
+ * this zone.
+ */
 export const reachablePrefix = `${zonesPrefix}heard/`;
 export const reachableKey = (zone: string): string => `${reachablePrefix}${zone}`;
-/** Exists once this zone has seen the other zone's lease expire. */
+/** The prefix of keys that are written when this zone sees another zone's lease expire. */
 export const unreachablePrefix = `${zonesPrefix}silent/`;
 export const unreachableKey = (zone: string): string => `${unreachablePrefix}${zone}`;
 /** How far this zone has mirrored a home zone: JSON with the epoch and revision of that zone's Raft log. */
 export const cursorsPrefix = `${zonesPrefix}followed/`;
 /** The namespaces of a home zone that this zone has mirrored completely: JSON with the namespaces as keys. */
 export const syncedNamespacesPrefix = `${zonesPrefix}covered/`;
-/** The namespaces that this zone is handing over, from before it proposes the change until it knows a newer charter. */
+/**
+ * The key that lists the namespaces this zone is handing over, from before it proposes the handover until it learns a
+ * newer charter.
+ */
 export const handoverKey = `${zonesPrefix}given`;
-/** Exists while a majority of voting zones confirms this zone's lease; attached to the lease of the charter duty. */
+/**
+ * This key exists while a majority of voting zones confirms this zone's lease. It is attached to the lease of the
+ * charter duty.
+ */
 export const confirmedKey = `${zonesPrefix}confirmed`;
 
 export interface Handover {
@@ -45,7 +54,7 @@ export interface HomeFacts {
   readonly isConfirmed: boolean;
 }
 
-/** The rule of `holdsHome`, as a function of the facts alone. */
+/** The pure core of `holdsHome`: decides from the given facts whether this zone may write as the home zone. */
 export function homeRight(
   { self, charter, given, isConfirmed }: HomeFacts,
   namespace: string,

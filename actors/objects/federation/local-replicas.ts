@@ -59,7 +59,10 @@ export function divideReplicas(
     return zone !== self && stateOf(zone) === 'returning' ? absences.get(zone)!.covered : 0;
   };
   const division = new Map<string, number>();
-  /** The first of these zones gets the replicas, and the next zone gets those that the first is not sure to run. */
+  /**
+   * The first of these zones gets the replicas. The next zone also gets the replicas that the first is not certain to
+   * run.
+   */
   const give = (count: number, [zone, ...next]: readonly string[]): void => {
     if (count === 0 || zone === undefined) return;
     if (running.has(zone)) division.set(zone, (division.get(zone) ?? 0) + count);

@@ -25,9 +25,9 @@ export interface MirrorOrigin {
   readonly revision: number;
   /** The zone that published the object. */
   readonly home: string;
-  /** Absent if the mirrored object has the same uid. */
+  /** The uid of the object in the home zone; absent if the mirrored object has the same uid. */
   readonly uid?: string | undefined;
-  /** This zone is a former home zone, and the workload that it started stays here. */
+  /** Set if this zone is a former home zone and keeps running the workload that it started. */
   readonly isActedOnHere?: boolean | undefined;
 }
 
@@ -59,7 +59,7 @@ export function readOrigin(view: Records, at: string): MirrorOrigin | undefined 
 export const originOf = (view: Records, at: string): number | undefined =>
   readOrigin(view, at)?.revision;
 
-/** Whether another zone runs this run-once workload, in which case controllers here leave it alone. */
+/** Whether another zone runs this run-once workload, in which case this zone's controllers leave it alone. */
 export function runsElsewhere(view: Records, key: ObjectKey): boolean {
   if (mirrorModeOf(key.kind) !== 'home') return false;
   const origin = readOrigin(view, storeKey(key));

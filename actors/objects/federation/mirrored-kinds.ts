@@ -43,14 +43,14 @@ export const MIRROR_MODES: Readonly<Record<KindName, MirrorMode>> = {
   HorizontalPodAutoscaler: 'home',
   Placement: 'home',
 
-  // Running things, and the objects that report on them.
+  // Pods, and the objects that describe their state.
   Pod: 'own',
   Endpoints: 'own',
   EndpointSlice: 'own',
   Event: 'own',
   Lease: 'own',
   ControllerRevision: 'own',
-  // Machines, and the objects that all namespaces of a zone use.
+  // Nodes and other cluster-scoped objects.
   CustomResourceDefinition: 'own',
   StorageVersionMigration: 'own',
   Node: 'own',
@@ -99,7 +99,7 @@ export const RUNS_ONCE: ReadonlySet<KindId> = new Set([
   'CronJob',
 ]);
 
-/** In the order of the table, so that the dependencies of pods are written first. */
+/** The mirrored kinds in the order of `MIRROR_MODES`, so that the dependencies of pods are written first. */
 export const mirroredKinds: readonly KindName[] = (Object.keys(MIRROR_MODES) as KindName[]).filter(
   (kind) => MIRROR_MODES[kind] !== 'own',
 );
@@ -131,7 +131,7 @@ export function isMirrorable(kind: KindId, object: KubernetesObject): boolean {
   }
 }
 
-/** Each zone has an API of its own. */
+/** Whether this is the Service `kubernetes`. It is not mirrored, because each zone has its own API. */
 const isOfApi = ({ metadata }: KubernetesObject): boolean =>
   metadata?.name === API_SERVICE.name && metadata.namespace === API_SERVICE.namespace;
 

@@ -35,8 +35,8 @@ export const hasVolume = ({ spec, metadata }: Claim): boolean =>
   (spec?.volumeName ?? '') !== '' || metadata?.annotations?.[SELECTED_NODE] !== undefined;
 
 /**
- * Distinguishes a claim from an earlier one of the same name. The uid cannot: a zone that has adopted a claim keeps its
- * own uid.
+ * Distinguishes a claim from an earlier claim of the same name. The uid cannot, because a zone that has adopted a claim
+ * keeps its own uid.
  */
 export const creationOf = ({ metadata }: Claim): string => metadata?.creationTimestamp ?? '';
 
@@ -64,7 +64,10 @@ export const volumeReports = (
     }),
   );
 
-/** Reports the namespace of each changed volume report or replica distribution; undefined when any may be affected. */
+/**
+ * Reports the namespace of each changed volume report or replica distribution; reports undefined if any namespace may
+ * be affected.
+ */
 export function watchClaimRecords(
   store: Pick<Store, 'view' | 'watch'>,
   changed: (namespace: string | undefined) => void,

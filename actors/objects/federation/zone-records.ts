@@ -33,7 +33,7 @@ export function sharedNameOf(key: string): SharedName | undefined {
 }
 
 export interface ReplicaDistribution {
-  /** The generation of the workload for which this was decided. */
+  /** The generation of the workload for which this distribution was decided. */
   readonly generation: number;
   /** Replicas by zone, for every zone that has the namespace, including zones with none. */
   readonly copies: Readonly<Record<string, number>>;
@@ -117,7 +117,7 @@ export function failoverStatesOf(
   return new Map(standings.filter(([, { covered }]) => covered > 0));
 }
 
-/** Updates the record of what runs or serves in this zone. Without counts, there is no record. */
+/** Updates this zone's record of a workload's replicas or a Service's pods. Without counts, the record is deleted. */
 export function updateOwnCounts(
   view: Records,
   name: SharedName,

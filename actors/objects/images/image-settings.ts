@@ -16,7 +16,9 @@ export interface ImageSettings {
   readonly mirrors: Readonly<Record<string, readonly string[]>>;
   /** The default pull secret, as NAMESPACE/NAME, for pods without credentials of their own. */
   readonly credentials?: string | undefined;
-  /** What a pod that wants the newest image gets while its registry is unreachable: the last known image, or none. */
+  /**
+   * The image to use when a pod requires a fresh pull and its registry is unreachable: the last known image, or none.
+   */
   readonly whenAway: 'known' | 'none';
 }
 
@@ -46,7 +48,7 @@ export const imageSettingsChange = z.strictObject({
       'name a registry, such as docker.io',
     )
     .optional(),
-  /** An empty text for none. */
+  /** An empty string removes the default pull secret. */
   credentials: z
     .string()
     .regex(/^([a-z0-9-]+\/[a-z0-9.-]+)?$/, 'name a Secret as NAMESPACE/NAME')

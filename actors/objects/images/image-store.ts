@@ -13,7 +13,7 @@ export interface HeldImage {
   readonly sizeBytes: number;
   /** The image's default user: a number, or a name that only the image can resolve. */
   readonly user?: number | string;
-  /** Whether the engine forbids its removal. */
+  /** Whether the container engine forbids removing the image. */
   readonly isPinned: boolean;
 }
 
@@ -27,19 +27,21 @@ export interface PulledImage extends HeldImage {
 export interface RegistryCredentials {
   readonly username: string;
   readonly password: string;
-  /** The Secret that holds the credentials, with its revision: the only part of them that may be stored. */
+  /**
+   * The name and revision of the Secret that holds the credentials. No other field of the credentials may be stored.
+   */
   readonly source?: string;
   /** The URL of the only server that may see the credentials; absent for the image's registry. */
   readonly server?: string;
 }
 
 export interface ImageStore {
-  /** Finds an image by reference, digest or id; undefined when it is not here. */
+  /** Finds an image by reference, digest or id; undefined if the image is not on this machine. */
   readonly find: (image: string) => Promise<Result<HeldImage | undefined>>;
   /**
-   * Resolves once the image is here. Concurrent pulls of the same image are shared. Errors: not-found, unauthorized,
-   * invalid (a malformed reference), unavailable (registry or disk). `mustBeNew` means that the tag must be resolved
-   * again, even if the image is present.
+   * Resolves once the image is on this machine. Concurrent pulls of the same image are shared. Errors: not-found,
+   * unauthorized, invalid (a malformed reference), unavailable (registry or disk). `mustBeNew` means that the tag must
+   * be resolved again, even if the image is present.
    */
   readonly pull: (
     image: string,

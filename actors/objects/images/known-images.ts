@@ -12,14 +12,20 @@ import { isDigest } from './engine-content.ts';
 
 const PREFIX = '/skein/images/names/';
 const NAMES_LIMIT = 2_048;
-/** Each namespace has its own copy of a pull secret, so with a low limit they would evict each other forever. */
+/**
+ * The maximum number of pull secrets recorded per image. Each namespace has its own copy of a pull secret, so with a
+ * low limit the copies would evict each other forever.
+ */
 const SOURCES_LIMIT = 64;
-/** Stands for all pods, with or without a pull secret. */
+/** The `openTo` entry that opens an image to all pods, with or without a pull secret. */
 const EVERYBODY = '';
 
 const schema = z.object({
   digest: z.string().refine(isDigest),
-  /** The pull secrets, each with its revision, that the registry accepted; an empty string if it required none. */
+  /**
+   * The pull secrets, each with its revision, that the registry accepted; an empty string if the registry required no
+   * credentials.
+   */
   openTo: z.array(z.string().max(128)).max(SOURCES_LIMIT),
 });
 export type KnownImage = Readonly<z.infer<typeof schema>>;
@@ -43,7 +49,7 @@ export function knownImage(records: Pick<StoreView, 'get'>, image: string): Know
 export const isOpenTo = ({ openTo }: KnownImage, source: string | undefined): boolean =>
   openTo.includes(EVERYBODY) || (source !== undefined && openTo.includes(source));
 
-/** Undefined if the record would not change. */
+/** Returns the write that records an image's digest; undefined if the record would not change. */
 export function rememberImage(
   records: Pick<StoreView, 'get' | 'range' | 'count'>,
   image: string,

@@ -11,7 +11,7 @@ export const LOADED_PREFIX = '/skein/images/loaded/';
 /** The API resource through which users load images. */
 export const LOADED_IMAGES = 'loadedimages';
 export const LOADED_IMAGES_LIMIT = 1_024;
-/** Several platforms of an image with many layers. */
+/** The maximum number of blobs per image: enough for several platforms of an image with many layers. */
 export const BLOBS_LIMIT = 1_024;
 
 const digest = z.string().refine(isDigest);

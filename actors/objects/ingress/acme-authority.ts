@@ -2,7 +2,9 @@
 
 import type { Stored } from '../../kinds/kinds.ts';
 
-/** No certificate is requested without a server, or without consent to its terms. */
+/**
+ * The annotation with the ACME server. No certificate is requested without a server, or without consent to its terms.
+ */
 const SERVER = 'acme.skein.dev/server';
 const TERMS = 'acme.skein.dev/terms';
 const EMAIL = 'acme.skein.dev/email';
@@ -24,7 +26,7 @@ export interface AcmeAuthority {
 const given = ({ metadata }: Stored<'IngressClass'>, name: string): string =>
   metadata?.annotations?.[name]?.trim() ?? '';
 
-/** Undefined if the class names no authority, or an unusable one. */
+/** The ACME authority of an IngressClass; undefined if the class names no authority, or an unusable authority. */
 export function authorityOf(ingressClass: Stored<'IngressClass'>): AcmeAuthority | undefined {
   const server = given(ingressClass, SERVER);
   if (server === '' || authorityProblem(ingressClass) !== undefined) return undefined;

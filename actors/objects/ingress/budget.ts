@@ -6,12 +6,14 @@ import type { RouteOwner, RouteProblem } from './http-routes.ts';
 export const TOTAL_ENTRIES_LIMIT = 100_000;
 export const NAMESPACE_ENTRIES_LIMIT = 50_000;
 
-/** A section of HAProxy with its servers. A path costs one entry at each host and port. */
+/**
+ * The budget entries that one HAProxy section with its servers costs. A path costs one entry for each host and port.
+ */
 export const SECTION_ENTRIES = 8;
 export const LISTENER_ENTRIES = 20;
 const TEXT_PER_ENTRY = 256;
 
-/** What a value adds by its length. */
+/** The additional budget entries that a value costs because of its length. */
 export const textEntries = (value: unknown): number =>
   Math.floor(JSON.stringify(value).length / TEXT_PER_ENTRY);
 
@@ -25,7 +27,7 @@ export interface Expense {
 export interface NamespaceUsage {
   readonly namespace: string;
   readonly entries: number;
-  /** The number of its objects that do not fit. */
+  /** The number of the namespace's objects that do not fit into the budget. */
   readonly refused: number;
 }
 
@@ -36,8 +38,8 @@ export interface Budget {
 }
 
 /**
- * Each namespace spends its share on its objects in the order given. Its share is never less than its inherited usage, and
- * nothing is limited until that has been recorded.
+ * Each namespace spends its share of the budget on its objects in the given order. Its share is never less than its
+ * usage before the upgrade that introduced budgets, and no limit applies until that usage has been recorded.
  */
 export function divideBudget(
   expenses: readonly Expense[],

@@ -5,7 +5,10 @@ import type { HostOwners } from './host-owners.ts';
 import { ownerKey, ownerName, hostPortKey, wildcardOf } from './http-routes.ts';
 import type { Certificate, HostPort, RouteOwner, RouteProblem } from './http-routes.ts';
 
-/** Declared also while the Secret is missing, so that the claim keeps its ticket. */
+/**
+ * An object's claim to provide a host's certificate. It is declared even while the Secret is missing, so that it keeps
+ * its position in the claim order.
+ */
 export const certificateClaim = (claims: Claims, owner: RouteOwner, hostPort: HostPort): Claim =>
   claims.declare(owner.namespace, `${ownerKey(owner)} certificate ${hostPortKey(hostPort)}`);
 
@@ -15,7 +18,10 @@ interface Choice {
   readonly claim: Claim;
 }
 
-/** `candidates` has the oldest object first, and only hosts that each may use. `served` has the hosts with routes. */
+/**
+ * `candidates` are sorted oldest object first, and list only the hosts that their object may use. `served` lists the
+ * hosts that have routes.
+ */
 export function chooseCertificates(
   candidates: readonly Certificate[],
   served: readonly HostPort[],

@@ -34,7 +34,7 @@ function read({ data = {} }: Readonly<Pick<Secret, 'data'>>): Read {
     if (!found[0]!.checkPrivateKey(own)) {
       return { problem: 'has a key that does not belong to its certificate' };
     }
-    // Encode it again: PEM may be surrounded by any text, and the proxy treats whatever follows an empty line as
+    // Re-encode the PEM: it may be surrounded by any text, and HAProxy treats whatever follows an empty line as
     // commands.
     return { pem: [...found, own.export({ type: 'pkcs8', format: 'pem' })].join('') };
   } catch {

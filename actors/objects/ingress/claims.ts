@@ -6,22 +6,27 @@
 import { createHash } from 'node:crypto';
 import type { StoreView } from '../../../consensus/index.ts';
 
-/** Holds the inherited usage, and exists once all inherited claims are recorded. */
+/**
+ * The key that stores each namespace's budget usage from before claims were recorded. It exists once all claims from
+ * that time are recorded.
+ */
 export const CLAIMS_KEY = '/skein/ingress/claims';
 export const CLAIMS_END = `${CLAIMS_KEY}0`;
 export const claimsKeyOf = (namespace: string): string => `${CLAIMS_KEY}/${namespace}`;
 
-/** By the digest of a claim. */
+/** Tickets (positions in the claim order), keyed by the digest of the claim. */
 export type Tickets = ReadonlyMap<string, number>;
 
 export interface ClaimRecords {
-  /** The budget entries that each namespace used when the records began. Undefined until then. */
+  /**
+   * The budget entries that each namespace used when the zone began to record claims. Undefined until recording begins.
+   */
   readonly inheritedUsage: ReadonlyMap<string, number> | undefined;
-  /** By namespace. */
+  /** The tickets of each namespace's claims, keyed by namespace. */
   readonly tickets: ReadonlyMap<string, Tickets>;
 }
 
-/** The records of a zone that inherited nothing. */
+/** The claim records of a zone that has no claims from before records were kept. */
 export const NO_CLAIMS: ClaimRecords = { inheritedUsage: new Map(), tickets: new Map() };
 
 export const formatNumbers = (numbers: ReadonlyMap<string, number>): string =>
@@ -40,15 +45,15 @@ export function readClaimRecords(records: Pick<StoreView, 'get' | 'range'>): Cla
 }
 
 export interface Claim {
-  /** Infinity while the claim has no ticket. */
+  /** The claim's position in the claim order, where lower wins; Infinity while the claim has no ticket. */
   readonly ticket: number;
   readonly isInherited: boolean;
-  /** Returns the claim's ticket, which is the next one if it has none yet. */
+  /** Returns the claim's ticket, and assigns the next free ticket if the claim has none yet. */
   readonly take: () => number;
 }
 
 export interface Claims {
-  /** The zone keeps no records yet, so every claim counts as inherited. */
+  /** True while the zone has no claim records yet, so that every claim counts as inherited from release 0.2.0. */
   readonly isInheriting: boolean;
   /** Declares a claim. A stored ticket is kept as long as its claim is declared. */
   readonly declare: (namespace: string, subject: string) => Claim;
@@ -93,5 +98,5 @@ export function createClaims({ inheritedUsage, tickets }: ClaimRecords): Claims 
   };
 }
 
-/** Compares tickets, of which both may be Infinity. */
+/** Compares two tickets. Subtraction would fail, because both may be Infinity. */
 export const compareTickets = (a: number, b: number): number => (a < b ? -1 : Number(a > b));

@@ -1,4 +1,5 @@
-// Which namespace owns a host: the one that it is reserved for, otherwise the one that claimed it first. Pure.
+// Host ownership: a host belongs to the namespace it is reserved for, or else to the namespace that claimed it first.
+// Pure.
 
 import type { Claim, Claims } from './claims.ts';
 import { DEFAULT_LISTEN_PORTS, wildcardOf } from './http-routes.ts';
@@ -18,9 +19,12 @@ export interface HostOwners {
   /** Infinity if the namespace has not claimed the host. */
   readonly ticketOf: (namespace: string, hostPort: HostPort) => number;
   readonly ownerOf: (hostPort: HostPort) => string | undefined;
-  /** The owner of the host, or of a wildcard for it, if that is another namespace that came first. */
+  /** The other namespace, if any, that claimed this host or a wildcard covering it before `namespace` did. */
   readonly rivalOf: (namespace: string, hostPort: HostPort) => string | undefined;
-  /** A Gateway gets no host of another namespace, except for a route of that namespace. */
+  /**
+   * Refuses a Gateway the use of another namespace's host, unless the route belongs to the namespace that owns the
+   * host.
+   */
   readonly refuseGateway: (
     gatewayNamespace: string,
     routeNamespace: string,
@@ -32,7 +36,7 @@ export interface HostOwners {
 export const hostKey = ({ port, host }: HostPort): string =>
   `${DEFAULT_LISTEN_PORTS.some((listener) => listener.port === port) ? 'web' : port} ${host.replace('**', '*')}`;
 
-/** Refuses a host that is reserved for none of these namespaces. */
+/** Refuses a host that is reserved for a namespace other than the given ones. */
 export function refuseReserved(
   reservations: Reservations,
   namespaces: readonly string[],

@@ -8,13 +8,13 @@ import { ownerKey, ownerName, wildcardOf } from './http-routes.ts';
 import type { HttpRoute, RouteOwner, RouteProblem } from './http-routes.ts';
 import type { RouteSettings } from './route-settings.ts';
 
-/** Solvers such as cert-manager's answer here over plain HTTP, in an Ingress of their own. */
+/** ACME solvers such as cert-manager's serve this path over plain HTTP, from their own Ingress. */
 const ACME_PATH = '/.well-known/acme-challenge/';
 
-/** What one Ingress says about whole hosts. */
+/** The settings of one Ingress that apply to whole hosts. */
 export interface HostSettings {
   readonly owner: RouteOwner;
-  /** The hosts of its rules. */
+  /** The hosts of the Ingress's rules. */
   readonly hosts: readonly string[];
   readonly tlsHosts: readonly string[];
   /** The settings of a canary are ignored. */
@@ -26,19 +26,21 @@ export interface HostSettings {
 
 interface Setting {
   readonly from: HostSettings;
-  /** It reaches the namespaces whose tickets for the host are higher. */
+  /** The setting applies to the namespaces that claimed the host later, which have a higher ticket. */
   readonly ticket: number;
 }
 
 type SettingName = 'tls' | 'home' | 'guard';
 
 export interface AppliedHostSettings {
-  /** Adds to the problems where a route is closed by another Ingress. */
+  /**
+   * Applies the host's settings to a route. Reports a problem if another Ingress's access restriction closes the route.
+   */
   readonly complete: (route: HttpRoute) => HttpRoute;
   readonly tlsHosts: readonly string[];
 }
 
-/** `all` has the oldest Ingress first. */
+/** `all` must be sorted oldest Ingress first. */
 export function applyHostSettings(
   all: readonly HostSettings[],
   claims: Claims,

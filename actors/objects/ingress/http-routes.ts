@@ -52,7 +52,7 @@ export interface HttpRoute {
   readonly host: string;
   readonly path: PathMatch;
   readonly conditions?: readonly RequestCondition[];
-  /** Without any, requests are answered with 503. */
+  /** The route's backends. If the list is empty, requests are answered with 503. */
   readonly backends: readonly HttpBackend[];
   readonly settings: RouteSettings;
 }
@@ -72,15 +72,15 @@ export interface StreamRoute {
 }
 
 export interface Certificate {
-  /** The Ingress or Gateway that names it. */
+  /** The Ingress or Gateway that refers to the certificate. */
   readonly owner: RouteOwner;
-  /** NAMESPACE/NAME of its Secret. */
+  /** NAMESPACE/NAME of the certificate's Secret. */
   readonly secret: string;
   /** The listening port on which the certificate is served. */
   readonly port: number;
   /** The hosts for which the certificate is served; `*.example.com` matches any one label. */
   readonly hosts: readonly string[];
-  /** The chain, then the key. */
+  /** The certificate chain, followed by the private key. */
   readonly pem: string;
 }
 
@@ -88,9 +88,9 @@ export interface Certificate {
 export interface ListenPort {
   /** The port on the machines. */
   readonly port: number;
-  /** The port that clients know. */
+  /** The port that clients connect to. */
   readonly shown: number;
-  /** `tls` is for TLS streams. The port also serves HTTPS if another entry for it says so. */
+  /** `tls` is for TLSRoutes. The port also serves HTTPS if it has a second entry of type `https`. */
   readonly type: 'http' | 'https' | 'tls' | 'tcp';
 }
 
@@ -107,7 +107,10 @@ export const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
 /** The lookbehind keeps the cost linear in a long run of slashes. */
 export const withoutEndSlashes = (path: string): string => path.replace(/(?<!\/)\/+$/, '');
 
-/** HAProxy reads its maps in chunks of 16 kB, and would take the rest of a longer path for another entry. */
+/**
+ * The maximum path length. HAProxy reads map files in chunks of 16 kB, and would parse the rest of a longer path as
+ * another entry.
+ */
 export const PATH_LIMIT = 4_000;
 
 export interface HostRoutes extends HostPort {
@@ -123,13 +126,16 @@ export interface RouteProblem {
   readonly message: string;
   /** NAMESPACE/NAME of the Gateway, if the problem concerns only this parent of a route. */
   readonly parent?: string;
-  /** The route is served at other hosts of that parent. */
+  /** Set if the route is still served at other hosts of the parent Gateway. */
   readonly isPartial?: boolean;
 }
 
 export interface HttpRoutes {
   readonly doors: readonly ListenPort[];
-  /** Hosts in the order of their ports and names. A request goes to its own host, else to the wildcard, else to the empty one. */
+  /**
+   * Hosts sorted by port and name. A request goes to its exact host, else to a matching wildcard host, else to the
+   * catch-all host with the empty name.
+   */
   readonly hosts: readonly HostRoutes[];
   /** The default backend: on the default ports, it gets the requests that match no path of their host. */
   readonly fallback: HttpRoute | undefined;

@@ -8,7 +8,7 @@ export const INGRESS_CONTROLLER = 'skein.dev/ingress';
 /** The IngressClass that every cluster is bootstrapped with. */
 export const INGRESS_CLASS = 'skein';
 
-/** How Ingresses named their class before there was a field for it. */
+/** The annotation with which Ingresses named their class before `spec.ingressClassName` existed. */
 const OLD_CLASS = 'kubernetes.io/ingress.class';
 const DEFAULT_MARK = 'ingressclass.kubernetes.io/is-default-class';
 
@@ -42,7 +42,10 @@ export function withDefaultClass(
   return name === undefined ? ingress : { ...ingress, spec: { ...spec, ingressClassName: name } };
 }
 
-/** If several are marked, the newest counts, as in Kubernetes; among equals the first by name. */
+/**
+ * The default IngressClass. If several are marked as default, the newest wins, as in Kubernetes; ties go to the first
+ * by name.
+ */
 const markedClass = (view: Pick<ObjectView, 'list'>): Stored<'IngressClass'> | undefined =>
   view
     .list('IngressClass')

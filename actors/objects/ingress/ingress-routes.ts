@@ -25,9 +25,11 @@ import { HOST_GUARDS } from './unsupported-restrictions.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** What one Ingress asks for, regardless of other objects. */
+/**
+ * The routes, certificates and settings that one Ingress requests, before conflicts with other objects are resolved.
+ */
 export interface ReadIngress extends Expense, HostSettings {
-  /** At port 80 only. */
+  /** The Ingress's routes, listed for port 80 only. */
   readonly routes: readonly HttpRoute[];
   /** The default backend of an Ingress without rules, which gets the requests that no other Ingress matches. */
   readonly fallback: HttpRoute | undefined;
@@ -63,7 +65,7 @@ export function readIngress(
     hosts: named.length === 0 ? unnamed : named.filter(isAllowed),
   }));
   const certificates = certificatesOf(owner, secured, view, report);
-  // Also while the Secret is missing: that is no reason to serve the host in clear text.
+  // Hosts count as TLS hosts even while their Secret is missing, so that they are not served in clear text.
   const tlsHosts = [...new Set(secured.map((one) => one.hosts))].flat().filter(Boolean);
   // A certificate without hosts is the default one, and secures only the routes of its own Ingress.
   const hasDefaultCertificate = certificates.some((one) => one.hosts.includes(''));
@@ -162,7 +164,10 @@ function settingsOf(
   };
 }
 
-/** `ImplementationSpecific` is like `Prefix`, and `/*` at the end, which some clouds want, means the same. */
+/**
+ * `ImplementationSpecific` is treated as `Prefix`. A trailing `/*`, which some cloud controllers require, also means a
+ * prefix.
+ */
 function pathOf({ path = '', pathType }: HTTPIngressPath, isPattern: boolean): PathMatch {
   if (pathType === 'Exact') return { type: 'exact', path };
   if (isPattern) return { type: 'regex', path: path || '/' };
@@ -212,7 +217,7 @@ function certificatesOf(
   report: Report,
 ): readonly Certificate[] {
   const { namespace } = owner;
-  // Entries without hosts share one list, and only the first usable one would be shown.
+  // TLS entries without hosts share one host list, and only the first usable certificate for that list would be served.
   const covered = new Set<readonly string[]>();
   return entries.flatMap(({ hosts, secretName }) => {
     if (secretName === '') return [];

@@ -26,7 +26,7 @@ export function claimIngressHosts(ingress: ReadIngress, owners: HostOwners): voi
   for (const host of hostsOf(ingress)) owners.claim(ingress.owner.namespace, { port: 80, host });
 }
 
-/** `ingresses` has the oldest first. */
+/** `ingresses` must be sorted oldest first. */
 export function ingressTable(
   ingresses: readonly ReadIngress[],
   claims: Claims,
@@ -64,7 +64,7 @@ export function ingressTable(
     fallback: fallback && complete(fallback),
     certificates: ingresses.flatMap(({ owner, certificates, hosts }) => {
       const allowed = certifiableHosts.get(ownerKey(owner))!;
-      // The default certificate keeps its ticket while its Secret is missing.
+      // The default certificate keeps its position in the claim order while its Secret is missing.
       if (hosts.length === 0 || hosts.includes('')) {
         certificateClaim(claims, owner, { port: TLS_PORT, host: '' });
       }

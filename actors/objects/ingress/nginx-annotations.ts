@@ -25,7 +25,7 @@ export interface AnnotatedSettings {
   readonly missingGuards: readonly string[];
 }
 
-/** If an invalid value of these were ignored, more would be served than the owner intends. */
+/** Annotations that restrict access. Ignoring an invalid value would serve more than the owner intends. */
 const RESTRICTIONS =
   /-source-range$|^(permanent|temporal)-redirect$|^rewrite-target$|^limit-(rps|rpm|connections)$/;
 /** These annotations only qualify another annotation that is read. */
@@ -41,7 +41,7 @@ const PROTOCOLS: Readonly<Record<string, BackendProtocol>> = {
 
 const NGINX_BODY_LIMIT_BYTES = 1 << 20;
 const NGINX_BURST = 5;
-/** Counters last twice this many minutes, and HAProxy's timers end at 2^31 ms. */
+/** The maximum burst. Rate counters last twice this many minutes, and HAProxy's timers overflow at 2^31 ms. */
 const BURST_LIMIT = 17_895;
 const REDIRECT_CODES: readonly string[] = ['301', '302', '303', '307', '308'];
 
@@ -94,7 +94,7 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
   const rewriteTarget = path('rewrite-target');
   const hasPatterns = flag('use-regex') === true || /\$\d/.test(rewriteTarget ?? '');
   const clientLimits = clientLimitsOf(reader);
-  /** An invalid value counts as true, which serves less. */
+  /** An invalid value counts as true, which is the more restrictive choice. */
   const isSet = (name: string): boolean => flag(name) ?? reader.invalid.has(name);
   const isCanary = isSet('canary');
   const forcesTls = [
@@ -144,7 +144,7 @@ function parseAnnotations(annotations: Readonly<Record<string, string>>): Annota
 }
 
 interface Reader {
-  /** Undefined if the annotation is absent or invalid. An invalid one is reported. */
+  /** Reads an annotation; undefined if it is absent or invalid. An invalid annotation is reported. */
   readonly text: <T>(name: string, read: (value: string) => T | undefined) => T | undefined;
   readonly flag: (name: string) => boolean | undefined;
   readonly count: (name: string) => number | undefined;
@@ -181,7 +181,7 @@ function createReader(given: ReadonlyMap<string, string>, idle: string[]): Reade
     list: (name) =>
       text(name, (value) => {
         const items = itemsOf(value);
-        // Separators alone would otherwise mean no restriction.
+        // A value with only separators is invalid: an empty list would mean no restriction.
         return items.length === 0 && value !== '' ? undefined : items;
       }) ?? [],
     path: (name) =>
@@ -223,7 +223,7 @@ function redirectOf({ text }: Reader): RouteSettings['redirect'] {
   return lasting === undefined ? undefined : { url: lasting, status };
 }
 
-/** Undefined if a value is invalid, since its default allows more. */
+/** Reads the CORS annotations. Returns undefined if any value is invalid, because the default would allow more. */
 function crossOriginOf({ text, flag, count, list, invalid }: Reader): CrossOrigin | undefined {
   const words = (value: string): string | undefined =>
     /^[\w*,\s-]+$/.test(value) ? itemsOf(value).join(', ') || undefined : undefined;

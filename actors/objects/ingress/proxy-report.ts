@@ -11,7 +11,7 @@ import { proxyUsage } from './route-table.ts';
 
 export interface ProxyReport {
   readonly usage: readonly NamespaceUsage[];
-  /** The names of the objects of which HAProxy rejects a part. */
+  /** The names of the objects whose configuration HAProxy partly rejects. */
   readonly rejected: readonly string[];
   readonly invalidReservations: readonly string[];
 }

@@ -21,7 +21,7 @@ export interface Rejection {
 
 const HEADING = 'the proxy rejects parts of';
 const LIST_BYTES_LIMIT = 65_536;
-/** Proxies reject the same objects, so a few Nodes list them for all. */
+/** The number of Nodes that list rejected objects. All proxies reject the same objects, so a few Nodes suffice. */
 const LISTING_NODES = 3;
 
 /** The text for a Node's condition. If the list has to be cut, each namespace has the same chance to be named. */

@@ -6,7 +6,10 @@ import { GATEWAY_CONTROLLER, listGateway } from './gateway/gateway-kinds.ts';
 import { INGRESS_CONTROLLER } from './ingress-classes.ts';
 
 export const RESERVED_HOSTS = 'ingress.skein.dev/reserved-hosts';
-/** Stands for the namespace of a host whose entry names none, or two. Nobody may use such a host. */
+/**
+ * The placeholder namespace for a reserved host whose entry names no namespace, or two. No namespace may use such a
+ * host.
+ */
 export const NO_NAMESPACE = '(none)';
 
 export interface Reservations {

@@ -18,7 +18,7 @@ interface Contender {
   readonly route: HttpRoute;
   readonly index: number;
   readonly claim: Claim;
-  /** The namespace that is responsible for the host: that of the Ingress, or of the route's Gateway. */
+  /** The namespace responsible for the host: the namespace of the Ingress, or of the route's Gateway. */
   readonly party: string;
   readonly hostTicket: number;
   /** The route was added to a host that another namespace owns. */
@@ -33,7 +33,10 @@ export const pathClaim = (claims: Claims, route: HttpRoute): Claim =>
     `${ownerKey(route.owner)} ${hostKey(route)} ${route.path.type} ${route.path.path}`,
   );
 
-/** `candidates` has the oldest object first. The hosts of `places` are in the result even without routes. */
+/**
+ * `candidates` must be sorted oldest object first. The explicitly listed hosts are in the result even if they have no
+ * routes.
+ */
 export function arrangeRoutes(
   candidates: readonly HttpRoute[],
   hostPorts: readonly HostPort[],
@@ -76,7 +79,10 @@ export function arrangeRoutes(
     .sort((a, b) => a.port - b.port || (a.host < b.host ? -1 : 1));
 }
 
-/** Only winners get tickets. A path that becomes free goes to the namespace that has been at the host longest. */
+/**
+ * Picks the route that wins each path. Only winners get tickets, so a path that becomes free goes to the namespace that
+ * has used the host longest.
+ */
 function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): Contender[] {
   const holders = new Map<string, Contender>();
   const served = new Set<string>();
@@ -90,7 +96,7 @@ function winnersOf(contenders: readonly Contender[], problems: RouteProblem[]): 
       path.type,
       conditions.filter(({ type }) => type !== 'share'),
     );
-    // The same path must not be taken by a more precise type of match, or with a condition.
+    // Another namespace must not take over a claimed path by using a more precise match type or adding a condition.
     const types = isShared && !claim.isInherited ? (['prefix', 'regex', path.type] as const) : [];
     const holder =
       holders.get(match) ??
@@ -134,7 +140,10 @@ function literalLength({ type, path }: PathMatch): number {
 const countOf = ({ route }: Contender, type: RequestCondition['type']): number =>
   route.conditions?.filter((condition) => condition.type === type).length ?? 0;
 
-/** Exact paths first, then longer ones, then those of the host's owner, then those with more conditions. */
+/**
+ * Sorts routes: exact paths first, then longer paths, then routes of the host's owner, then routes with more
+ * conditions.
+ */
 const byPrecision = (a: Contender, b: Contender): number =>
   Number(b.route.path.type === 'exact') - Number(a.route.path.type === 'exact') ||
   b.length - a.length ||

@@ -1,6 +1,6 @@
 // Route settings: how a route changes requests and responses, besides routing them to a Service.
 
-/** How the path of a request is changed, or that of a redirect. */
+/** How the path of a request or of a redirect is rewritten. */
 export type PathChange =
   | { readonly type: 'whole'; readonly to: string }
   /** Replacing `/a` with `/b` turns `/a/c` into `/b/c`. */
@@ -26,7 +26,7 @@ export interface CrossOrigin {
    * `https://**.example.com` one or more. With `**` alone, the request's origin is echoed.
    */
   readonly origins: readonly string[];
-  /** `*` allows whatever is requested. */
+  /** The allowed methods; `*` allows any requested method. */
   readonly methods?: string;
   readonly headers?: string;
   readonly exposed?: string;
@@ -43,7 +43,9 @@ export interface HeaderChange {
 /** `h2c` is HTTP/2 without TLS, and `h2` the same with it, as for gRPC. */
 export type BackendProtocol = 'http' | 'https' | 'h2c' | 'h2';
 
-/** Limits for each client address, on each machine. Zero is no limit. Requests beyond one are answered with 503. */
+/**
+ * Limits for each client address, on each machine. Zero means no limit. Requests over a limit are answered with 503.
+ */
 export interface ClientLimits {
   readonly perSecond: number;
   readonly perMinute: number;
@@ -73,7 +75,7 @@ export interface RouteSettings {
   readonly refusedSources?: readonly string[];
   /** Plain HTTP requests are redirected to HTTPS. */
   readonly isTlsOnly?: boolean;
-  /** The same for a route that serves many hosts, but only for the `tlsHosts` of the table. */
+  /** Like `isTlsOnly`, for a route that serves many hosts: redirects only requests for the route table's `tlsHosts`. */
   readonly isTlsByHost?: boolean;
   readonly clientLimits?: ClientLimits;
   readonly requestHeaders?: readonly HeaderChange[];

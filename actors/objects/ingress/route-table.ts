@@ -39,7 +39,7 @@ import type { Reservations } from './reservations.ts';
 import { arrangeRoutes } from './route-order.ts';
 
 export interface RouteTable extends HttpRoutes, Pick<IngressTable, 'certifiableHosts'> {
-  /** By NAMESPACE/NAME. */
+  /** The Gateways by NAMESPACE/NAME. */
   readonly gateways: ReadonlyMap<string, ReadGateway>;
   readonly usage: readonly NamespaceUsage[];
   /** The claims to record, by namespace. */
@@ -71,7 +71,7 @@ function readObjects(
   return { allIngresses, read, claims, budget: divideBudget(expenses, records.inheritedUsage) };
 }
 
-/** What each namespace uses of the proxy's configuration. No route is expanded for this. */
+/** Each namespace's usage of the proxy's configuration budget, computed without expanding any route. */
 export const proxyUsage = (view: View, records: ClaimRecords): readonly NamespaceUsage[] =>
   readObjects(view, readReservations(view), records).budget.usage;
 
@@ -182,7 +182,7 @@ function streamsBeside(
   return free;
 }
 
-/** One for HTTP and one for streams. */
+/** Keeps one entry for each port and type, so a port may have one entry for HTTP and one for streams. */
 const distinctPorts = (doors: readonly ListenPort[]): readonly ListenPort[] =>
   [
     ...new Map(
@@ -193,7 +193,7 @@ const distinctPorts = (doors: readonly ListenPort[]): readonly ListenPort[] =>
 const PROBLEMS_PER_REASON_LIMIT = 5;
 const MESSAGE_LIMIT = 1_000;
 
-/** Each problem once, and only a few for each object, parent and reason. */
+/** Removes duplicate problems, and keeps only a few for each object, parent and reason. */
 function boundProblems(problems: readonly RouteProblem[]): readonly RouteProblem[] {
   const messagesByOwner = new Map<string, string[]>();
   return problems.flatMap((problem) => {

@@ -49,7 +49,7 @@ function inputsOf(object: KubernetesObject | undefined): unknown {
 }
 
 export interface ZoneRoutes extends RouteTable {
-  /** Includes what the proxies of machines reject. */
+  /** The problems of an object, including rejections by the machines' proxies. */
   readonly problemsOf: (owner: RouteOwner) => readonly RouteProblem[];
 }
 
@@ -61,9 +61,9 @@ export interface RouteWatcher {
 }
 
 export interface RouteWatch {
-  /** Cached while there is a watcher. */
+  /** The current route table, which is cached while there is a watcher. */
   readonly table: () => ZoneRoutes;
-  /** Returns a function that stops it. */
+  /** Adds a watcher. Returns a function that removes the watcher. */
   readonly watch: (watcher: RouteWatcher) => () => void;
 }
 
@@ -72,7 +72,7 @@ export function createRouteWatch(store: ClaimStore, view: ObjectView): RouteWatc
   let stops: readonly (() => void)[] = [];
   let cached: ZoneRoutes | undefined;
   let known = new Map<string, RouteProblem[]>();
-  /** Recording the table's own tickets does not change it. */
+  /** Whether the event only stores the tickets that the cached table assigned, which leaves the table unchanged. */
   const isOwn = ({ kv }: WatchEvent): boolean => {
     const tickets = cached?.tickets.get(kv.key.slice(claimsKeyOf('').length));
     return tickets !== undefined && formatNumbers(tickets) === kv.value;

@@ -14,10 +14,10 @@ const OTHER_CONTROLLERS =
 const OTHER_GUARDS =
   /\/(auth-(type|url|tls-secret)|basic-auth-secret|jwt-key|(white|allow|deny|black)-?list.*|inbound-cidrs|router\.middlewares|plugins)$/;
 
-/** ingress-nginx applies these to every Ingress of the host. */
+/** Access restrictions that ingress-nginx applies to every Ingress of the host. */
 export const HOST_GUARDS: readonly string[] = ['auth-tls-secret', 'server-snippet'];
 
-/** Their names; those of ingress-nginx without the prefix. */
+/** The names of the unsupported annotations that restrict access. Names of ingress-nginx annotations have no prefix. */
 export const unsupportedGuards = (annotations: Readonly<Record<string, string>>): string[] =>
   Object.entries(annotations).flatMap(([key, value]) => {
     const name = key.startsWith(NGINX_PREFIX) ? key.slice(NGINX_PREFIX.length) : key;

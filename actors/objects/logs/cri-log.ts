@@ -70,7 +70,7 @@ export function createLineCutter(): LineCutter {
           rest = rest.subarray(at + 1);
         }
       }
-      // Copied, so that a short rest does not keep a large chunk in memory.
+      // Copy the remaining bytes, so that a short remainder does not keep a large chunk in memory.
       held = Buffer.from(rest);
     },
     end: (line) => {

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 /** A measurement is cached for this long, or until this process has added `REMEASURE_AFTER_BYTES`. */
 const SIZE_TTL_MS = 60_000;
 const REMEASURE_AFTER_BYTES = 8 * 1024 * 1024;
-/** No file is refused based on an older measurement: the inbox may have been emptied since. */
+/** A file is refused only if the size measurement is newer than this: the inbox may have been emptied since. */
 const REFUSAL_TTL_MS = 1_000;
 /** The number of files to stat per turn of the event loop, which takes a fraction of a millisecond. */
 const TURN_FILES = 100;

@@ -2,11 +2,11 @@
 
 import { SkeinError } from '../../../runtime/index.ts';
 
-/** A longer line ends the reading. */
+/** The maximum line length. Reading stops at a longer line. */
 const LINE_LIMIT_BYTES = 1024 * 1024;
 const NEWLINE = 0x0a;
 
-/** Ends with the stream. A last line without its line feed was cut off, and is left out. */
+/** Yields documents until the stream ends. A last line without a line feed is truncated, and is skipped. */
 export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncGenerator {
   let held: Buffer[] = [];
   let length = 0;

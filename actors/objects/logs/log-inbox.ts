@@ -30,7 +30,7 @@ export const logNameText = ({ podUid, name, attempt }: LogName): string =>
 export const handOverTo =
   (inbox: LogInbox | undefined, log: string): DisposeFile =>
   ({ path, number }) => {
-    // The writer has not opened it, or could not.
+    // The file is missing if the log writer has not opened it yet, or failed to open it.
     const found = statSync(path, { throwIfNoEntry: false });
     if (found === undefined) return;
     if (inbox !== undefined && found.size > 0) {
@@ -78,7 +78,7 @@ export function noteLoss(inbox: LogInbox | undefined, log: string): void {
     rmSync(path, { force: true });
     writeFileSync(path, '', { mode: 0o600 });
   } catch {
-    // The log itself says what is missing.
+    // The marker is optional: the log itself shows which lines are missing.
   }
 }
 

@@ -5,14 +5,14 @@ import type { CustomKind, KubernetesObject } from '../../kinds/kinds.ts';
 export const POD_MONITOR: CustomKind = 'podmonitors.monitoring.coreos.com';
 export const SERVICE_MONITOR: CustomKind = 'servicemonitors.monitoring.coreos.com';
 
-/** The installed CRD may allow any value here. */
+/** A monitor's namespace selector, typed loosely because the installed CRD may allow any value. */
 interface Reaching extends KubernetesObject {
   readonly spec?: {
     readonly namespaceSelector?: { readonly any?: unknown; readonly matchNames?: unknown };
   };
 }
 
-/** A monitor that names no namespace means its own. */
+/** The namespaces that a monitor selects. A monitor that names no namespace selects its own namespace. */
 export function monitoredNamespaces(monitor: KubernetesObject): 'all' | readonly unknown[] {
   const { any, matchNames } = (monitor as Reaching).spec?.namespaceSelector ?? {};
   if (any === true) return 'all';

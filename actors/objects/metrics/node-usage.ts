@@ -8,9 +8,9 @@ export interface ResourceUsage {
 }
 
 export interface NodeUsage {
-  /** By this peer's wall clock. */
+  /** The time of the measurement, by this peer's wall clock. */
   readonly takenAtMs: number;
-  /** The time over which it was measured. */
+  /** The duration over which the usage was measured. */
   readonly windowMs: number;
   readonly node: ResourceUsage;
   /** The containers of each pod, by its uid. */
@@ -18,6 +18,6 @@ export interface NodeUsage {
 }
 
 export interface UsageCollection {
-  /** By the name of the node; nodes whose peers do not answer are missing. */
+  /** The usage of these nodes, keyed by node name. Nodes whose peers do not respond are left out. */
   readonly of: (nodes: readonly string[]) => Promise<ReadonlyMap<string, NodeUsage>>;
 }

@@ -52,7 +52,7 @@ export const ACCOUNT_PREFIX = 'system:serviceaccount:';
 export interface TokenTerms {
   readonly namespace: string;
   readonly account: ClaimedObject;
-  /** Empty for the API of this cluster. */
+  /** The token's audiences; empty for this cluster's API server. */
   readonly audiences: readonly string[];
   readonly nowSeconds: number;
   readonly seconds: number;
@@ -110,7 +110,7 @@ export const ownAccountKey = (publicKey: Uint8Array, generation = 0): AccountKey
  * Signs and verifies ServiceAccount tokens. After reading a token, the caller must still check that its objects exist.
  */
 export interface AccountTokens {
-  /** `proof` is the bearer token of the user who asked for it. Errors: unavailable, forbidden. */
+  /** Signs a token. `proof` is the bearer token of the requesting user. Errors: unavailable, forbidden. */
   readonly sign: (claims: AccountClaims, proof?: string) => Promise<Result<string>>;
   /** Undefined when this cluster did not sign the token, or when it is not valid now. */
   readonly read: (token: string) => AccountClaims | undefined;

@@ -21,13 +21,13 @@ const admissions: readonly Admission[] = [
   withWriterMark,
 ];
 
-/** Returns the admitted pod; the given one is not changed. */
+/** The reasons why a pod is not admitted. */
 export interface Refusal {
   readonly forbidden: string;
   readonly invalid: readonly FieldError[];
 }
 
-/** The given pod is not changed. */
+/** Returns the admitted pod or the refusal. The given pod is not modified. */
 export function admitPod(pod: Pod, admitting: PodAdmissionContext): Pod | Refusal {
   let admitted = pod;
   for (const admit of admissions) {

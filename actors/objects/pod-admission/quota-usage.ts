@@ -20,7 +20,7 @@ export type Usage = ReadonlyMap<string, Quantity>;
 const ONE = parseQuantity('1')!;
 const counted = (count: number): Quantity => ({ ...ONE, nanos: ONE.nanos * BigInt(count) });
 
-/** Kinds that quotas may name by their plural alone, which is older than the form `count/`. */
+/** Kinds that quotas may name by their plural alone, a syntax that predates the `count/` prefix. */
 const COUNTED_BY_PLURAL: ReadonlyMap<KindId, string> = new Map([
   ['ConfigMap', 'configmaps'],
   ['PersistentVolumeClaim', 'persistentvolumeclaims'],
@@ -41,7 +41,7 @@ export function countName(kind: KindId): string {
   return `count/${plural}${group === '' ? '' : `.${group}`}`;
 }
 
-/** The names in quotas that are about pods, besides their count as objects. */
+/** Matches the quota resource names that apply to pods, other than the object count. */
 const OF_PODS =
   /^(pods$|cpu$|memory$|ephemeral-storage$|hugepages-|limits\.|requests\.(?!storage$))/;
 
@@ -54,7 +54,7 @@ export function mayUse(kind: KindId, name: string): boolean {
 }
 
 export function usageOf(kind: KindId, object: KubernetesObject): Usage {
-  // Its replacement must fit into the quota.
+  // A superseded pod uses no quota, because its replacement must fit into the quota.
   if (kind === 'Pod' && isSuperseded(object as Pod)) return new Map();
   const usage = new Map([[countName(kind), ONE]]);
   const plural = COUNTED_BY_PLURAL.get(kind);

@@ -34,7 +34,7 @@ const ZERO = parseQuantity('0')!;
 const parsed = (amounts: Amounts | undefined, name: string): Quantity =>
   parseQuantity(amounts?.[name] ?? '0') ?? ZERO;
 
-/** If a quota limits one of these, every container must specify it. */
+/** Matches the CPU and memory resources. If a quota limits such a resource, every container must specify it. */
 const COMPUTE = /^(?:(requests|limits)\.)?(cpu|memory)$/;
 
 /** Amounts as text, such as `pods=1,requests.cpu=2`. */
@@ -54,7 +54,7 @@ export const usedOf = (view: Pick<ObjectView, 'list'>, quota: Stored<'ResourceQu
 export const amountsOf = (sums: Sums): Amounts =>
   Object.fromEntries([...sums].map(([name, amount]) => [name, formatQuantity(amount)]));
 
-/** The same totals as quantities. Reads all objects of the namespace. */
+/** Like `usedOf`, but returns parsed quantities. Reads all objects of the namespace. */
 export function sumsOf(view: Pick<ObjectView, 'list'>, quota: Stored<'ResourceQuota'>): Sums {
   const names = Object.keys(quota.spec?.hard ?? {});
   const used = new Map<string, Quantity>(names.map((name) => [name, ZERO]));
@@ -145,7 +145,7 @@ export function isCharge(quota: ProposedObject): boolean {
   if (quota.type !== 'update' || !quota.isOfStatus()) return false;
   const [old, next] = [quota.before() as ResourceQuota, quota.after() as ResourceQuota];
   if (!sameValue(next.status?.hard, next.spec?.hard)) return false;
-  // Before the first count there is nothing to compare with.
+  // Until the quota controller has first counted the usage, there is nothing to compare the write with.
   if (!sameValue(old.status?.hard, old.spec?.hard)) return true;
   return Object.keys(old.status?.used ?? {}).every(
     (name) =>
@@ -156,7 +156,10 @@ export function isCharge(quota: ProposedObject): boolean {
 const refused = (why: string): SkeinError =>
   new SkeinError('forbidden', why, { reason: 'admission' });
 
-/** Lists what the quota limits and containers do not specify, such as `limits.cpu for: main; memory for: main`. */
+/**
+ * Lists the resources that the quota limits but containers do not specify, such as `limits.cpu for: main; memory for:
+ * main`.
+ */
 function unspecifiedResources(quota: Stored<'ResourceQuota'>, { kind, object }: Creation): string {
   if (kind !== 'Pod' || !isScoped(quota, object)) return '';
   const { containers = [], initContainers = [] } = (object as Pod).spec ?? {};

@@ -1,4 +1,4 @@
-// Applies a pod's RuntimeClass: its overhead and the nodes that have it.
+// Applies a pod's RuntimeClass: its overhead and its scheduling constraints.
 
 import { hasRuntimeClass } from '../containers/runtime-handler.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';

@@ -28,7 +28,7 @@ function hasContainers(admitting: PodAdmissionContext): boolean {
   return answer;
 }
 
-/** All nodes are checked only once, however many pods are admitted together. */
+/** Caches the result of `hasContainers`, so that nodes are scanned once however many pods are admitted together. */
 const answers = new WeakMap<PodAdmissionContext, boolean>();
 
 const tokenVolume = (name: string): Volume => ({
@@ -49,7 +49,7 @@ const tokenVolume = (name: string): Volume => ({
   },
 });
 
-/** Containers that already mount something there keep it. */
+/** Mounts the ServiceAccount token. Containers that already mount a volume at the token's path keep their mount. */
 function withToken(pod: Pod, admitting: PodAdmissionContext): Pod {
   const spec = pod.spec!;
   const hasOwn = ({ volumeMounts }: Container): boolean =>

@@ -9,7 +9,7 @@ import { isForManyNodes } from '../storage/volume-holders.ts';
 import { LOCAL_PROVISIONER, NO_PROVISIONER, storageClassOf } from '../storage/volume-claims.ts';
 import type { Admission, PodAdmissionContext } from './pod-admission.ts';
 
-/** Whether other machines can reach the volume too. They cannot reach this machine's directories. */
+/** Whether several machines can reach the volume, unlike a directory on one machine. */
 const isNetworkVolume = (volume: Stored<'PersistentVolume'>): boolean =>
   (volume.spec?.local === undefined && volume.spec?.hostPath === undefined) || isReplicated(volume);
 
@@ -34,14 +34,14 @@ function isSingle(
     .some((one) => storageClassOf(one) === className && isNetworkVolume(one));
 }
 
-/** Whether the pod writes to a volume for one node at a time, which other nodes can take over. */
+/** Whether the pod writes to a volume that only one node may use at a time, but that other nodes can take over. */
 export const writesToMovableVolume = (
   view: PodAdmissionContext['view'],
   pod: Readonly<Pod>,
 ): boolean =>
   (pod.spec?.volumes ?? []).some((one) => isSingle(view, pod.metadata?.namespace ?? '', one));
 
-/** An explicit setting on the pod is left unchanged. */
+/** Marks the pod as a single writer if its volumes require it. An explicit setting on the pod is left unchanged. */
 export const withWriterMark: Admission = (pod, { view }) => {
   const { annotations } = pod.metadata ?? {};
   if (annotations?.[SINGLE_WRITER] !== undefined || !writesToMovableVolume(view, pod)) return pod;

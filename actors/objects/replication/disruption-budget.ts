@@ -9,7 +9,7 @@ import { isPodReady, isPodTerminal, isPodTerminating } from '../../kinds/pod/pod
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 
 export type BudgetVerdict =
-  /** The writes are empty when no budget is concerned. */
+  /** The writes are empty if no PodDisruptionBudget selects the pod. */
   | { readonly type: 'allowed'; readonly writes: readonly ObjectWrite[] }
   /** `isCounted` is false if the budget has not been reconciled since its last change. */
   | { readonly type: 'refused'; readonly why: string; readonly isCounted: boolean }

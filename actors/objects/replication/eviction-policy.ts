@@ -22,7 +22,7 @@ const policySchema = z.strictObject({
   /** A pod with a controller is deleted after its node has been unreachable for this long. */
   deleteAfterSeconds: between(0, DAY_SECONDS),
   deleteJobAfterSeconds: between(0, DAY_SECONDS),
-  /** For pods without a controller. */
+  /** Like `deleteAfterSeconds`, for pods without a controller. */
   deleteUnmanagedAfterSeconds: between(0, DAY_SECONDS),
   /** While the machine's kernel responds, no pod is deleted earlier than this. */
   deleteRespondingAfterSeconds: between(0, DAY_SECONDS),
@@ -69,7 +69,10 @@ export const changedPolicy = (
 ): EvictionPolicy =>
   ({ ...(preset === undefined ? old : PRESETS[preset]), ...fields }) as EvictionPolicy;
 
-/** The policy in force. Controllers of 0.2.0 replace a pod only once it is deleted, so nothing waits beside them. */
+/**
+ * The eviction policy in force. Controllers of release 0.2.0 replace a pod only once it is deleted, so there are no
+ * delays until the format level is raised.
+ */
 export function evictionPolicy(records: Pick<StoreView, 'get'>): EvictionPolicy {
   if (!hasLevelFeature(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
   const stored = records.get(evictionPolicyKey)?.value;

@@ -6,8 +6,8 @@ export interface AddressAnnouncer {
   /** Whether the address is in one of this machine's subnets, so that neighbours look for it there. */
   readonly canHold: (address: string) => boolean;
   /**
-   * Claims or renews the address for this many seconds. After that the kernel removes it, even if this peer was killed.
-   * Error messages are meant for users.
+   * Claims or renews the address for this many seconds. After that time the kernel removes the address, even if this
+   * peer was killed. Error messages are meant for users.
    */
   readonly hold: (address: string, seconds: number) => Promise<Result<void>>;
   /**

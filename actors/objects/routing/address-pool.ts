@@ -17,7 +17,7 @@ import { contains, familyOf } from './range-rules.ts';
 import type { IpFamily } from './range-rules.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
-/** The most addresses of one entry. */
+/** The maximum number of addresses in one pool entry. */
 const BLOCK_LIMIT = 65_536;
 
 export const LOAD_BALANCER_DUTY = 'load-balancer';

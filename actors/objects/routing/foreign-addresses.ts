@@ -13,7 +13,10 @@ function isWithin(ranges: readonly string[], text: string): boolean {
   });
 }
 
-/** Undefined for an address outside the zone's ranges. An address of a machine is shared port by port. */
+/**
+ * Names the zone's range (Services, pods or load balancer pool) that contains the address; undefined if no range does.
+ * Machine addresses are not covered: they are shared port by port.
+ */
 export function rangeOwnerOf(address: string, network: ZoneNetwork): string | undefined {
   if (isWithin(network.services, address)) return 'the cluster addresses of Services';
   if (isWithin(network.pods, address)) return 'the addresses of pods';

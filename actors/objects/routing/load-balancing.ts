@@ -4,7 +4,7 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import { parseAddress, formatAddress } from '../../values/cidr.ts';
 import type { ZoneNetwork } from './zone-network.ts';
 
-/** The loadBalancerClass of Services that get their addresses from Skein, whatever the zone's settings say. */
+/** The loadBalancerClass of Services that get their addresses from Skein, regardless of the zone's settings. */
 const OWN_CLASS = 'skein.dev/load-balancer';
 
 /** The annotation by which a cloud's controller recognises its Services, if they name no class. */
@@ -21,7 +21,7 @@ const ADDRESS_ANNOTATIONS = [
   'kube-vip.io/loadbalancerIPs',
 ];
 
-/** Whether a client wrote the addresses. What the cluster itself writes is not in `managedFields`. */
+/** Whether an API client wrote the Service's load balancer addresses. Skein's own writes are not in `managedFields`. */
 function isWrittenByOthers({ metadata, status }: Readonly<Service>): boolean {
   if ((status?.loadBalancer?.ingress ?? []).length === 0) return false;
   return (metadata?.managedFields ?? []).some(
@@ -43,7 +43,7 @@ export function isLeftToOthers(
   return loadBalancers === 'others' || CLOUD_TYPES.includes(cloud) || isWrittenByOthers(service);
 }
 
-/** In `spec.loadBalancerIP`, or in the annotations of MetalLB and kube-vip. */
+/** The addresses that a Service requests in `spec.loadBalancerIP`, or in the annotations of MetalLB and kube-vip. */
 export function wantedAddresses({ metadata, spec }: Readonly<Service>): readonly string[] {
   const texts = [
     spec?.loadBalancerIP,

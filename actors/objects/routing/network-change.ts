@@ -10,7 +10,10 @@ import type { ZoneNetwork } from './zone-network.ts';
 /** The API resource through which users change the settings. */
 export const NETWORKS = 'networks';
 
-/** Lower ports are privileged, and the two ports after the chosen one are used too. */
+/**
+ * The allowed range for the pod traffic port. Lower ports are privileged, and the two ports after the chosen port are
+ * used too.
+ */
 const PORTS = { least: 1_024, most: 65_533 };
 /** UDP ports that peers already use: for the mesh, and to agree which peer owns a machine's kernel rules. */
 const TAKEN_PORTS = [7_460, 7_479];
@@ -83,7 +86,7 @@ export function refuseChange(
   return undefined;
 }
 
-/** Only authorised users may change the network settings, and the peer that bootstraps the zone. */
+/** Only authorised users and the peer that bootstraps the zone may change the network settings. */
 export const networkRule: RecordRule = {
   prefix: networkKey,
   refuse: (_record, { behalf }) =>

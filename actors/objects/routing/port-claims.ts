@@ -24,20 +24,23 @@ export const PROXY = 'the proxy for Ingresses and Gateways';
 export const WORKLOAD = 'the pods of ';
 
 export interface PortClaim {
-  /** Its name for users, such as `Service shop/web`. Claims of one claimant never conflict. */
+  /** The claimant's name as users see it, such as `Service shop/web`. Claims of one claimant never conflict. */
   readonly claimant: string;
   /** `loadBalancer` is for the addresses of machines, and `address` for any other external address of a Service. */
   readonly type: 'loadBalancer' | 'address' | 'nodePort' | 'hostPort' | 'hostNetwork' | 'proxy';
   readonly protocol: string;
   readonly port: number;
-  /** Absent for all addresses of the machines. */
+  /** The address at which the port is claimed; absent if the claim covers all addresses of the machines. */
   readonly address?: string;
-  /** Absent for all machines. */
+  /** The node on which the port is claimed; absent if the claim covers all machines. */
   readonly node?: string;
-  /** For a `loadBalancer`: whether its status lists no address, and the addresses if its policy is `Local`. */
+  /**
+   * For a `loadBalancer` claim: whether the Service's status lists no address. `localAddresses` has its addresses if
+   * its traffic policy is `Local`.
+   */
   readonly isPending?: boolean;
   readonly localAddresses?: readonly string[];
-  /** For an `address`: the zone's range that contains it. Such a claim never gets its port. */
+  /** For an `address` claim: the zone's range that contains the address, if any. Such a claim never gets its port. */
   readonly rangeOwner?: string;
   readonly kind: KindId;
   readonly namespace: string;
@@ -96,7 +99,7 @@ export function serviceClaims(service: Stored<'Service'>, records: StoreView): P
   });
 }
 
-/** The workload, so that a rollout does not pass the port to a waiting claimant. */
+/** A pod claims ports in the name of its workload, so that a rollout does not pass a port to a waiting claimant. */
 export function podClaimant(pod: Stored<'Pod'>): string {
   const { namespace, name, labels } = pod.metadata ?? {};
   const owner = controllerOf(pod);

@@ -10,10 +10,12 @@ import { WORKLOAD } from './port-claims.ts';
 import type { PortClaim } from './port-claims.ts';
 
 export const portOrderKey = '/skein/ports/order';
-/** A workload without pods keeps its tickets this long, as between two pods of a rollout. */
+/**
+ * A workload without pods keeps its position in the claim order this long, for example between two pods of a rollout.
+ */
 export const WORKLOAD_GRACE_MS = 60_000;
 
-/** By the key of a claim. */
+/** The ticket of each port claim, keyed by `claimKey`. The lower ticket owns the port. */
 export type PortOrder = Readonly<
   Record<string, { readonly ticket: number; readonly releasedAtMs?: number }>
 >;
@@ -37,16 +39,25 @@ export const portKey = ({ protocol, port }: Pick<PortClaim, 'protocol' | 'port'>
 export const claimKey = (claim: PortClaim): string =>
   `${claim.claimant} ${portKey(claim)}${claim.address === undefined ? '' : ` ${claim.address}`}`;
 
-/** In 0.2.0, the kernel's rules take a port from whatever listens on it. */
+/**
+ * Ranks claims that predate the stored order as release 0.2.0 served them: kernel forwarding rules take a port from any
+ * process that listens on it.
+ */
 const inheritedRank = ({ type, isPending }: PortClaim): number =>
   type === 'proxy' ? 1 : type === 'hostNetwork' || isPending === true ? 2 : 0;
 
-/** A node port gets a ticket only once it has a rival, so it was there before an equally new claim. */
+/**
+ * Breaks ties between new claims in favour of node ports: a node port gets a ticket only once it is contested, so it is
+ * the older claim.
+ */
 const arrivalRank = ({ type }: PortClaim): number => (type === 'nodePort' ? 0 : 1);
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : Number(a > b));
 
-/** The stored tickets of these claims, and new ones. Claims that a claimant makes together share a ticket. */
+/**
+ * Returns the stored ticket of each claim, or assigns a new ticket. Claims that a claimant makes together share a
+ * ticket.
+ */
 export function ticketsOf(
   claims: readonly PortClaim[],
   stored: PortOrder | undefined,
@@ -78,7 +89,7 @@ export function ticketsOf(
   return tickets;
 }
 
-/** What to store: these tickets, and those of workloads within their grace period. */
+/** The port order to store: these tickets, plus the tickets of workloads that are within their grace period. */
 export function nextPortOrder(
   tickets: ReadonlyMap<string, number>,
   stored: PortOrder | undefined,

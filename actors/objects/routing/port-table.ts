@@ -18,7 +18,7 @@ export interface PortTable {
   readonly tickets: ReadonlyMap<string, number>;
   /** The ports with several claimants, by `portKey`, each with its claims in order. */
   readonly contested: ReadonlyMap<string, readonly PortClaim[]>;
-  /** The claimant that owns the port, unless it is free for this one. */
+  /** The other claimant that owns the port; undefined if the port is available to `claimant`. */
   readonly rivalOf: (claimant: string, wanted: AddressPort) => string | undefined;
   /** The addresses at which a claim asks for its port. */
   readonly addressesOf: (claim: PortClaim) => readonly string[];
@@ -53,11 +53,14 @@ export function portTableOf(
     const node = machines().get(address);
     if (node === undefined) return false;
     if (claim.type === 'loadBalancer') return !isExcludedFromBalancers(node);
-    // Where pods run as processes, the proxy has other ports.
+    // Machines with a loopback address run pods as plain processes, and their ingress proxy listens on other ports.
     if (claim.type === 'proxy') return !isLoopback(address);
     return claim.node === undefined || claim.node === node.metadata?.name;
   };
-  /** Under 0.2.0, others could use the port on machines where a Service with the policy `Local` has no pod. */
+  /**
+   * Under release 0.2.0, other claimants could use the port on machines where a Service with the traffic policy `Local`
+   * has no pod.
+   */
   const isUnused = (claim: PortClaim, address: string): boolean =>
     ticketOf(claim) < 0 && claim.localAddresses?.includes(address) === false;
   return {

@@ -17,7 +17,10 @@ import { networkKey } from './zone-network.ts';
 
 export interface PortWatch {
   readonly table: () => PortTable;
-  /** For one watcher at a time: calls it when the table that was read last is outdated. Returns a function that stops it. */
+  /**
+   * Calls `changed` when the last table read is outdated. Supports one watcher at a time. Returns a function that stops
+   * the watch.
+   */
   readonly watch: (changed: () => void) => () => void;
 }
 
@@ -29,7 +32,7 @@ export function createPortWatch(
   view: ObjectView,
   node?: string,
 ): PortWatch {
-  /** By object. Filled at the first read, and kept only while watched. */
+  /** The port claims of each object. Filled on the first read, and cached only while there is a watcher. */
   let claims: Map<string, readonly PortClaim[]> | undefined;
   /** How many objects make each claim. */
   const counts = new Map<string, number>();
@@ -44,7 +47,10 @@ export function createPortWatch(
       (claim) => (node ?? claim.node) === claim.node,
     );
   };
-  /** False if the table stays the same, as for one more pod of a DaemonSet whose port nobody else wants. */
+  /**
+   * Updates an object's claims. Returns false if the port table is unchanged, as for one more DaemonSet pod with an
+   * uncontested port.
+   */
   const update = (kind: KindId, object: KubernetesObject, exists = true): boolean => {
     const id = `${kind}/${object.metadata?.namespace}/${object.metadata?.name}`;
     const [old, next] = [claims!.get(id) ?? [], exists ? claimsOf(kind, object) : []];

@@ -8,9 +8,9 @@ import type { IpFamily, Ranges } from './range-rules.ts';
 
 /** A network that a machine is attached to or communicates with. */
 export interface UsedNetwork {
-  /** Such as `10.97.0.0/16`. */
+  /** The network in CIDR notation, such as `10.97.0.0/16`. */
   readonly network: string;
-  /** Where it was seen, such as `eth0`. */
+  /** Where the network was found, such as `eth0`. */
   readonly at: string;
   /** The address is that of a router to other networks. */
   readonly isRouter?: true;
@@ -24,7 +24,10 @@ export interface RangeRequest {
   readonly families?: readonly IpFamily[] | undefined;
 }
 
-/** Kubernetes' usual ranges first. The last ones are for machines that route all private networks elsewhere. */
+/**
+ * Candidate Service ranges, with Kubernetes' usual ranges first. The last candidates are for machines that route all
+ * private networks elsewhere.
+ */
 const SERVICE_RANGES = [
   ...[96, 112, 80, 64, 48].map((second) => `10.${second}.0.0/12`),
   ...[20, 24, 28].map((second) => `172.${second}.0.0/16`),
@@ -51,7 +54,10 @@ export const usedText = ({ network, at }: UsedNetwork): string => `${network} ($
 /** Pod interfaces, whose addresses are expected to be in the pod range. */
 export const isPodLink = (link: string): boolean => /^(skein|veth|cni)/.test(link);
 
-/** What conflicts with reaching pods on other machines; undefined if nothing does. */
+/**
+ * Describes a conflict between the pod range and this machine's networks that would make pods on other machines
+ * unreachable; undefined if there is none.
+ */
 export function podRangeConflict(
   ranges: readonly string[],
   used: readonly UsedNetwork[],

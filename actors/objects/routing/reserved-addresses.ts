@@ -15,7 +15,7 @@ import type { UsedNetwork } from './range-choice.ts';
 
 /** The Node annotation with the reserved addresses that its peer saw at startup, separated by commas. */
 export const RESERVED_KEY = 'skein.dev/reserved-addresses';
-/** A machine has a handful. */
+/** The maximum number of reserved addresses per machine. A machine normally has a handful. */
 const RESERVED_LIMIT = 256;
 
 /** In IPv4, the last address is the broadcast address. The smallest subnets reserve no addresses. */
@@ -48,7 +48,7 @@ const reservedBy = ({ metadata }: Readonly<Node>): readonly string[] =>
 export const reservedAddresses = (view: Pick<ObjectView, 'list'>): ReadonlySet<string> =>
   new Set(view.list('Node').flatMap(reservedBy));
 
-/** By address, why no Service can have it: `is the address of peer-1`. */
+/** Maps each address that no Service may use to the reason, such as `is the address of peer-1`. */
 export const takenByMachines = (view: Pick<ObjectView, 'list'>): ReadonlyMap<string, string> =>
   new Map(
     view.list('Node').flatMap((node) => {

@@ -33,7 +33,7 @@ const ADDRESS_PROBES_LIMIT = 4_096;
 
 /** The key with the uid of the Service that has this address. It exists as long as the Service. */
 export const addressKey = (address: string): string => `/skein/service-addresses/${address}`;
-/** The same for an address as a user wrote it, which may not be in canonical form. */
+/** Like `addressKey`, for an address as a user wrote it, which may not be in canonical form. */
 const keyAsked = (text: string): string => addressKey(canonicalAddress(text) ?? text);
 export const nodePortKey = (port: number): string => `/skein/service-node-ports/${port}`;
 
@@ -56,13 +56,13 @@ export const addressRules: readonly RecordRule[] = [
   },
 }));
 
-/** The comparisons and writes that allocate or release something. */
+/** The comparisons and writes that allocate or release addresses and ports. */
 export interface Allocation {
   readonly compare: readonly Compare[];
   readonly success: readonly Operation[];
 }
 
-/** What the allocator needs to know. */
+/** The inputs for allocating a Service's addresses and ports. */
 export interface AllocationContext {
   readonly view: StoreView;
   /** Whether a Service with this uid exists. */
@@ -115,7 +115,7 @@ function take(context: AllocationContext, key: string): Allocation | undefined {
   }
   if (held.value === context.uid) return { compare: [], success: [] };
   if (context.isAlive(held.value)) return undefined;
-  // It was left behind by a Service that was not deleted through the API.
+  // The key was left behind by a Service that was not deleted through the API, so it can be taken over.
   return { compare: [{ target: 'mod', key, is: '=', to: held.modRevision }], success: [put] };
 }
 
@@ -138,7 +138,7 @@ function search(
   return undefined;
 }
 
-/** Allocates the address that is asked for, or else a free one of the first range that has any. */
+/** Allocates the requested address, or else a free address from the first range that is not full. */
 function allocateAddress(
   ranges: readonly string[],
   asked: string | undefined,
@@ -214,7 +214,7 @@ function allocateClusterAddresses(
   ];
 }
 
-/** Allocates the node port that is asked for, or else a free one that is not among `taken`. */
+/** Allocates the requested node port, or else a free node port that is not in `taken`. */
 function allocatePort(
   field: string,
   asked: number | undefined,
@@ -284,7 +284,10 @@ const keysOf = (spec: ServiceSpec | undefined): ReadonlySet<string> => {
   ]);
 };
 
-/** Releases what the old spec has and the new one lacks; `kept` is undefined for a deleted Service. */
+/**
+ * Releases the addresses and ports that the old spec has and the new spec lacks; `kept` is undefined for a deleted
+ * Service.
+ */
 export function releaseAddresses(
   old: ServiceSpec | undefined,
   previous: ServiceSpec | undefined,
@@ -299,7 +302,10 @@ export function releaseAddresses(
   };
 }
 
-/** Fills in missing addresses and ports of a Service. Throws `invalid`, with the field, when one is not available. */
+/**
+ * Fills in missing addresses and ports of a Service. Throws `invalid`, naming the field, if an address or port is not
+ * available.
+ */
 export function allocateAddresses(
   spec: ServiceSpec,
   context: AllocationContext,

@@ -13,7 +13,7 @@ export const refuse = (field: string, message: string): SkeinError =>
 
 const OTHER = { IPv4: 'IPv6', IPv6: 'IPv4' } as const;
 
-/** The addresses that are asked for, or were given before. */
+/** The cluster IPs that the Service requests or already has. */
 export const requestedAddresses = ({
   clusterIP = '',
   clusterIPs,

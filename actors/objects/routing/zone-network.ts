@@ -11,22 +11,25 @@ export const networkKey = '/skein/network';
 export interface ZoneNetwork {
   /** The cluster IP ranges, the primary family first. They never change. */
   readonly services: readonly string[];
-  /** The ranges from which each node gets one for its pods. */
+  /** The ranges from which each node's pod CIDR is allocated. */
   readonly pods: readonly string[];
   /** Whether pod traffic may cross the LAN unencrypted. */
   readonly trustsLan: boolean;
   /** The UDP port for pod traffic between machines. */
   readonly podPort: number;
-  /** Addresses and ranges for Services of type LoadBalancer. Without any, they get those of the machines. */
+  /**
+   * Addresses and ranges for Services of type LoadBalancer. If the pool is empty, these Services get the machines'
+   * addresses.
+   */
   readonly pool: readonly string[];
   /**
-   * What assigns addresses to LoadBalancer Services that name no class: this zone, or a controller that users
+   * Which controller assigns addresses to LoadBalancer Services that name no class: Skein's, or a controller that users
    * installed.
    */
   readonly loadBalancers: 'skein' | 'others';
 }
 
-/** The settings of a zone without a record, which are those of the first release. */
+/** The settings of a zone that has none stored. They match the first release. */
 export const FIRST_NETWORK: ZoneNetwork = {
   services: ['10.96.0.0/12'],
   pods: ['10.244.0.0/16'],

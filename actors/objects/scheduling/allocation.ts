@@ -76,7 +76,7 @@ function totalOfOthers(held: readonly PodAllocation[]): Readonly<Record<string, 
   return sums;
 }
 
-/** Why these pods do not fit on the node beside those in its record; empty when they do. */
+/** The reasons why these pods do not fit on the node beside the pods in its allocation record; empty if they fit. */
 export function insufficientResources(
   node: Stored<'Node'>,
   allocation: NodeAllocation,
@@ -193,7 +193,7 @@ export function mirrorTransaction(
   };
 }
 
-/** Changes what the record holds for a running pod to what its manifest requests now. */
+/** Updates a running pod's entry in the allocation record to the resources that its spec now requests. */
 export function resizeTransaction(
   pod: Stored<'Pod'>,
   status: PodStatus,

@@ -10,8 +10,8 @@ import { createSpdySession } from './spdy-session.ts';
 import type { SpdyEvent, SpdySide } from './spdy-session.ts';
 
 /**
- * When this many bytes are queued for the other side, reading stops, so that it cannot make us queue replies without
- * limit.
+ * Reading stops when this many bytes are queued for sending, so that the remote end cannot cause unlimited replies to
+ * be queued.
  */
 const HIGH_WATER_BYTES = 1024 * 1024;
 
@@ -19,7 +19,7 @@ const HIGH_WATER_BYTES = 1024 * 1024;
 const PING_INTERVAL_MS = 30_000;
 
 export interface SpdyConnection {
-  /** Tells the other side that nothing more follows, and closes once everything is sent. */
+  /** Announces the end of the session to the remote end, and closes the connection once everything is sent. */
   readonly close: () => void;
   /**
    * Like `close`, but gives the other side this long to read the rest and close first. If its next ping hit a closed
@@ -81,9 +81,9 @@ function join(side: SpdySide, socket: Duplex, clock: Clock, opened: Opened): Spd
         done(error);
       },
     });
-    // Node does not ask for more once the end has arrived.
+    // Node.js calls `read` no more after the stream has ended, so the stream must stop counting as slow now.
     stream.once('end', caughtUp);
-    // Errors after the user has left do not matter: the end of the stream reports enough.
+    // Ignore errors that occur after the stream's consumer has gone: the end of the stream is signal enough.
     stream.on('error', () => undefined);
     streams.set(streamId, stream);
     return stream;
@@ -134,7 +134,8 @@ function join(side: SpdySide, socket: Duplex, clock: Clock, opened: Opened): Spd
   // The other side sends no more frames, so it is gone.
   socket.on('end', () => socket.destroy());
   const ping = (): void => {
-    // While a client's reader is behind, the server may have closed: a ping would cost the rest of its data.
+    // A client does not ping while its reader is behind: if the server has closed, the ping would cause a reset that
+    // discards the unread data.
     if (side === 'server' || full.size === 0) send(session.ping());
     timer = clock.setTimer(PING_INTERVAL_MS, ping);
   };

@@ -11,7 +11,7 @@ const WORDS = `
   transfer-encoding upgrade user-agent vary via warning www-authenticate method get status
   200~OK version HTTP/1.1 url public set-cookie keep-alive origin`;
 
-/** Appended to the words without changes. */
+/** The end of the dictionary, appended verbatim after `WORDS`. */
 const TAIL = [
   '100101201202205206300302303304305306307402405406407408409410411412413414415416417502',
   '504505203 Non-Authoritative Information204 No Content301 Moved Permanently400 Bad Re',

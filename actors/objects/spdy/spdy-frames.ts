@@ -112,7 +112,7 @@ export interface SpdyDecoder {
   readonly push: (chunk: Buffer) => Generator<SpdyFrame>;
 }
 
-/** Use one for each connection, since it keeps incomplete frames. */
+/** Create one decoder for each connection, since a decoder buffers incomplete frames. */
 export function createSpdyDecoder(): SpdyDecoder {
   let held: Buffer = Buffer.alloc(0);
   /** The data frame that is being received. */

@@ -43,13 +43,13 @@ export interface SpdySession {
   readonly receive: (chunk: Buffer) => Generator<SpdyEvent>;
   /** Opens a stream as a client; `bytes` is the frame that announces it. */
   readonly open: (headers: SpdyHeaders) => { readonly streamId: number; readonly bytes: Buffer };
-  /** Frames with these bytes; none for a stream that no longer exists. */
+  /** Yields the data frames for these bytes; yields nothing if the stream no longer exists. */
   readonly data: (streamId: number, bytes: Buffer) => Generator<Buffer>;
   /** Ends our direction of the stream; undefined when it had ended already. */
   readonly end: (streamId: number) => Buffer | undefined;
   /** Ends both directions of the stream; undefined when they had ended already. */
   readonly reset: (streamId: number, status?: number) => Buffer | undefined;
-  /** Asks the other side for an answer, but does not wait for it. */
+  /** Returns a ping frame. The reply is not awaited. */
   readonly ping: () => Buffer;
   /** Announces that no new streams are accepted. */
   readonly goAway: () => Buffer;
@@ -120,7 +120,7 @@ export function createSpdySession(side: SpdySide): SpdySession {
         if (streams.delete(frame.streamId)) yield { type: 'reset', streamId: frame.streamId };
         return;
       case 'ping':
-        // Pings with our own kind of id are answers to ours.
+        // A ping whose id has this side's parity is a reply to this side's own ping.
         if (frame.id % 2 !== PINGS[side] % 2) yield { type: 'send', bytes: encodePing(frame.id) };
         return;
       case 'syn-reply':

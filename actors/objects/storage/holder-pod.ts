@@ -8,7 +8,7 @@ export interface Holder {
   readonly namespace: string;
   readonly claim: string;
   readonly isReadOnly: boolean;
-  /** Without one, the scheduler chooses. */
+  /** The node to run the pod on; if undefined, the scheduler chooses. */
   readonly node: string | undefined;
   /** The claim gets its volume on the node of this pod, so the application's pods must be able to run there too. */
   readonly isFirstConsumer?: boolean;

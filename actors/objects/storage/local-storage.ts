@@ -19,7 +19,7 @@ export const localCapacityBytes = ({ metadata }: Stored<'Node'>): number | undef
   return annotation === undefined ? undefined : quantityUnits(annotation);
 };
 
-/** By node: the size of existing volumes, and of those that are planned there. */
+/** The storage committed on each node: the size of its existing local volumes plus the volumes planned for it. */
 export function promisedStorage(view: Pick<ObjectView, 'get' | 'list'>): Map<string, number> {
   const promised = new Map<string, number>();
   const add = (node: string | undefined, bytes: number): void => {

@@ -2,7 +2,7 @@
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 
-/** The annotation of such a claim. `skein restore` removes it when the claim has its data. */
+/** The annotation on a claim whose data is still in a backup. `skein restore` removes it once the data is restored. */
 export const PENDING_RESTORE = 'skein.dev/pending-restore';
 
 type Annotated = Pick<PersistentVolumeClaim, 'metadata'>;

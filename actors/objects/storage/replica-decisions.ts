@@ -55,7 +55,7 @@ const isCurrent = ({ current }: VolumeReplicas, node: string): boolean => curren
 
 const nodesOf = ({ copies }: VolumeReplicas): string[] => copies.map(({ node }) => node);
 
-/** The result is in the order of the replicas. */
+/** Adds a node to a list of nodes, keeping the list in the order of the volume's replicas. */
 const withNode = (
   replicas: VolumeReplicas,
   nodes: readonly string[] | undefined,
@@ -72,7 +72,7 @@ const DECISIONS: Readonly<Record<ReplicaDecision, Decide>> = {
     const { writer = node } = replicas;
     if (writer !== node && !isLost(writer))
       return refuse(`a pod on ${writer} is still using the volume`);
-    // Without data, any replica will do.
+    // An unformatted volume has no data, so every replica counts as current.
     if (!replicas.isFormatted) return ok({ ...replicas, current: nodesOf(replicas), writer: node });
     if (!isCurrent(replicas, node)) return behindWhom(replicas, node);
     return ok({ ...replicas, current: writer === node ? replicas.current : [node], writer: node });
@@ -149,7 +149,7 @@ export const lostIn =
 /** The duty that creates and moves volume replicas. */
 export const VOLUME_REPLICAS_DUTY = 'volume-copies';
 
-/** The leader repeats the decision from the same state. */
+/** The leader validates a proposed record by repeating the decision from the same state. */
 export const volumeReplicasRule = (records: Pick<StoreView, 'get'>): RecordRule => ({
   prefix: VOLUME_REPLICAS_PREFIX,
   refuse: ({ before, isPinned, value }, { behalf, node, view }) => {

@@ -9,7 +9,7 @@ import { dataSourceOf, PROVISIONED_BY, storageClassOf } from './volume-claims.ts
 
 export const REPLICATED_CLASS = 'replicated';
 export const REPLICATED_PROVISIONER = 'skein.dev/replicated';
-/** Holds a volume until its replicas may be deleted. */
+/** The finalizer that keeps a PersistentVolume until its replicas may be deleted. */
 export const REPLICAS_FINALIZER = 'skein.dev/copies';
 
 /** The Node annotation with the address at which its volume replicas are reached. Present if the node can host any. */
@@ -46,7 +46,10 @@ export const replicationAddress = ({ metadata }: Stored<'Node'>): string | undef
 export const makesClones = ({ metadata }: Stored<'Node'>): boolean =>
   metadata?.annotations?.[REPLICAS_CLONE_KEY] === 'true';
 
-/** Why no replicated volume can be made for the claim, whatever machines there are; undefined when one can. */
+/**
+ * Why no replicated volume can be created for the claim, regardless of the available machines; undefined if the claim
+ * is acceptable.
+ */
 export function replicatedRefusal(claim: Claim): string | undefined {
   const { accessModes = [], volumeMode } = claim.spec ?? {};
   const name = storageClassOf(claim);
@@ -81,7 +84,10 @@ export interface UnfitNode {
   readonly missing: string;
 }
 
-/** What machines lack to host volume replicas. Empty as long as no claim needs any. */
+/**
+ * The nodes that cannot host volume replicas, with their missing prerequisites. Empty while no claim needs a replicated
+ * volume.
+ */
 export function unfitForReplicas(view: Pick<ObjectView, 'list'>): readonly UnfitNode[] {
   const classes = view
     .list('StorageClass')

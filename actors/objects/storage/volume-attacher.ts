@@ -10,11 +10,11 @@ import type { Stored } from '../../kinds/kinds.ts';
 /** A pod's volume, with the zone's current objects for it. */
 export interface RequestedVolume {
   readonly pod: Stored<'Pod'>;
-  /** Its name in the pod. */
+  /** The volume's name in the pod spec. */
   readonly name: string;
   /** Has the field that gives the volume's type, such as `nfs` or `csi`. */
   readonly source: Readonly<Volume> | Readonly<PersistentVolumeSpec>;
-  /** Both are absent for an inline volume. */
+  /** The PersistentVolume. It and the claim are absent for an inline volume. */
   readonly volume?: Stored<'PersistentVolume'>;
   readonly claim?: Stored<'PersistentVolumeClaim'>;
   /** Whether the pod mounts the volume read-only. */
@@ -47,7 +47,7 @@ export interface AttachedPath {
   readonly isDevice?: boolean;
   /** Whether only this machine's pods use the files. If so, the pod's user and group become their owners. */
   readonly isOwned: boolean;
-  /** Whether the pod's `fsGroup` is applied to the files even so. */
+  /** Whether the pod's `fsGroup` is applied to the files even if `isOwned` is false. */
   readonly takesGroup?: boolean;
   /** Whether `refresh` is called each minute. */
   readonly isRenewed?: boolean;
@@ -59,7 +59,7 @@ export interface AttachedPath {
  * minutes, whatever servers and disks do. Error messages are shown in the pod's Events.
  */
 export interface VolumeAttacher {
-  /** Unique, and the same in all releases. */
+  /** The attacher's name, which must be unique and stay the same across releases. */
   readonly name: string;
   /** Undefined for volumes of other types. Has no side effects, so it may be called at any time. */
   readonly volumeFor: (asked: RequestedVolume) => Result<AttachedVolume> | undefined;
@@ -67,7 +67,7 @@ export interface VolumeAttacher {
     volume: AttachedVolume,
     asked: RequestedVolume,
   ) => Promise<Result<AttachedPath>>;
-  /** Also called if `bring` failed, because the volume may be partly attached. */
+  /** Detaches the volume. Also called if attaching failed, because the volume may be partly attached. */
   readonly takeAway: (volume: AttachedVolume) => Promise<Result<void>>;
   /** Present if each pod gets a path of its own. */
   readonly perPod?: {

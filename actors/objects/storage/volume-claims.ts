@@ -39,7 +39,7 @@ export const LOCAL_STORAGE_KEY = 'skein.dev/local-storage';
 /** The annotation with the node for a new volume: the scheduler sets it, the provisioner reads it. */
 export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
-/** The annotations of a claim that ask a provisioner for a volume: the present one, and its older name. */
+/** The claim annotations that request a volume from a provisioner: the current name and the deprecated name. */
 export const ASKED_PROVISIONER = [
   'volume.kubernetes.io/storage-provisioner',
   'volume.beta.kubernetes.io/storage-provisioner',
@@ -96,7 +96,7 @@ export function dataSourceOf({ spec }: Claim): string | undefined {
   return source === undefined ? undefined : `${source.kind} "${source.name}"`;
 }
 
-/** Why no local volume can be made for the claim; undefined when one can. */
+/** Why no local volume can be created for the claim; undefined if the claim is acceptable. */
 export function localRefusal(claim: Claim): string | undefined {
   const source = dataSourceOf(claim);
   if (source === undefined) return undefined;
@@ -127,7 +127,7 @@ export function fitsClaim(volume: StorageVolume, claim: Claim): boolean {
 const isTaken = (phase: string | undefined): boolean =>
   phase === 'Bound' || phase === 'Released' || phase === 'Failed';
 
-/** The volume that was made for the claim, or else the smallest that fits; among equals the first by name. */
+/** The volume that was created for the claim, or else the smallest volume that fits. Ties go to the first by name. */
 export function bestVolume<V extends StorageVolume>(
   volumes: readonly V[],
   claim: Claim,
@@ -256,7 +256,10 @@ export function localVolume(
   };
 }
 
-/** Call this when the directory is deleted: deletes the object as well, unless it has other finalizers. */
+/**
+ * Call this after a local volume's directory is deleted. Deletes the PersistentVolume too, unless it has other
+ * finalizers.
+ */
 export function withoutDirectory(volume: StorageVolume, nowMs: number): ObjectWrite {
   const finalizers = finalizersOf(volume).filter(
     (name) => name !== LOCAL_FINALIZER && name !== VOLUME_PROTECTION,
@@ -265,5 +268,5 @@ export function withoutDirectory(volume: StorageVolume, nowMs: number): ObjectWr
   return deletionOf('PersistentVolume', { ...volume, metadata }, nowMs);
 }
 
-/** Made from the uid, so that a claim that is created again gets another volume. */
+/** The name derives from the claim's uid, so that a recreated claim gets a new volume. */
 export const localVolumeName = ({ metadata }: KubernetesObject): string => `pvc-${metadata?.uid}`;

@@ -20,7 +20,10 @@ export const ENDS_WRITES = 'skein.dev/ends-writes';
 /** The taint with which operators and tools declare that a machine is powered off. */
 export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** The volume annotation with which operators declare the same for machines whose Node is gone, separated by commas. */
+/**
+ * The volume annotation with which operators declare that machines whose Node is gone are powered off. Names are
+ * separated by commas.
+ */
 const MACHINE_OFF = 'skein.dev/machine-off';
 
 const namesIn = ({ metadata }: StorageVolume, annotation: string): readonly string[] =>
@@ -28,7 +31,10 @@ const namesIn = ({ metadata }: StorageVolume, annotation: string): readonly stri
 
 export const holdersOf = (volume: StorageVolume): readonly string[] => namesIn(volume, MOUNTED_ON);
 
-/** Clears earlier declarations that machines are off: they may be on again the next time. */
+/**
+ * Sets the nodes that have the volume mounted. Clears earlier declarations that machines are powered off, since they
+ * may be running again.
+ */
 export function withHolders(volume: StorageVolume, nodes: readonly string[]): StorageVolume {
   const {
     [MOUNTED_ON]: _before,
@@ -39,7 +45,7 @@ export function withHolders(volume: StorageVolume, nodes: readonly string[]): St
   return { ...volume, metadata: { ...volume.metadata, annotations } };
 }
 
-/** Whether several nodes may mount it at once. */
+/** Whether several nodes may mount the volume at once. */
 export const isForManyNodes = ({ spec }: StorageVolume): boolean =>
   (spec?.accessModes ?? []).some((mode) => mode === 'ReadWriteMany' || mode === 'ReadOnlyMany');
 

@@ -23,7 +23,7 @@ export const VOLUME_PACKAGES: Readonly<Record<string, VolumePackage>> = {
 
 const PROGRAM_DIRECTORIES = ['/sbin', '/usr/sbin', '/usr/bin'];
 
-/** The types whose program is missing. */
+/** The volume types whose mount program is not installed. */
 export const unmountableTypes = (isThere: (path: string) => boolean): string[] =>
   Object.entries(VOLUME_PACKAGES).flatMap(([type, { program }]) =>
     PROGRAM_DIRECTORIES.some((directory) => isThere(`${directory}/${program}`)) ? [] : [type],

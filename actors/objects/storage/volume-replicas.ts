@@ -31,7 +31,7 @@ const schema = z.object({
   /** The target size of an expansion, and the nodes whose replica already has it. */
   growsTo: z.number().int().positive().optional(),
   grown: z.array(name).min(1).max(2).optional(),
-  /** The nodes whose disk has no space for that size. */
+  /** The nodes whose disk has no space for the size in `growsTo`. */
   full: z.array(name).min(1).max(2).optional(),
   /** The volume to clone the initial data from, until the first replica has that data. */
   source: name.optional(),

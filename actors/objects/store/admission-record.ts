@@ -24,12 +24,12 @@ export const isConfiguring = (kind: KindId): boolean => configuring.has(kind);
 
 type Records = Pick<StoreView, 'get'>;
 
-/** 0 in a zone that has never had a webhook or policy. */
+/** The revision of the last change to a webhook or policy; 0 in a zone that has never had either. */
 export const admissionRevision = (records: Records): number => records.get(KEY)?.modRevision ?? 0;
 
 /**
- * The comparisons for a write that was admitted when the record had this revision. Empty in a zone that has never had a
- * webhook or policy.
+ * The comparisons that fail a write if webhooks or policies have changed since the write was admitted at revision
+ * `decidedAt`. Empty in a zone that has never had a webhook or policy.
  */
 export const underAdmission = (records: Records, decidedAt: number): readonly Compare[] =>
   admissionRevision(records) === 0 ? [] : [{ target: 'mod', key: KEY, is: '=', to: decidedAt }];
@@ -37,7 +37,7 @@ export const underAdmission = (records: Records, decidedAt: number): readonly Co
 export const isUnderAdmission = (compare: readonly Compare[]): boolean =>
   compare.some(({ key }) => key === KEY);
 
-/** Accompanies each write of these kinds. */
+/** The operation that accompanies each write of a webhook configuration or policy. */
 export const admissionChange: Operation = { type: 'put', key: KEY, value: '' };
 
 export const admissionRecordRule: RecordRule = {

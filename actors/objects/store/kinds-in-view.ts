@@ -16,7 +16,7 @@ interface DefinedKinds {
 }
 
 export interface KindsInView {
-  /** The same value as long as no definition changes. */
+  /** The served kinds. Returns the same object until a CustomResourceDefinition changes. */
   readonly get: () => ServedKinds;
   /** The definitions without their schemas. */
   readonly heads: () => readonly Definition[];

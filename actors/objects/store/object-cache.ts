@@ -7,11 +7,11 @@ import type { KindId, Stored } from '../../kinds/kinds.ts';
 export const PARSED_OBJECTS_LIMIT = 40_000;
 /** The approximate size of a parsed object. */
 const PARSED_BYTES = 5 * 1024;
-/** The part of the zone's memory for parsed objects. */
+/** The fraction of the peer's memory budget for its zone that parsed objects may use. */
 const PARSED_FRACTION = 1 / 8;
 /**
- * Objects with a longer text are not cached but parsed each time, because a few of them would take more memory than
- * all others.
+ * Objects whose JSON is longer than this are parsed on each read instead of cached, because a few of them would take
+ * more memory than all other objects.
  */
 export const LARGE_LENGTH = 64 * 1024;
 
@@ -38,7 +38,10 @@ interface Held {
 /** A typical object has fewer fields, lists and maps than this. */
 const USUAL_PARTS = 500;
 
-/** How many typical objects a text counts as. A list of empty lists takes twenty times its length when it is parsed. */
+/**
+ * The cache weight of an object's JSON, in typical objects. Length alone is misleading: a list of empty lists takes
+ * twenty times its length when parsed.
+ */
 function weightOf(text: string): number {
   if (text.length < 4 * USUAL_PARTS) return 1;
   let parts = 0;

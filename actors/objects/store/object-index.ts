@@ -13,9 +13,9 @@ export interface IndexEntry {
   readonly kind: KindId;
   readonly kv: KeyValue;
   readonly uid: string;
-  /** The uid of its controller; '' for none. */
+  /** The uid of the object's controller; '' if it has none. */
   readonly ownerUid: string;
-  /** The uids of its other owners. */
+  /** The uids of the object's owners other than its controller. */
   readonly otherOwnerUids: readonly string[];
   /** The node that a pod is bound to; '' for none. */
   readonly node: string;
@@ -40,11 +40,11 @@ export interface ObjectIndex {
   readonly oldestEvents: (limit: number) => readonly IndexEntry[];
   readonly put: (entry: IndexEntry) => void;
   readonly delete: (key: string) => void;
-  /** Not sorted. */
+  /** All indexed keys, unsorted. */
   readonly keys: () => Iterable<string>;
 }
 
-/** Shared by all objects with at most one owner, to save memory. */
+/** The empty list of other owners, shared by all objects with at most one owner to save memory. */
 const NOBODY: readonly string[] = [];
 
 /** Reads the fields for the index from an object. */

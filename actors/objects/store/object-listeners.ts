@@ -17,7 +17,9 @@ interface Listener {
   open: boolean;
 }
 
-/** An object that one listener cannot process must not stop the others, nor the log. The error is thrown later. */
+/**
+ * A listener that throws must not stop other listeners or the applying of the Raft log, so the error is rethrown later.
+ */
 function notify({ changed }: Listener, change: ObjectChange): void {
   try {
     changed(change);

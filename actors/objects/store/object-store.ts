@@ -34,7 +34,7 @@ interface PreparedWrite {
   readonly operation: Operation;
 }
 
-/** Objects of a store, with a function that stops following it. */
+/** The typed objects of a store, with a function that stops watching the store. */
 export interface ObjectStore extends Objects {
   readonly close: () => void;
 }

@@ -14,7 +14,7 @@ export interface FollowingView extends ObjectView {
   readonly close: () => void;
 }
 
-/** All keys are watched, since the view's revision must advance with each one of the store's. */
+/** All keys are watched, because the view's revision must advance with every store revision. */
 const FIRST_KEY = '\u0000';
 const LAST_KEY = '\uffff';
 
@@ -67,7 +67,7 @@ export function createObjectView(store: Store, parsedMost = PARSED_OBJECTS_LIMIT
     for (const kv of kvs) {
       const known = objects.known(kv.key);
       if (known?.modRevision === kv.modRevision) continue;
-      // The object was deleted and created again, so the end of the old one is reported as well.
+      // The object was deleted and recreated, so the deletion of the old object is reported as well.
       if (known !== undefined && known.createRevision !== kv.createRevision) {
         changes.push(...absorb(known, false));
       }

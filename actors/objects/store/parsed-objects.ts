@@ -19,9 +19,9 @@ export interface ParsedObjects {
   readonly reads: Omit<ObjectView, 'revision' | 'watch'>;
   /** Updates a key; `exists` is false when it was deleted. Undefined for keys without objects. */
   readonly absorb: (kv: KeyValue, exists: boolean) => ObjectChange | undefined;
-  /** The same without a result, so that no parsed object is cached. */
+  /** Like `absorb`, but returns no change, so that no parsed object is cached. */
   readonly absorbQuietly: (kv: KeyValue, exists: boolean) => void;
-  /** The last text of a key. */
+  /** The last stored value of a key. */
   readonly known: (key: string) => KeyValue | undefined;
   readonly keys: () => Iterable<string>;
 }
@@ -37,12 +37,15 @@ export function createParsedObjects(parsedMost: number): ParsedObjects {
     index.ofKind(DEFINITIONS, storePrefix(DEFINITIONS)).map(({ kv }) => kv),
   );
   const keep = ({ key, value, modRevision }: KeyValue, object: Stored<KindId>): void => {
-    // The key of a closed Secret may come at any time.
+    // A Secret that could not be decrypted is not cached, because its encryption key may arrive at any time.
     if (value.length > LARGE_LENGTH || isClosed(object)) cache.delete(key);
     else cache.set(key, modRevision, object, value);
   };
 
-  /** Large objects are not cached, but one is often read many times in a row. */
+  /**
+   * The last large object that was read. Large objects are not cached, but the same object is often read many times in
+   * a row.
+   */
   let lastLarge: { readonly kv: KeyValue; readonly object: Stored<KindId> } | undefined;
   const parsed = <K extends KindId>(kv: KeyValue): Stored<K> => {
     const held = cache.get(kv.key, kv.modRevision);

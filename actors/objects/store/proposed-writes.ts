@@ -15,7 +15,10 @@ export interface ProposedObject {
   readonly before: () => KubernetesObject | undefined;
   /** The state after the write, exactly as the writer sent it; undefined for a deletion. */
   readonly after: () => KubernetesObject | undefined;
-  /** Whether only the status would change. The texts mostly show it, which is much faster than to compare objects. */
+  /**
+   * Whether only the status would change. This can usually be seen from the JSON text, which is much faster than
+   * comparing objects.
+   */
   readonly isOfStatus: () => boolean;
 }
 
@@ -31,11 +34,11 @@ export interface ProposedRecord {
 }
 
 export interface ProposedWrites {
-  /** The peer that proposes the transaction, as its link proves. */
+  /** The peer that proposes the transaction, as authenticated by its mesh connection. */
   readonly peer: string;
-  /** The name of that peer and its Node; undefined when it is no longer a member. */
+  /** The name of the proposing peer and of its Node; undefined if the peer is no longer a member. */
   readonly node: string | undefined;
-  /** On whose behalf it writes; undefined for the peer itself. */
+  /** On whose behalf the peer writes; undefined if the peer writes for itself. */
   readonly behalf: Behalf | undefined;
   readonly objects: readonly ProposedObject[];
   readonly records: readonly ProposedRecord[];
@@ -59,7 +62,7 @@ export const isSameBut = (next: KubernetesObject, expected: KubernetesObject): b
     { ...expected, metadata: { ...expected.metadata, ...KEPT_BY_SERVER } },
   );
 
-/** The old object with the status of the next one, or without a status. */
+/** The object `old` with the status of `next`, or without a status if `next` has none. */
 export function withStatusOf(old: KubernetesObject, next: KubernetesObject): KubernetesObject {
   const { status } = next as { readonly status?: unknown };
   return { ...old, status } as KubernetesObject;
@@ -71,10 +74,7 @@ export const writesUid = ({ objects }: ProposedWrites, kind: KindId, uid: string
     ({ key, before, after }) => key.kind === kind && (before() ?? after())?.metadata?.uid === uid,
   );
 
-/**
- * The old object with the deletion marks of the new one. This is what a deletion writes while a finalizer keeps the
- * object.
- */
+/** The object `old` with the deletion metadata of `next`. A deletion writes this while a finalizer keeps the object. */
 export function markedAs(next: KubernetesObject, old: KubernetesObject): KubernetesObject {
   const { deletionTimestamp, deletionGracePeriodSeconds } = next.metadata ?? {};
   if (deletionTimestamp === undefined) return old;
@@ -91,7 +91,7 @@ const nodeNameOf = (pod: KubernetesObject): string => (pod as Pod).spec?.nodeNam
 export const isBinding = (old: KubernetesObject, next: KubernetesObject): boolean =>
   nodeNameOf(old) === '' && nodeNameOf(next) !== '';
 
-/** The old pod with the node of the next one. */
+/** The pod `old`, bound to the node of `next`. */
 export function boundAs(next: KubernetesObject, old: KubernetesObject): KubernetesObject {
   const pod = old as Pod;
   const spec = { containers: [], ...pod.spec, nodeName: nodeNameOf(next) };

@@ -72,7 +72,7 @@ const selecting: ReadonlySet<KindId> = new Set<SelectingKind>([
 const labelTerm = (kind: KindId, namespace: string, label: string, value: string): string =>
   `${kind}/${namespace}/${label}=${value}`;
 
-/** The term for selectors that require no value of a label, which may match anything. */
+/** The index term for selectors that require no specific label value, and so may match any object. */
 const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespace}/`;
 
 const targetTerm = (kind: KindId, target: RoutingTarget): string => {

@@ -16,7 +16,10 @@ import type { Planner } from './planner.ts';
 import { isForPeers, planOverRange } from './ranges.ts';
 import { emptyValues, groupedRows, type Row } from './rows.ts';
 
-/** From the values of a group at one step, of which there is at least one, to a single one. */
+/**
+ * For each aggregation operator, the function that reduces a group's values at one step (never empty) to a single
+ * value.
+ */
 const reductions: Readonly<Record<string, (values: Float64Array, parameter: number) => number>> = {
   ...ofParts,
   avg: (values) => exactMean(values.length, (index) => values[index]!),
@@ -52,7 +55,7 @@ async function countedValues(
   { labels: named, without }: Grouping,
 ): Promise<readonly Row[]> {
   const grouping = { without, labels: without ? named : [...named, label] };
-  // Each value becomes a series over all steps, and a busy metric has another value at each of them.
+  // Each distinct value becomes a series over all steps, and a busy metric has a different value at each step.
   const limit = Math.min(SERIES_LIMIT, Math.ceil(VALUES_LIMIT / count));
   const counts = new Map<string, Row>();
   for (const row of rows) {

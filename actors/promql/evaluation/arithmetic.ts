@@ -2,7 +2,7 @@
 
 import { isComparison } from '../syntax/construction.ts';
 
-/** 1 to any power is 1, and so is -1 to an infinite one: JavaScript says NaN. */
+/** In PromQL, 1 to any power is 1, and so is -1 to an infinite power. JavaScript returns NaN in these cases. */
 function power(base: number, exponent: number): number {
   const isOne = base === 1 || (base === -1 && Math.abs(exponent) === Infinity);
   return isOne ? 1 : base ** exponent;

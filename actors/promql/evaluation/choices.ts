@@ -23,7 +23,7 @@ export const byValueAt =
     return x === y ? 0 : x < y ? -direction : direction;
   };
 
-/** Beyond this number it is quicker to sort everything. */
+/** To select more series than this, a full sort is faster than a partial one. */
 const FEW = 100;
 
 /** The first items in an order, without a full sort. On a tie, the earlier item wins. */
@@ -49,12 +49,12 @@ function hashFractionOf(labels: Labels): number {
   for (const character of labelsKey(labels)) {
     hash = Math.imul(hash ^ character.codePointAt(0)!, 16_777_619);
   }
-  // The last characters have affected only the low bits so far.
+  // Mix the bits: the last characters have affected only the low bits so far.
   hash = Math.imul(hash ^ (hash >>> 15), 2_246_822_519);
   return ((hash ^ (hash >>> 13)) >>> 0) / 2 ** 32;
 }
 
-/** Whether the hash is within the ratio from 0 on or, for a negative ratio, in the complement. */
+/** Whether the hash lies in the interval from 0 to `ratio` or, for a negative ratio, in the complementary interval. */
 const isInShare = (position: number, ratio: number): boolean =>
   ratio >= 0 ? position < ratio : position >= 1 + ratio;
 
@@ -78,7 +78,10 @@ export function requireNumbers(name: string, wanted: Float64Array): void {
   }
 }
 
-/** The rows of one group with only those values that are chosen at their step; the best of the last step first. */
+/**
+ * The rows of one group, keeping only the values that are selected at each step. Rows are sorted by their rank at the
+ * last step.
+ */
 export async function chosenRows(
   { count, evaluation, budget }: Planner,
   { name, at }: AggregationNode,

@@ -4,7 +4,7 @@ const date = (value: number): Date => new Date(Math.trunc(value) * 1000);
 
 const DAY_MS = 86_400_000;
 
-/** Values are seconds since 1970, and all is in UTC. */
+/** PromQL's date functions. Input values are seconds since the Unix epoch, and dates are in UTC. */
 const dateFunctions = {
   day_of_month: (value) => date(value).getUTCDate(),
   day_of_week: (value) => date(value).getUTCDay(),

@@ -35,7 +35,7 @@ export interface EvaluationOptions {
   readonly steps: Steps;
   /** The user may read series that match all matchers of one of these lists. */
   readonly readable: readonly (readonly Matcher[])[];
-  /** How long a sample counts as the newest one. */
+  /** The lookback delta: how long a series' last sample counts as its current value. */
   readonly lookbackMs: number;
   readonly budget: QueryBudget;
 }
@@ -83,7 +83,7 @@ export class Evaluation {
   readonly #answers = new Map<string, readonly LeafSeries[]>();
   /** The labels and values in `#answers`. Rows that share them need no memory of their own. */
   readonly #stored = new Set<object>();
-  /** By position and sentence. */
+  /** The query's warnings, keyed by their position in the query and their message. */
   readonly #warnings = new Map<string, string>();
   readonly #infos = new Map<string, string>();
 
@@ -98,7 +98,7 @@ export class Evaluation {
   ask(leaf: Leaf, steps: Steps): Later<readonly LeafSeries[]> {
     const keys = this.#options.readable.map((readable) => {
       const query = { leaf: { ...leaf, matchers: [...leaf.matchers, ...readable] }, steps };
-      // JSON knows neither NaN nor infinite numbers.
+      // JSON cannot represent NaN or infinite numbers.
       const key = JSON.stringify(query, (_, value: unknown) =>
         typeof value === 'number' ? String(value) : value,
       );
@@ -114,7 +114,7 @@ export class Evaluation {
     };
   }
 
-  /** Each series once. */
+  /** Merges the peers' results so that each series appears once. */
   async #joined(results: readonly LeafSeries[]): Promise<readonly LeafSeries[]> {
     const known = new Map<string, LeafSeries[]>();
     await this.budget.each(results, seriesWork, (series) => {

@@ -53,7 +53,7 @@ async function histogramsOf(
   return [...found.values()];
 }
 
-/** The buckets of one step: equal bounds as one, and counts that never fall. */
+/** A histogram's buckets at one step. Buckets with equal bounds are merged, and counts are forced to be monotonic. */
 function bucketsAt({ buckets }: Histogram, step: number): { buckets: Bucket[]; mended: boolean } {
   const here: { bound: number; count: number }[] = [];
   for (const { bound, row } of buckets) {
@@ -115,7 +115,7 @@ function shareOfBuckets(lower: number, upper: number, buckets: readonly Bucket[]
   return (countBelow(upper, buckets) - countBelow(lower, buckets)) / last.count;
 }
 
-/** As the label `quantile` of summaries has it: `0.5`, `1.0`. */
+/** Formats a quantile like the `quantile` label of summaries: `0.5`, `1.0`. */
 const shareText = (quantile: number): string =>
   Number.isInteger(quantile) ? `${numberText(quantile)}.0` : numberText(quantile);
 
@@ -126,7 +126,7 @@ function checkShare({ evaluation }: Planner, at: number, quantiles: Float64Array
   }
 }
 
-/** One value for each histogram and step. */
+/** Computes one value for each histogram and step. */
 async function worked(
   planner: Planner,
   rows: readonly Row[],

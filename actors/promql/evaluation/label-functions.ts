@@ -1,4 +1,4 @@
-// `label_replace` and `label_join`: labels made of others.
+// `label_replace` and `label_join`: the PromQL functions that derive a label from other labels.
 
 import { labelPattern, matchWork } from '../label-pattern.ts';
 import { labelValue, METRIC_NAME, withLabel, type Labels } from '../labels.ts';
@@ -22,13 +22,13 @@ function requireLength({ name }: CallNode, length: number): void {
 const textsOf = (node: CallNode): readonly string[] =>
   node.arguments.flatMap((one) => (one.kind === 'string' ? [one.value] : []));
 
-/** `$1`, `${1}` and `${name}` stand for what a group found, `$$` for a dollar. */
+/** In a replacement, `$1`, `${1}` and `${name}` refer to a capture group, and `$$` is a literal dollar sign. */
 const references = /\$(?:(\$)|(\w+)|\{(\w+)\})/g;
 
 function replaced(node: CallNode, budget: QueryBudget): (labels: Labels) => string | undefined {
   const [, template = '', source = '', pattern = ''] = textsOf(node);
   const compiled = labelPattern(pattern, 'in label_replace', budget);
-  // The engine copies the positions of all groups as it goes.
+  // More capture groups cost more work, because the regex engine copies the positions of all groups while it matches.
   const instructions = compiled.instructions * Math.ceil(pattern.split('(').length / 16);
   return (labels) => {
     const text = labelValue(labels, source);

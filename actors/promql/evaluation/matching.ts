@@ -18,7 +18,7 @@ import { workOf } from './arithmetic.ts';
 import type { Planner } from './planner.ts';
 import { emptyValues, groupedRows, joined, type Row } from './rows.ts';
 
-/** The labels by which series of both sides belong together. */
+/** The labels on which series of the two operands are matched. */
 const sharedLabels = (labels: Labels, { on, labels: named }: Matching): Labels =>
   chosenLabels(labels, (name) => named.includes(name) === on && (on || !isNameLabel(name)));
 
@@ -31,7 +31,7 @@ const matchingGroups = (
 
 const isThere = ({ values }: Row, step: number): boolean => values[step] !== NO_VALUE;
 
-/** At which steps there is any series. */
+/** Marks the steps at which at least one series has a value. */
 export async function stepsWithValues(
   { budget, count }: Planner,
   rows: readonly Row[],
@@ -93,7 +93,7 @@ function sidesOf(node: OperationNode, left: readonly Row[], right: readonly Row[
     : { many: left, one: right, fillMany: fillLeft, fillOne: fillRight, work };
 }
 
-/** A series that stands for those that a side lacks. */
+/** A placeholder series with the fill value, for an operand that has no matching series. */
 const filler = (labels: Labels, matching: Matching, value: number, count: number): Row => ({
   labels: sharedLabels(labels, matching),
   values: new Float64Array(count).fill(value),
@@ -176,7 +176,10 @@ export async function matchedOperation(
   return joined(planner.budget, results);
 }
 
-/** `and`, `or` and `unless`: which series stay, by whether the other side has one of their group. */
+/**
+ * The set operators `and`, `or` and `unless`: keep or drop each series depending on whether the other operand has a
+ * matching series.
+ */
 export async function setOperation(
   planner: Planner,
   { operator, matching }: OperationNode,

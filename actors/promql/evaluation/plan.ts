@@ -12,7 +12,7 @@ import { matchedOperation, setOperation } from './matching.ts';
 import { timeOf, type Planner } from './planner.ts';
 import { mapped, type Row } from './rows.ts';
 
-/** The only value at each step, NaN where there is none or more than one. */
+/** Implements `scalar()`: the value of the only series at each step, or NaN if there is no value or more than one. */
 async function onlyValues({ budget, count }: Planner, rows: readonly Row[]): Promise<Float64Array> {
   const only = new Float64Array(count).fill(NaN);
   const isTaken = new Uint8Array(count);
@@ -58,7 +58,7 @@ function planNumberCall(
     );
 }
 
-/** An operator between the series of one side and the number of the other. */
+/** Plans a binary operator between an instant vector and a scalar. */
 function planMixed(planner: Planner, node: OperationNode): Later<readonly Row[]> {
   const { operator, returnsBool, left, right } = node;
   const isLeft = left.type === 'vector';
@@ -131,7 +131,7 @@ export function plannerOf(evaluation: Evaluation, steps: Steps): Planner {
   return planner;
 }
 
-/** An operator between two numbers. */
+/** Plans a binary operator between two scalars. */
 function planNumbers(planner: Planner, node: Expression): Later<Float64Array> {
   if (node.kind !== 'operation') throw new Error(`${node.kind} is not a scalar`);
   const [left, right] = [planner.scalar(node.left), planner.scalar(node.right)];

@@ -10,15 +10,15 @@ export interface Planner {
   readonly evaluation: Evaluation;
   readonly budget: QueryBudget;
   readonly steps: Steps;
-  /** How many steps there are. */
+  /** The number of evaluation steps. */
   readonly count: number;
   readonly scalar: (expression: Expression) => Later<Float64Array>;
   readonly vector: (expression: Expression) => Later<readonly Row[]>;
-  /** The same for other steps, as subqueries need it. */
+  /** Returns a planner for different steps, as subqueries need. */
   readonly at: (steps: Steps) => Planner;
 }
 
-/** When a step is, in milliseconds. */
+/** The timestamp of a step, in milliseconds. */
 export const timeOf = ({ startMs, stepMs }: Steps, step: number): number => startMs + step * stepMs;
 
 /** Evaluates scalars one after the other. */

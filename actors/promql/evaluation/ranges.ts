@@ -1,4 +1,5 @@
-// Range functions such as `rate(x[5m])`. The peers evaluate them where possible, and the rest is evaluated here.
+// Range functions such as `rate(x[5m])`. Where possible the peers that store the samples evaluate them; otherwise the
+// querying peer does.
 
 import { labelValue, METRIC_NAME } from '../labels.ts';
 import {
@@ -102,13 +103,13 @@ function checkNumbers(planner: Planner, node: CallNode, numbers: readonly number
   }
 }
 
-/** How far the step is behind the end of the range, which `predict_linear` has to add. */
+/** The seconds from the end of the range to the step's own time, which `predict_linear` must add. */
 function aheadOf(planner: Planner, steps: Steps, step: number): number {
   const end = steps.stepMs === 0 ? steps.startMs : timeOf(steps, step);
   return (timeOf(planner.steps, step) - end) / 1000;
 }
 
-/** How many samples are looked at if each step looks at those of its range. */
+/** Estimates the total number of samples visited when each step reads all samples in its range. */
 function visitsOf({ times }: Samples, rangeMs: number, count: number): number {
   const spanMs = Math.max(1, (times.at(-1) ?? 0) - (times[0] ?? 0));
   return count * Math.max(1, times.length * Math.min(1, rangeMs / spanMs));
@@ -135,7 +136,7 @@ function planHere(planner: Planner, node: CallNode, range: RangeNode): Later<rea
     for (const { labels, samples, nameless } of found) {
       const values = new Float64Array(count);
       const visits = visitsOf(samples, range.rangeMs, count);
-      // Each step looks at all samples in its range, and these may be most of them.
+      // Each step reads all samples in its range, which may be most of the series.
       const inTurn = stepsInTurn(
         visitsPerStep(node.name, steps, range.rangeMs, samples.times.length),
       );
@@ -177,7 +178,10 @@ function planThere(
   };
 }
 
-/** A call that a leaf can answer: of a selector, and of numbers that are the same at each step. */
+/**
+ * Whether the peers can evaluate the call as a leaf query: its arguments are a selector and numbers that are the same
+ * at each step.
+ */
 export function isForPeers({ name, arguments: given }: CallNode): boolean {
   const range = given.find(isRange);
   if (range?.kind !== 'selector' || !Object.hasOwn(rangeFunctions, name)) return false;
@@ -185,7 +189,7 @@ export function isForPeers({ name, arguments: given }: CallNode): boolean {
   return given.every((one) => one === range || one.kind === 'number');
 }
 
-/** `fold` only for a call that `isForPeers`. */
+/** Plans a range function. Pass `fold` only if `isForPeers` is true for the call. */
 export function planOverRange(
   planner: Planner,
   node: CallNode,

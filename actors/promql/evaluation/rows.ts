@@ -7,7 +7,7 @@ import { seriesWork, type QueryBudget } from '../query-budget.ts';
 
 export interface Row {
   readonly labels: Labels;
-  /** One for each step, `NO_VALUE` where there is none. */
+  /** One value for each step; `NO_VALUE` for a step without a value. */
   readonly values: Float64Array;
   /**
    * The value is computed, so the metric name no longer applies. The name is dropped at the very end: until then `by
@@ -28,9 +28,9 @@ export const emptyValues = (count: number): Float64Array => new Float64Array(cou
 export const withoutName = (labels: Labels): Labels =>
   chosenLabels(labels, (name) => !isNameLabel(name));
 
-/** A new value for each that is there. */
+/** Maps each value of a row. Steps without a value stay empty. */
 export function mapped(row: Row, work: (value: number, step: number) => number): Row {
-  // A loop is three times as quick here as a call of map.
+  // A plain loop is three times as fast as `Float64Array.map`.
   const values = row.values.slice();
   for (let step = 0; step < values.length; step++) {
     const value = values[step]!;
@@ -39,7 +39,7 @@ export function mapped(row: Row, work: (value: number, step: number) => number):
   return { labels: row.labels, values, nameless: true };
 }
 
-/** Puts one series into another that has the same labels, where both never have a value at once. */
+/** Merges a series into another series with the same labels. The two must never have a value at the same step. */
 function join(into: Float64Array, row: Row): void {
   for (const [step, value] of row.values.entries()) {
     if (value === NO_VALUE) continue;
@@ -68,7 +68,7 @@ export async function groupedRows(
   return groups;
 }
 
-/** The same rows, those with equal labels as one. Throws a `QueryError` if they contradict each other. */
+/** Merges rows that have equal labels. Throws a `QueryError` if two such rows have a value at the same step. */
 export async function joined(budget: QueryBudget, rows: readonly Row[]): Promise<readonly Row[]> {
   const known = new Map<string, Row>();
   await budget.each(rows, seriesWork, (row) => {
@@ -86,7 +86,7 @@ export async function joined(budget: QueryBudget, rows: readonly Row[]): Promise
   return known.size === rows.length ? rows : [...known.values()];
 }
 
-/** As they are shown: without names that no longer fit, and without series that have no value. */
+/** Prepares rows for the result: drops metric names that no longer apply, and series without any value. */
 export async function shownRows(
   budget: QueryBudget,
   rows: readonly Row[],

@@ -3,7 +3,7 @@
 import { compareLabels, type Labels } from '../labels.ts';
 import { labelWork, type QueryBudget } from '../query-budget.ts';
 
-/** `work` is that of one comparison. */
+/** `work` is the cost of one comparison, charged to the query's budget. */
 export async function sorted<T>(
   budget: QueryBudget,
   items: readonly T[],

@@ -5,7 +5,10 @@ import type { Moment } from '../syntax/expression.ts';
 import type { Planner } from './planner.ts';
 import type { Row } from './rows.ts';
 
-/** One step if `@` fixes it, else as many as the planner has. */
+/**
+ * The steps at which a selector is evaluated: a single step if `@` fixes the time, otherwise as many as the planner
+ * has.
+ */
 export function stepsOf({ steps, evaluation }: Planner, { offsetMs, fixed }: Moment): Steps {
   if (fixed === undefined) {
     return {
@@ -19,7 +22,7 @@ export function stepsOf({ steps, evaluation }: Planner, { offsetMs, fixed }: Mom
   return { startMs: at - offsetMs, endMs: at - offsetMs, stepMs: 0 };
 }
 
-/** The series of a leaf as rows. The value of a fixed moment is repeated at all steps. */
+/** Converts the series of a leaf query to rows. A value whose time is fixed by `@` is repeated at all steps. */
 export function rowsOfLeaf(
   { budget, count }: Planner,
   series: readonly LeafSeries[],

@@ -46,7 +46,10 @@ const otherwise: ReadonlyMap<string, string> = new Map([
   ['info', 'join the series by on (...) group_left (...) instead'],
 ]);
 
-/** What to write instead: by that list, or a name that begins like the unknown one. */
+/**
+ * Suggests a replacement for an unknown function: its entry in `otherwise`, or a function whose name has the same
+ * beginning.
+ */
 function suggestion(name: string): string {
   const known = otherwise.get(name);
   if (known !== undefined) return `: ${known}`;

@@ -7,7 +7,7 @@ import { PATTERN_SIZE_LIMIT, PATTERNS_TOO_LARGE } from '../label-pattern.ts';
 
 /** How many operators, calls and parentheses a query may have. It also bounds how deep they nest. */
 const PARTS_LIMIT = 500;
-/** For the arguments of a call, the matchers of a selector, and the labels after `by`, `on` and the like. */
+/** The maximum number of arguments of a call, matchers of a selector, or labels after `by`, `on` and the like. */
 const LIST_LIMIT = 100;
 
 export class Cursor {

@@ -92,7 +92,7 @@ function inMs(cursor: Cursor, seconds: number, at: number): number {
   return ms;
 }
 
-/** Of a range or its step, in milliseconds. */
+/** Reads the duration of a range or of a subquery's step, in milliseconds. */
 export function readRange(cursor: Cursor): number {
   const { at } = cursor.next;
   const ms = inMs(cursor, readAny(cursor), at);
@@ -100,7 +100,9 @@ export function readRange(cursor: Cursor): number {
   return ms;
 }
 
-/** Behind `offset`, in milliseconds. An operator after it belongs to what stands before `offset`. */
+/**
+ * Reads the duration after `offset`, in milliseconds. A following operator applies to the expression before `offset`.
+ */
 export function readOffset(cursor: Cursor): number {
   const { at } = cursor.next;
   return inMs(

@@ -13,7 +13,7 @@ const units = [
 /** The units from large to small, each once. */
 const pattern = new RegExp(`^${units.map(([unit]) => `(?:(\\d+)${unit})?`).join('')}$`);
 
-/** In milliseconds, or undefined if the text is none. */
+/** Parses a duration into milliseconds; undefined if the text is not a duration. */
 export function durationMs(text: string): number | undefined {
   const found = text === '' ? null : pattern.exec(text);
   if (found === null) return undefined;

@@ -2,7 +2,7 @@
 
 import type { Matcher } from '../matchers.ts';
 
-/** One number for each step; series with one value for each step; series with the samples of a range; text. */
+/** PromQL's value types: scalar, instant vector, range vector and string. */
 export type ValueType = 'scalar' | 'vector' | 'range' | 'string';
 
 export const typeWords: Readonly<Record<ValueType, string>> = {
@@ -14,7 +14,7 @@ export const typeWords: Readonly<Record<ValueType, string>> = {
 
 interface Node {
   readonly type: ValueType;
-  /** Where it begins in the text. */
+  /** The node's start position in the query text. */
   readonly at: number;
 }
 
@@ -31,7 +31,7 @@ export interface StringNode extends Node {
 /** The evaluation time that `offset` and `@` select instead of the step's. */
 export interface Moment {
   readonly offsetMs: number;
-  /** What `@` says, in milliseconds. */
+  /** The time given with `@`, in milliseconds. */
   readonly fixed?: number | 'start' | 'end';
 }
 
@@ -76,7 +76,7 @@ export interface NegationNode extends Node {
   readonly inner: Expression;
 }
 
-/** Which series of both sides belong together. */
+/** The vector matching clause, which pairs the series of the two operands. */
 export interface Matching {
   /** Match on only these labels (`on`), or on all others (`ignoring`). */
   readonly on: boolean;
@@ -85,7 +85,7 @@ export interface Matching {
   readonly many?: 'left' | 'right';
   /** The labels that the result takes from the "one" side. */
   readonly include: readonly string[];
-  /** What stands for a series that a side lacks. */
+  /** The value to use when the left operand has no matching series. */
   readonly fillLeft?: number;
   readonly fillRight?: number;
 }

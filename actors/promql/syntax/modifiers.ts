@@ -6,7 +6,7 @@ import { durationMs } from './durations.ts';
 import { typeWords, type Expression, type Moment } from './expression.ts';
 import { numberOf } from '../numbers.ts';
 
-/** The step of a subquery that names none. */
+/** The default step of a subquery. */
 const SUBQUERY_STEP_MS = 60_000;
 
 function readSign(cursor: Cursor): 1 | -1 {
@@ -15,7 +15,7 @@ function readSign(cursor: Cursor): 1 | -1 {
   return 1;
 }
 
-/** `[5m]` or `[1h:5m]`, whose bracket has been read. */
+/** Parses `[5m]` or `[1h:5m]`, after the opening bracket has been consumed. */
 function ranged(cursor: Cursor, node: Expression, isBare: boolean, at: number): Expression {
   const rangeMs = readRange(cursor);
   if (cursor.takeSign(':')) {
@@ -56,7 +56,10 @@ function readFixed(cursor: Cursor): number | 'start' | 'end' {
   return sign * ms;
 }
 
-/** Reads all modifiers behind an expression. What was in parentheses is not bare, and takes only subqueries. */
+/**
+ * Reads all modifiers after an expression. `isBare` is false for a parenthesised expression, which accepts only
+ * subqueries.
+ */
 export function withModifiers(cursor: Cursor, start: Expression, isBare: boolean): Expression {
   let node = start;
   const moved = (change: (moment: Moment) => Moment, at: number): void => {

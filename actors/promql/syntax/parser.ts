@@ -55,7 +55,7 @@ function readLabels(cursor: Cursor): string[] {
   return labels;
 }
 
-/** A keyword that is also a fine name for a metric, unless a parenthesis follows. */
+/** Consumes a keyword only if a parenthesis follows, because the keyword is otherwise a valid metric name. */
 function takeModifier(cursor: Cursor, word: string): boolean {
   if (!cursor.isWord(word) || !cursor.isSign('(', 1)) return false;
   cursor.take();
@@ -123,7 +123,7 @@ function readAggregation(cursor: Cursor): Expression {
   return aggregation(cursor, at, text.toLowerCase(), grouping, given);
 }
 
-/** The words behind an aggregation's name that make it one, and not a metric. */
+/** Whether the next token shows that the current name is an aggregation rather than a metric. */
 const isAggregationHere = (cursor: Cursor): boolean => {
   const name = cursor.next.text.toLowerCase();
   return isAggregation(name) && (cursor.isSign('(', 1) || cursor.isWordAhead('by', 'without'));

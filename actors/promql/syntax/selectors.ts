@@ -1,4 +1,4 @@
-// Selectors: a metric's name, and what its labels must be.
+// Parses PromQL selectors: a metric name and label matchers.
 
 import { METRIC_NAME } from '../labels.ts';
 import { labelsTest, matcherSize, type Matcher } from '../matchers.ts';

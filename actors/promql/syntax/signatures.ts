@@ -5,9 +5,9 @@ import type { ValueType } from './expression.ts';
 
 export interface Signature {
   readonly takes: readonly ValueType[];
-  /** How many arguments there are at least. */
+  /** The minimum number of arguments. */
   readonly least: number;
-  /** Whether the last one may come again and again. */
+  /** Whether the last argument may be repeated. */
   readonly repeats: boolean;
   readonly gives: ValueType;
 }
@@ -26,7 +26,7 @@ const gives =
 const vector = gives('vector');
 const scalar = gives('scalar');
 
-/** `satisfies` keeps the functions over a range and those of leaves the same. */
+/** `satisfies` makes the compiler check that these range functions are the same as those of leaf queries. */
 const overRange = Object.keys({
   rate: 1,
   increase: 1,
@@ -90,7 +90,7 @@ const table = new Map<string, Signature>([
 export const signatureOf = (name: string): Signature | undefined => table.get(name);
 export const functionNames = (): readonly string[] => [...table.keys()].sort();
 
-/** What aggregations take before the vector. */
+/** The type of each aggregation's parameter before the vector, if it has a parameter. */
 const parameters = new Map<string, ValueType | undefined>([
   ...'sum avg count min max group stddev stdvar'
     .split(' ')

@@ -43,7 +43,7 @@ function escaped(text: string, at: number, quote: string): Piece {
   return { bytes: [...utf8.encode(String.fromCodePoint(point))], length: found[0].length };
 }
 
-/** The string that begins at a quote, and where the text goes on behind it. */
+/** Reads the string literal whose opening quote is at `start`. Returns its value and the position after it. */
 export function readString(text: string, start: number): { value: string; end: number } {
   const quote = text[start]!;
   const unfinished = () => errorAt(text, start, `the string has no closing ${quote}`);

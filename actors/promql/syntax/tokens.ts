@@ -4,9 +4,9 @@ import { errorAt } from '../query-error.ts';
 import { readString } from './strings.ts';
 
 export interface Token {
-  /** `name` is also a keyword: what it is depends on where it stands. */
+  /** Keywords also have the kind `name`: the parser tells them apart by position. */
   readonly kind: 'name' | 'number' | 'duration' | 'string' | 'sign' | 'end';
-  /** Of a string, what it means: without quotes and escapes. */
+  /** The token's text. For a string literal, this is its value without quotes and escapes. */
   readonly text: string;
   readonly at: number;
 }

@@ -36,7 +36,10 @@ type AvailabilityMessage =
   | { readonly type: 'done'; readonly name: string; readonly outcome: Result<AvailabilityVerdict> };
 
 interface AvailabilityState extends AvailabilityArguments {
-  /** The APIServices with a probe in flight, by name, and whether something has changed since it began. */
+  /**
+   * The APIServices with a probe in flight, by name. The value is true if their inputs have changed since the probe
+   * began.
+   */
   readonly asked: Map<string, boolean>;
   readonly stop: () => void;
 }

@@ -122,9 +122,9 @@ async function makeBackup(
     const begun = reportIn(store.view)?.making;
     const isWritten = begun !== undefined && (await destination.list()).includes(begun.name);
     if (isWritten && begun.label === undefined) return ok(begun);
-    // Some buckets forbid this cleanup, which only wastes space.
+    // Ignore errors: some buckets forbid this cleanup, and skipping it only wastes space.
     if (begun !== undefined) await destination.clear(begun.name).catch(() => undefined);
-    // Missing volumes are added until the next backup is due.
+    // A backup with missing volumes is resumed until the next backup is due.
     const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
     const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, destination);
     if (!made.ok) return made;
@@ -243,7 +243,7 @@ export const backupDuty = (
   work: BackupWork,
 ): DutyDefinition => ({
   name: BACKUP_DUTY,
-  // For claims that no pod has mounted.
+  // The duty creates pods to mount the claims that no other pod has mounted.
   writes: { Pod: ['create', 'delete'] },
   need: {
     exists: () => scheduleIn(store.view) !== undefined && work.isFit(),

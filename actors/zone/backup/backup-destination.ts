@@ -6,7 +6,7 @@ export interface BucketAccess {
   readonly AWS_SECRET_ACCESS_KEY?: string;
   readonly AWS_SESSION_TOKEN?: string;
   readonly AWS_REGION?: string;
-  /** For a bucket that is not at Amazon. */
+  /** The endpoint of an S3-compatible service other than Amazon's. */
   readonly AWS_ENDPOINT_URL?: string;
 }
 
@@ -16,7 +16,7 @@ export interface BackupDestination {
   readonly write: (name: string, bytes: AsyncIterable<Uint8Array>) => Promise<void>;
   /** The names at the top level, or in a folder. A missing folder is empty. */
   readonly list: (folder?: string) => Promise<readonly string[]>;
-  /** Removes a backup, and before it the folder with its volumes. */
+  /** Removes a backup, after first removing the folder with its volumes. */
   readonly remove: (name: string) => Promise<void>;
   /** Removes the remains, if any, of a file whose writer died. */
   readonly clear: (name: string) => Promise<void>;

@@ -12,7 +12,10 @@ import type { ChunkCipher } from './backup-cipher.ts';
 import { backupLock } from './backup-key.ts';
 import type { BackupLock } from './backup-key.ts';
 
-/** Raise it when anything in the file changes its meaning; older programs then refuse it by name. */
+/**
+ * The backup format version. Raise it when anything in the file changes its meaning, so that older releases refuse the
+ * file with a clear error.
+ */
 export const BACKUP_VERSION = 1;
 const MAGIC = Buffer.from('SKEINBAK');
 const PREFIX_BYTES = MAGIC.length + 8;
@@ -78,7 +81,10 @@ function framed(chunk: Uint8Array): Buffer {
 export interface OpenBackup<M> {
   readonly label: BackupLabel;
   readonly manifest: M;
-  /** The state, in chunks. Throws `corrupt` for a damaged or shortened file, so use nothing of it before its end. */
+  /**
+   * The store's state, in chunks. Throws `corrupt` for a damaged or truncated file, so do not use any chunk before all
+   * have been read.
+   */
   readonly state: AsyncIterable<Uint8Array>;
   readonly close: () => Promise<void>;
 }

@@ -6,7 +6,7 @@ import { z } from 'zod';
 const base64Of = (bytes: number) =>
   z.base64().refine((text) => Buffer.from(text, 'base64').length === bytes);
 
-/** Both are in base64. */
+/** The public key and salt, both in base64. */
 export const backupLock = z.object({ publicKey: base64Of(32), salt: base64Of(16) });
 
 export type BackupLock = z.infer<typeof backupLock>;

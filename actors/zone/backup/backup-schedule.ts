@@ -61,7 +61,7 @@ export interface BackupReport {
   /** Set while the last attempt failed. */
   readonly failedAtMs?: number;
   readonly why?: string;
-  /** The peer that tried. */
+  /** The peer that made the last attempt. */
   readonly by: string;
 }
 
@@ -82,7 +82,10 @@ export const reportIn = (view: Records) => read(view, reportKey) as BackupReport
 
 type Rhythm = Pick<BackupSchedule, 'everySeconds' | 'atSeconds'>;
 
-/** Periods begin at the same moments for every peer, whoever made the last backup. */
+/**
+ * The number of the backup period that contains a time. Periods begin at the same moments on every peer, whichever peer
+ * made the last backup.
+ */
 const periodOf = ({ everySeconds, atSeconds }: Rhythm, atMs: number): number =>
   Math.floor((atMs / 1_000 - atSeconds) / everySeconds);
 
@@ -137,7 +140,10 @@ export function outdated(
   return names.filter(isOurs).sort().slice(0, -keep);
 }
 
-/** Only an administrator may use that resource, which the leader has already checked. */
+/**
+ * The schedule is written through the `backupschedules` resource. The leader has already checked that the user may use
+ * that resource.
+ */
 export const backupRule: RecordRule = {
   prefix: PREFIX,
   refuse: ({ key }, { behalf }) => {

@@ -35,7 +35,7 @@ export interface VolumeBackup extends Pick<ClaimReading, 'write' | 'signal'> {
 
 const NAMED_LIMIT = 3;
 
-/** Skips the claims that an earlier attempt saved. Tries all others, and then throws if any failed. */
+/** Saves each claim that no earlier attempt has saved. After trying all of them, throws if any claim failed. */
 export async function saveVolumes(backup: VolumeBackup): Promise<void> {
   const { name, label, schedule, destination, view, readClaim, write, signal } = backup;
   const { lock, freeze = false } = schedule;
@@ -48,7 +48,8 @@ export async function saveVolumes(backup: VolumeBackup): Promise<void> {
     const hasFiles = claim.status?.phase === 'Bound' && claim.spec?.volumeMode !== 'Block';
     if (saved.has(file) || deletionTimestamp !== undefined) continue;
     if (isRestorePending(claim)) {
-      // Otherwise this backup would count as complete, and retention would remove those that have the data.
+      // Report a failure. Otherwise this backup would count as complete, and retention would remove older backups that
+      // have the claim's data.
       failures.push(
         `${qualifiedName(claim)}: the claim is waiting for skein restore FILE --volumes`,
       );

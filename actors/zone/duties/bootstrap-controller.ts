@@ -15,7 +15,7 @@ export interface BootstrapObject<K extends KindName = KindName> {
   /** This key exists in the store once the object has been created, even if the object is deleted later. */
   readonly key: string;
   readonly kind: K;
-  /** The object has no namespace. */
+  /** The name of the object, which is cluster-scoped. */
   readonly name: string;
   readonly object: (view: ObjectView) => ObjectTypes[K];
 }

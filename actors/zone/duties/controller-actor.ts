@@ -20,9 +20,9 @@ import { failurePlan, recoveryWrites } from './sync-failure.ts';
 import type { WorkQueue } from './work-queue.ts';
 import { createWorkQueue } from './work-queue.ts';
 
-/** The most writes at once, each for another key. */
+/** The maximum number of concurrent writes, each for a different key. */
 const IN_FLIGHT_LIMIT = 32;
-/** The most keys that are reconciled in one turn, so that other actors get theirs. */
+/** The maximum number of keys reconciled in one turn, so that other actors get to run. */
 const KEYS_PER_TURN = 16;
 /** The maximum number of concurrent writes that wait for webhooks. They do not block other writes. */
 const WAITING_LIMIT = 256;
@@ -281,7 +281,10 @@ export const controllerActor: Actor<ControllerMessage, ControllerState, Controll
   stopped: (state) => state.unsubscribe(),
 };
 
-/** Scans all objects once. From then on, only the first object of an awaited kind makes a difference. */
+/**
+ * Decides whether the controller's duty is needed. Scans all objects once; after that, the first object of an awaited
+ * kind makes the duty needed.
+ */
 function needOf({ allKeys }: Controller, awaited: readonly KindId[], { view }: Objects): DutyNeed {
   let isNeeded: boolean | undefined;
   return {

@@ -38,25 +38,26 @@ export interface Moment {
   /** Milliseconds since the Unix epoch. */
   readonly nowMs: number;
   readonly random: Random;
-  /** The uids of new pods that webhooks or policies refused when this was decided before, with the reason. */
+  /** The uids of new pods that webhooks or policies refused in an earlier attempt at this plan, with the reason. */
   readonly refusedPods?: ReadonlyMap<string, string> | undefined;
-  /** How many plans for this key were too large for a transaction since it last had nothing to do. */
+  /** How many plans for this key were too large for a transaction since the key was last fully reconciled. */
   readonly tooLarge?: number | undefined;
 }
 
 export interface Controller {
-  /** Also used as the name of its duty and the source of its events. */
+  /** The controller's name, which is also the name of its duty and the source of its Events. */
   readonly name: string;
   /** Everything that its plans may write, apart from Events. */
   readonly writes: DutyRights;
   /** The controller starts once an object of these kinds exists. If absent, it always runs. */
   readonly awaits?: readonly KindId[];
-  /** The kinds whose changes may concern it. */
+  /** The kinds that the controller watches. */
   readonly kinds: WatchedKinds;
   /** The keys to reconcile after a change. */
   readonly keysOf: (change: ObjectChange, view: ObjectView) => readonly string[];
   /**
-   * For decisions that also depend on records: reports the affected keys from now on. Returns a function that stops it.
+   * For controllers that also depend on store records other than objects: reports the affected keys from now on.
+   * Returns a function that stops the watch.
    */
   readonly watchRecords?: (
     view: ObjectView,

@@ -11,7 +11,7 @@ export interface BootstrapDefinitions {
   readonly duty: string;
   /** The prefix of the records of which definitions have been created. */
   readonly prefix: string;
-  /** A CustomResourceDefinition each, as JSON. */
+  /** The CustomResourceDefinitions, each as JSON text. */
   readonly definitions: readonly string[];
 }
 

@@ -32,7 +32,7 @@ const RENEW_FRACTION = 1 / 4;
  */
 const SAFETY_FRACTION = 1 / 10;
 const RETRY_MS = 300;
-/** If the lock stays free, the peer of rank n takes the duty after n times this. */
+/** If the lock stays free, the peer of rank n takes the duty after n times this delay. */
 const TAKEOVER_DELAY_MS = 1_000;
 
 export interface DutyArguments {
@@ -63,7 +63,7 @@ export type DutyMessage =
   | { readonly type: 'revoked'; readonly isDone: boolean };
 
 interface Tenure extends Lease {
-  /** By the monotonic clock. The work has stopped by then in any case. */
+  /** The end of the lease by the monotonic clock. The duty's work always stops before this time. */
   readonly validUntilMs: number;
 }
 
@@ -86,7 +86,10 @@ type DutyContext = Context<DutyMessage>;
 
 const CHECK: DutyMessage = { type: 'look' };
 
-/** The live peers of this zone that are not witnesses. This peer always counts, even before its facts have spread. */
+/**
+ * The live peers of this zone that are not witnesses. This peer always counts, even before its own state has been
+ * gossiped.
+ */
 function candidates(mesh: DutyArguments['mesh']): readonly string[] {
   const members = mesh.members();
   const zone = members.find(({ peer }) => peer === mesh.self)?.facts.zone;
@@ -112,7 +115,7 @@ const tenureOf = ({ id, ttlMs }: Lease, askedAtMs: number): Tenure => ({
 const renewAfter = (delayMs: number, leaseId: number, ctx: DutyContext): void =>
   ctx.after(`renew ${leaseId}`, delayMs, { type: 'renew', leaseId });
 
-/** The lock may be bound to any of these leases, so the work stops with the first one that could end. */
+/** The lock may be attached to any of these leases, so the work must stop before the earliest lease can expire. */
 function holdWith(state: DutyState, leases: readonly Tenure[], ctx: DutyContext): DutyState {
   const untilMs = Math.min(...leases.map(({ validUntilMs }) => validUntilMs));
   const leftMs = untilMs - ctx.clock.monotonicMs();
@@ -187,7 +190,7 @@ function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): Duty
   return holdWith(state, [to], ctx);
 }
 
-/** The lock is free, or may be. Takes it now, or later if peers with a better rank do not. */
+/** Called when the lock is or may be free. Takes the lock now, or later if no peer with a better rank takes it. */
 function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
   const { definition, mesh } = state.args;
   if (definition.need?.exists() === false) return state;
@@ -209,7 +212,8 @@ function checkLock(state: DutyState, ctx: DutyContext): DutyState {
   if (lock === undefined) return checkFreeLock(state, ctx);
   ctx.cancel('stand-in');
   const holder = parseHolder(lock.value);
-  // Left by an earlier run of this peer. Nobody renews it, so it is ended now instead of waiting.
+  // The lock was left by an earlier run of this peer. Its lease is no longer renewed, so revoke it instead of waiting
+  // for it to expire.
   if (holder?.peer === state.args.mesh.self) {
     revoke(state, holder.leaseId, ctx);
     ctx.after('look', DUTY_LEASE_MS, CHECK);
@@ -222,7 +226,7 @@ function granted(
   { outcome, askedAtMs }: Extract<DutyMessage, { type: 'granted' }>,
   ctx: DutyContext,
 ): DutyState {
-  // A request of an earlier tenure may be answered late. The first answer counts.
+  // A lease request from an earlier attempt to hold the duty may be answered late. Only the first response is used.
   if (!before.isGranting) {
     if (outcome.ok) revoke(before, outcome.value.id, ctx);
     return before;
@@ -273,7 +277,8 @@ function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState 
   );
   const state = withCurrentTerm(before, ctx);
   const isChangeDue = leases.length === 1 && !isGranting && lease.ttlMs !== state.term.ttlMs;
-  // A leader of release 0.2.0 refuses the move. There, the term applies from the next acquisition.
+  // A leader of release 0.2.0 refuses to move a lock to another lease. In that case the new term applies from the next
+  // acquisition.
   const mayChange = isChangeDue && hasLevelFeature(args.store.view, 'duty-lease-change');
   return mayChange ? requestLease(state, ctx) : state;
 }
@@ -294,7 +299,7 @@ function renewed(
   }
   const tenure = tenureOf(outcome.value, askedAtMs);
   renewAfter(tenure.ttlMs * RENEW_FRACTION, leaseId, ctx);
-  // If a move is still under way, its write may have failed.
+  // Retry an unfinished move of the lock to a new lease, because its write may have failed.
   moveLock(state, ctx);
   return holdWith(state, state.leases.with(index, tenure), ctx);
 }
@@ -357,7 +362,7 @@ export const dutyActor: Actor<DutyMessage, DutyState, DutyArguments> = {
           ? retry(giveUp(state, 'the lease was not renewed in time', ctx), ctx)
           : state;
       case 'revoked':
-        // Without a leader the request fails at once, and would fail again.
+        // Without a Raft leader the revocation fails at once, so wait before trying again.
         return message.isDone ? checkLock(state, ctx) : retry(state, ctx);
       case 'resign':
         ctx.cancel('look');

@@ -44,18 +44,18 @@ export type DutyRights = Readonly<
   Partial<Record<KindName | 'custom' | 'all', readonly DutyRight[]>>
 >;
 
-/** A task that one peer of the zone performs at a time. */
-/** Says whether a duty has any work to do. */
+/** Reports whether a duty has any work to do. */
 export interface DutyNeed {
   readonly exists: () => boolean;
-  /** Calls `changed` when the duty may have become needed. Returns a function that stops it. */
+  /** Calls `changed` when the duty may have become needed. Returns a function that stops the watch. */
   readonly watch: (changed: () => void) => () => void;
 }
 
+/** A task that one peer of the zone performs at a time. */
 export interface DutyDefinition {
-  /** Unique in the zone, and a valid DNS label. */
+  /** The duty's name, which must be unique in the zone and a valid DNS label. */
   readonly name: string;
-  /** Everything that its holder may write; the leader refuses all else. */
+  /** Everything that the duty's holder may write; the leader refuses all other writes. */
   readonly writes: DutyRights;
   /**
    * For a duty that may write in some namespaces only: why it may not write this object, although `writes` allows it.

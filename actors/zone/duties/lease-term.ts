@@ -3,7 +3,10 @@
 /** The term without lag. A holder that cannot reach a quorum stops within the term of its lease. */
 export const DUTY_LEASE_MS = 5_000;
 
-/** Longest first. There are few, because each change writes to the Raft log. A renewal can meet many stalls in a row. */
+/**
+ * The longer lease terms, longest first. There are only a few, because each change of term writes to the Raft log. One
+ * renewal can be delayed by many stalls in a row.
+ */
 const LONG_TERMS = [
   { fromLagMs: 2_000, ttlMs: 60_000 },
   { fromLagMs: 600, ttlMs: 30_000 },
@@ -20,7 +23,7 @@ export interface LeaseTerm {
 
 export const INITIAL_TERM: LeaseTerm = { ttlMs: DUTY_LEASE_MS, neededAtMs: 0 };
 
-/** A term grows at once and shrinks late. */
+/** The lease term grows as soon as lag requires, and shrinks only after a delay. */
 export function nextLeaseTerm(term: LeaseTerm, lagMs: number, nowMs: number): LeaseTerm {
   const ttlMs = LONG_TERMS.find(({ fromLagMs }) => lagMs >= fromLagMs)?.ttlMs ?? DUTY_LEASE_MS;
   const keepsTerm = ttlMs < term.ttlMs && nowMs - term.neededAtMs < SHORTEN_AFTER_MS;

@@ -2,7 +2,7 @@
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 
-/** The end of MurmurHash3. FNV alone is too regular in the last characters to rank peers. */
+/** MurmurHash3's finalizer. FNV alone mixes the last characters too weakly to rank peers. */
 function avalanche(hash: number): number {
   let mixed = hash;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);

@@ -9,18 +9,21 @@ import type { Moment, Plan } from './controller.ts';
  * allocation records.
  */
 export const PLAN_LIMIT = OPERATIONS_LIMIT - 8;
-/** The most independent writes in one plan, so that one that fails delays only these. */
+/** The maximum number of independent writes in one plan, so that a failing write delays only a few others. */
 export const BURST_LIMIT = 50;
-/** A third of a transaction. The rest is for the owner's status, Events, and what admission adds. */
+/**
+ * The byte limit for the objects of one plan: a third of a transaction. The rest is for the owner's status, Events, and
+ * additions by admission.
+ */
 export const BURST_BYTES = 512 * 1024;
-/** After so many plans that were too large, every burst has one object. */
+/** After this many plans that were too large for a transaction, each plan writes only one object. */
 export const HALVINGS_LIMIT = Math.ceil(Math.log2(PLAN_LIMIT));
 
 type Refusals = Pick<Moment, 'tooLarge'>;
 
 const frozenSizes = new WeakMap<object, number>();
 
-/** About the bytes that an object takes in a transaction. */
+/** The approximate size of an object in a transaction, in bytes. */
 export function sizeOf(object: object): number {
   const size = frozenSizes.get(object) ?? Buffer.byteLength(JSON.stringify(object));
   if (Object.isFrozen(object)) frozenSizes.set(object, size);
@@ -51,7 +54,7 @@ export function takeBurst<T extends object>(
   return over === -1 ? first : first.slice(0, Math.max(1, over));
 }
 
-/** Takes the first of these writes; the rest follows at once. */
+/** A plan with the first batch of these writes. The key is requeued at once for the remaining writes. */
 export function burstOf(all: readonly ObjectWrite[]): Plan {
   const writes = takeBurst(all, BURST_LIMIT);
   return { writes, ...(writes.length < all.length && { requeueAfterMs: 0 }) };

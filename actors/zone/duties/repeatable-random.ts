@@ -3,7 +3,7 @@
 import type { Random } from '../../../runtime/index.ts';
 
 interface Drawn {
-  /** The limit of an integer, the negative length of bytes, 0 for a fraction. */
+  /** Identifies the request: the upper bound for an integer, the negated length for bytes, or 0 for a fraction. */
   readonly what: number;
   readonly value: number | Uint8Array;
 }

@@ -58,7 +58,8 @@ export function failurePlan(
   const message = `the controller ${controller.name} cannot process this object: ${why}`;
   const notes = [{ ...subject, type: 'Warning', reason: REASON, message } as const];
   const old = subject.about.status?.conditions;
-  // A write of the status wakes the controller again, so a changed message does not cause another.
+  // Each status write wakes the controller again, so an existing condition is not rewritten when only its message
+  // changes.
   if (!ownsConditions(controller, subject, view) || findCondition(old, CONDITION) !== undefined) {
     return { writes: [], notes };
   }

@@ -7,7 +7,7 @@
 
 import type { Random } from '../../../runtime/index.ts';
 
-/** The most keys in the queue. Beyond that it only remembers that all keys must be listed again. */
+/** The maximum number of keys in the queue. On overflow, the queue only records that all keys must be listed again. */
 export const WAITING_LIMIT = 50_000;
 
 const FIRST_BACKOFF_MS = 10;
@@ -17,7 +17,7 @@ export interface WorkQueue {
   readonly add: (key: string) => void;
   /** Takes the key that has waited longest, in order to reconcile it. */
   readonly take: () => string | undefined;
-  /** Call this when `key` was reconciled. It waits again if it was added meanwhile. */
+  /** Call this when `key` has been reconciled. The key is queued again if it was added in the meantime. */
   readonly done: (key: string) => void;
   /** Counts a failure, and returns the time until the next attempt: exponential with jitter. */
   readonly backoffMs: (key: string, random: Random) => number;

@@ -34,11 +34,11 @@ import {
 export const ALERT_DUTY = 'alerts';
 /** An alert resolves after the object has been healthy for this long, so that a flapping symptom is one alert. */
 const RESOLVE_AFTER_MS = 120_000;
-/** The effects of a lost machine take longer to fix. */
+/** The longer resolve delay for alerts about machines, because the effects of a lost machine take longer to fix. */
 const MACHINE_RESOLVE_AFTER_MS = 300_000;
-/** Timestamps of objects have a resolution of one second. */
+/** The minimum delay between checks, because object timestamps have a resolution of one second. */
 const LEAST_MS = 1_000;
-/** Timers cannot be longer than a few weeks. */
+/** The maximum delay between checks, because timers cannot be longer than a few weeks. */
 const LONGEST_MS = 86_400_000;
 const FULL_MS = 60_000;
 
@@ -135,7 +135,7 @@ export function alertController(records: Pick<StoreView, 'count' | 'get' | 'rang
 
 const isChecked = (kind: string): boolean => (CHECKED_KINDS as readonly string[]).includes(kind);
 
-/** The start time of each symptom. A symptom without one counts from when it was first seen here. */
+/** The start time of each symptom. A symptom without a start time counts from when this controller first saw it. */
 function agesOf(
   symptoms: readonly Symptom[],
   key: string,

@@ -41,7 +41,7 @@ export interface AlertProblem extends AlertSubject {
   readonly machines?: readonly string[] | undefined;
   /** The container log whose last lines explain more. */
   readonly log?: ContainerLogRef | undefined;
-  /** The ids of alerts that explain this one, if they are firing. */
+  /** The ids of the alerts that would explain this problem if they are firing. */
   readonly because?: readonly string[] | undefined;
 }
 
@@ -57,7 +57,7 @@ export interface Symptom extends AlertProblem {
 export interface Alert extends AlertProblem {
   readonly sinceMs: number;
   readonly firedAtMs: number;
-  /** Distinguishes the namespace from a later one of the same name. */
+  /** Distinguishes the namespace from a later namespace of the same name. */
   readonly namespaceUid?: string | undefined;
 }
 
@@ -68,7 +68,7 @@ export const silencesPrefix = `${PREFIX}silences/`;
 export const alertsEnd = prefixEnd(PREFIX);
 export const alertsPrefix = PREFIX;
 
-/** Such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so ids are unique. */
+/** An alert's id, such as `deployment.shop.web` or `node.p3`. Kinds and namespaces have no dots, so ids are unique. */
 export const idOf = ({ kind, namespace, name }: AlertSubject): string =>
   [kind.toLowerCase(), namespace, name].filter((part) => part !== '').join('.');
 
@@ -89,12 +89,14 @@ export const firingIn = (records: Records): ReadonlyMap<string, Alert> =>
 /** The maximum number of firing alerts. More would not help, and each is a record in the store. */
 export const FIRING_LIMIT = 500;
 
-/** Past `FIRING_LIMIT`, each namespace may still have so many, up to twice that limit in all. */
+/**
+ * Once `FIRING_LIMIT` is reached, each namespace may still have this many alerts, up to twice `FIRING_LIMIT` in total.
+ */
 const RESERVED_ALERTS = 10;
-/** For texts that quote the status of an object. */
+/** The maximum length of alert texts that quote an object's status. */
 const TEXT_LIMIT = 2_000;
 
-/** Whether the namespace may have one more alert. `kinds` are those that alerts can be about. */
+/** Whether the namespace may have one more alert. `kinds` lists the kinds that alerts can be about. */
 export function hasAlertCapacity(
   records: Pick<StoreView, 'count'>,
   namespace: string,

@@ -60,7 +60,7 @@ export const listenersOf = ({ view }: Pick<Objects, 'view'>): readonly Listener[
       severity: spec?.severity ?? ('warning' satisfies AlertSeverity),
     }));
 
-/** Without a notification, the receiver gets only a heartbeat. */
+/** Sends a notification to a receiver, or only a heartbeat if there is no notification. */
 export async function deliver(
   notifier: Notifier,
   name: string,

@@ -71,7 +71,7 @@ function found(
   const findings = hasReceivers(objects.view) ? outcome.value : { findings: [], absent: [] };
   const firing = firingIn(store.view);
   const seen = seenAfter(state.seen, findings, firing, nowMs);
-  // The rest comes with the next examination.
+  // Writes beyond the limit are made after the next round of checks.
   const success = findingWrites(seen, firing, nowMs).slice(0, WRITES_LIMIT);
   ctx.after('look', nextExaminationMs(seen, nowMs, EXAMINATION_INTERVAL_MS), CHECK);
   if (success.length === 0) return { ...state, seen, isBusy: false };

@@ -28,7 +28,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 
 /** How long a fault must last before it fires, by check. */
 const AFTER_MS: Readonly<Record<string, number>> = {
-  // Short, so that it is sent together with the alert about the lost machine.
+  // A short delay, so that the alert about fault tolerance is sent together with the alert about the lost machine.
   margin: 20_000,
   answers: 5 * MINUTE_MS,
   'single writers': 5 * MINUTE_MS,
@@ -47,7 +47,7 @@ const AFTER_MS: Readonly<Record<string, number>> = {
   versions: HOUR_MS,
 };
 
-/** Writes stop soon, or have stopped. */
+/** The checks whose faults are critical, because they mean that writes have stopped or may stop soon. */
 const CRITICAL = new Set(['margin', 'room']);
 
 /**

@@ -17,7 +17,9 @@ const LINE_LENGTH_LIMIT = 300;
 const LOG_LIMIT_BYTES = 16 << 10;
 /** A notification waits no longer than this for a pod log. */
 const LOG_TIMEOUT_MS = 5_000;
-/** The maximum number of pod logs per notification. With more alerts than that, the alerts themselves say enough. */
+/**
+ * The maximum number of pod logs per notification. With more alerts than that, the alert texts are informative enough.
+ */
 const LOGS_LIMIT = 3;
 
 export async function detailsOf(

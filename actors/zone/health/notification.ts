@@ -32,14 +32,14 @@ export interface AlertNotification extends NotificationSource {
   readonly alerts: readonly NotifiedAlert[];
 }
 
-/** Further alerts are only counted. */
+/** The maximum number of alerts listed in a notification. Further alerts are only counted. */
 const LISTED_ALERTS_LIMIT = 10;
 const FOLLOWERS_LIMIT = 10;
 
 const listed = (lines: readonly string[], limit: number): readonly string[] =>
   lines.length <= limit ? lines : [...lines.slice(0, limit), `and ${lines.length - limit} more`];
 
-/** The output of programs may contain any control characters. */
+/** Replaces control characters, which container output may contain, with spaces. */
 const plain = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, ' ');
 
 /** The details that are looked up when a topic is sent, as lines of text. */

@@ -26,7 +26,7 @@ import { backoffAfter } from './receivers/retry-backoff.ts';
 import type { ReceiverBackoff } from './receivers/retry-backoff.ts';
 
 const HEARTBEAT_INTERVAL_MS = 60_000;
-/** Silences expire, and the wall clock may be changed. */
+/** The interval of periodic checks, needed because silences expire and the wall clock may be changed. */
 const CHECK_INTERVAL_MS = 600_000;
 const LEAST_MS = 1_000;
 type NotifierMessage =
@@ -38,7 +38,7 @@ type NotifierMessage =
   | {
       readonly type: 'told';
       readonly receiver: string;
-      /** Empty for a heartbeat. */
+      /** The notification's group; empty for a heartbeat. */
       readonly group: string;
       readonly outcome: Result<void>;
     };

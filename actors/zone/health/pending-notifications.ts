@@ -31,7 +31,7 @@ const MACHINE_LOSS_RULES = new Set([
 export interface AlertDelivery {
   /** The alert as it was sent, for the later notification that it is resolved. */
   readonly alert: Alert;
-  /** By receiver name: when it was last notified, of what, and with which severity. */
+  /** For each receiver name: when the receiver was last notified, of which rule, and with which severity. */
   readonly by: Readonly<
     Record<
       string,
@@ -74,7 +74,7 @@ export interface Listener {
 
 export const groupOf = ({ rule, namespace }: Alert): string => `${rule}/${namespace}`;
 
-/** The id of the alert that explains this one. */
+/** The id of the alert that explains the given alert. */
 function causeOf(
   id: string,
   alert: Alert,
@@ -128,7 +128,10 @@ export function topicsOf({
     });
 }
 
-/** A consequence often resolves a little later than its cause. */
+/**
+ * Tracks since when each alert has had no explaining alert. An alert often resolves a little later than its cause, so
+ * it is not sent at once.
+ */
 export const aloneAfter = (
   topics: readonly Topic[],
   before: ReadonlyMap<string, number>,
@@ -165,7 +168,8 @@ export function pendingNotifications(
       for (const topic of topics) {
         if (isWorse(severity, topic.severity)) continue;
         const last = snapshot.deliveries.get(topic.id)?.by[receiver];
-        // A machine that was short of memory may have been lost since.
+        // A changed rule counts as a new alert: for example, a machine that was short of memory may have been lost
+        // since.
         const isNew =
           last === undefined ||
           isWorse(topic.severity, last.severity) ||
@@ -176,7 +180,7 @@ export function pendingNotifications(
         const its = groupFor(topic.alert);
         if (dueMs <= nowMs) due.add(groupOf(topic.alert));
         else nextMs = Math.min(nextMs, dueMs);
-        // All other new topics are sent with it.
+        // New topics are included even if not yet due, so that they share the group's next notification.
         if (isNew || dueMs <= nowMs) its.firing.push(topic);
         else its.known.push(topic);
       }

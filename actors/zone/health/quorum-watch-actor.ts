@@ -24,7 +24,10 @@ export const QUORUM_TIMEOUT_MS = 30_000;
 const TURN_MS = 10_000;
 const CHECK_INTERVAL_MS = 5_000;
 
-/** The gossiped fact that shows other peers that the alert has been sent. It disappears with this peer. */
+/**
+ * The gossiped fact that shows other peers that this peer has sent the no-quorum alert. It disappears when this peer
+ * does.
+ */
 const NOTIFIED_FACT = 'hasToldNoQuorum';
 
 interface WatchArguments extends Pick<NotifierWork, 'source' | 'notify'> {
@@ -147,8 +150,8 @@ function notifyAll(state: WatchState, ctx: Context<WatchMessage>): void {
 }
 
 /**
- * Tells the notified receivers that the alert is resolved, on a best-effort basis. The duties handle everything else
- * again.
+ * Sends the resolved notification to the receivers that got the alert, on a best-effort basis. With the quorum
+ * restored, the alert duties take over again.
  */
 function end(state: WatchState, ctx: Context<WatchMessage>): void {
   const { args, told, rests } = state;

@@ -18,7 +18,7 @@ const LONGEST_SECONDS = 31 * 86_400;
 const text = (length: number) => z.string().max(length);
 
 export const silenceRequest = z.object({
-  /** Absent for every rule. */
+  /** The alert rule to silence; absent to silence every rule. */
   rule: text(64).optional(),
   /** The name of an alert's subject or of a machine. */
   name: text(253).optional(),
@@ -66,7 +66,7 @@ export const labelsOf = (problem: AlertProblem): Readonly<Record<string, string>
   };
 };
 
-/** Each silence is compared with every alert. */
+/** Caches parsed selectors, because each silence is compared with every alert. */
 const selectors = new WeakMap<Silence, ReturnType<typeof parseLabelSelector>>();
 
 const matchesSilence = (silence: Silence, problem: AlertProblem): boolean => {
@@ -110,7 +110,10 @@ export function silencedBy(
     : undefined;
 }
 
-/** Only users of that resource set silences, which the leader has already checked. Expired silences may be deleted. */
+/**
+ * Silences are set through the `alertsilences` resource, and the leader has already checked the user's access to it.
+ * Expired silences may be deleted.
+ */
 export const silenceRule = (duty: string): RecordRule => ({
   prefix: silencesPrefix,
   refuse: ({ value }, { behalf }) => {

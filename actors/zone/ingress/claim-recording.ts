@@ -13,7 +13,7 @@ import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import { NO_PLAN } from '../duties/controller.ts';
 import type { Plan } from '../duties/controller.ts';
 
-/** This duty runs in every zone from its bootstrap on, so it sees the first claim. */
+/** The duty that records claims. It runs in every zone from bootstrap on, so it sees the very first claim. */
 export const GATEWAY_DUTY = 'gateway';
 
 export const hostClaimsRule: RecordRule = {
@@ -36,7 +36,7 @@ export function planClaims({ tickets, usage }: RouteTable, records: StoreView): 
     wanted.set(claimsKeyOf(namespace), formatNumbers(own));
   }
   const changed = [...wanted].filter(([key, value]) => records.get(key)?.value !== value);
-  // It comes last: from then on, a claim without a ticket is not inherited.
+  // Write `CLAIMS_KEY` last: once it exists, a claim without a ticket no longer counts as inherited from release 0.2.0.
   if (records.get(CLAIMS_KEY) === undefined) {
     const used = new Map(usage.map(({ namespace, entries }) => [namespace, entries]));
     changed.push([CLAIMS_KEY, formatNumbers(used)]);

@@ -15,7 +15,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../duties/controller.ts';
 import { ingressKeys, withRouteTable } from './table-keys.ts';
 
-/** The Services and Secrets of a new Ingress often come after it. */
+/** How long to wait before reporting missing Services and Secrets, which are often created after their Ingress. */
 const GRACE_MS = 5_000;
 
 const keyOf = ({ metadata }: Stored<'Ingress'>): string =>

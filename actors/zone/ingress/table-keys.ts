@@ -8,7 +8,10 @@ import type { Controller } from '../duties/controller.ts';
 /** Reconciling this key brings the table up to date. */
 export const TABLE = 'table';
 
-/** `keysOf` returns the controller's keys for an object. `plan` is what it does whenever the table changes. */
+/**
+ * Connects a controller to the route table. `keysOf` returns the controller's keys for an object. `plan` runs whenever
+ * the table changes.
+ */
 export const withRouteTable = (
   controller: Controller,
   routes: RouteWatch,

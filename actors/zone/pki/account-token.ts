@@ -14,7 +14,7 @@ const headerOf = (alg: AccountAlgorithm, generation: number): string =>
     'base64url',
   );
 
-/** Undefined for tokens of other issuers. */
+/** The signature algorithm named by a token's header; undefined for tokens of other issuers. */
 function algorithmOf(header: string): AccountAlgorithm | undefined {
   try {
     const { alg } = JSON.parse(Buffer.from(header, 'base64url').toString('utf8')) as {
@@ -56,7 +56,7 @@ export function readAccountToken(
   }
   const bytes = Buffer.from(signature, 'base64url');
   if (!verify(Buffer.from(`${header}.${body}`), bytes, algorithm)) return undefined;
-  // The authority has signed it under this header, so it is well-formed.
+  // The cluster's authority has signed the token under this header, so the body is well-formed.
   const claims = JSON.parse(Buffer.from(body, 'base64url').toString('utf8')) as AccountClaims;
   const isNow = claims.nbf * 1_000 <= nowMs + CLOCK_SKEW_MS && nowMs < claims.exp * 1_000;
   return claims.iss === ACCOUNT_ISSUER && isNow ? claims : undefined;

@@ -6,9 +6,9 @@ import type { KeyedCertificate } from './x509-authority.ts';
 export interface KubeconfigFields {
   readonly cluster: string;
   readonly name: string;
-  /** `https://host:port` */
+  /** The API server's URL: `https://host:port`. */
   readonly server: string;
-  /** PEM */
+  /** The certificate of the API's certificate authority, in PEM. */
   readonly apiAuthority: string;
   readonly client: KeyedCertificate;
 }

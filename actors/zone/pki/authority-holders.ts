@@ -35,9 +35,15 @@ import {
 } from './records.ts';
 import type { PeerRecord } from './records.ts';
 
-/** If a copy could not be written to the log, it is tried again after this time, as the only holder might fail. */
+/**
+ * The retry delay for writing an encrypted copy of the CA keys to the Raft log. The write is retried because the only
+ * holder might fail.
+ */
 const SHARE_RETRY_MS = 1_000;
-/** With fewer holders, the loss of one or two machines could lose the authority permanently. */
+/**
+ * The minimum number of peers that hold the CA keys. With fewer, the loss of one or two machines could lose the keys
+ * permanently.
+ */
 const HOLDERS_MIN = 3;
 
 export interface AuthorityHolder {
@@ -52,7 +58,7 @@ export interface AuthorityHolderOptions {
   readonly sealingKey: SealingKey;
   readonly log: Logger;
   readonly clock: Clock;
-  /** The authority of a new cluster, at its founder. */
+  /** The CA keys of a new cluster; set only on the peer that bootstraps the cluster. */
   readonly founded?: Authority | undefined;
 }
 
@@ -75,7 +81,10 @@ const unchanged = ({ key, modRevision }: KeyValue): Compare => ({
 export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder {
   const { store, self, sealingKey, log, clock } = options;
   let held = options.founded;
-  /** The revision of this peer's copy in the log. A founder has the authority before the log does. */
+  /**
+   * The revision of this peer's encrypted copy of the CA keys in the store. The bootstrapping peer has the keys before
+   * the store does.
+   */
   let boxedAt = 0;
   const inProgress = new Set<string>();
   let again: Timer | undefined;
@@ -133,7 +142,10 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     }
   };
 
-  /** Copies are removed only when every peer that should have one does, since all holders are needed until then. */
+  /**
+   * Surplus copies of the CA keys are removed only once every intended holder has a copy, since all current holders are
+   * needed until then.
+   */
   const takeAway = (): void => {
     const status = store.status();
     if (held === undefined || status.role !== 'leader') return;
@@ -151,7 +163,10 @@ export function holdAuthority(options: AuthorityHolderOptions): AuthorityHolder 
     }
   };
 
-  /** Undefined for an invalid key of that peer. This runs while the log is applied and must not throw. */
+  /**
+   * Encrypts the CA keys for a peer; undefined if the peer's public key is invalid. This runs while the Raft log is
+   * applied and must not throw.
+   */
   const sealedTo = ({ peer, sealingKey: key }: PeerRecord, authority: Authority) => {
     try {
       return seal(Buffer.from(key, 'base64'), authorityPurpose, encodeAuthority(authority));

@@ -34,7 +34,7 @@ export function readBearerToken(text: string, verify: Verify, nowMs: number): Re
   const body = Buffer.from(claimsText, 'base64url');
   const signature = Buffer.from(signatureText, 'base64url');
   if (!verify(Buffer.concat([domain, body]), signature)) return refused();
-  // The authority has signed it, so it is well-formed.
+  // The cluster's authority has signed the token, so the body is well-formed.
   const claims = JSON.parse(body.toString('utf8')) as BearerClaims;
   return claims.expiresAtMs > nowMs ? ok(claims) : refused();
 }

@@ -29,8 +29,8 @@ export interface BootstrapPeer {
 }
 
 /**
- * Creates a cluster with one member. Its credentials are like those of a joiner, and contain the authority until the
- * store has it.
+ * Creates a cluster with one member. The member's credentials are like those of a joining peer, but also contain the CA
+ * keys until the store has them.
  */
 export async function foundCluster(
   founder: BootstrapPeer,
@@ -81,7 +81,7 @@ export async function bootstrapCredentials(
   };
 }
 
-/** The authority of a founder that is not in its log yet. */
+/** The CA keys in a bootstrapping peer's credentials, present until they are written to the store. */
 export function foundingAuthority({ founding }: Credentials): Authority | undefined {
   if (founding === undefined) return undefined;
   const decoded = decodeAuthority(Buffer.from(founding, 'base64'));
@@ -92,9 +92,9 @@ export function foundingAuthority({ founding }: Credentials): Authority | undefi
 const firstNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
 
 /**
- * Writes the first records of a cluster in one transaction: the cluster's own, its networks, the authority encrypted
- * for the founder, the founder as a member, the first namespaces and the system's priority classes. False when it must be
- * tried again.
+ * Writes the first records of a cluster in one transaction: the cluster record, the network settings, the first member
+ * with its encrypted copy of the CA keys, the first namespaces and the system's priority classes. Returns false if it
+ * must be retried.
  */
 export async function writeFounding(
   founder: BootstrapPeer,
@@ -134,7 +134,7 @@ export async function writeFounding(
   return written.ok;
 }
 
-/** The founder as a member, and the authority encrypted for it. */
+/** The bootstrapping peer's member record, and its encrypted copy of the CA keys. */
 export function bootstrapRecords(
   founder: BootstrapPeer,
   authority: Authority,

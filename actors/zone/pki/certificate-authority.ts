@@ -12,7 +12,7 @@ export interface AuthorityKeys {
 }
 
 export interface Authority extends AuthorityKeys {
-  /** The keys that are going to replace these. */
+  /** During a rotation, the keys that will replace the current keys. */
   readonly next?: AuthorityKeys;
 }
 

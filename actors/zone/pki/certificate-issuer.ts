@@ -28,7 +28,10 @@ export interface Lifetimes {
 
 const DAY_MS = 86_400_000;
 
-/** After a recovery from an old replica, a peer may be on no member list. Its API can still be reached for a year. */
+/**
+ * The default certificate lifetimes. After a recovery from an old Raft replica, a peer may be on no member list, but
+ * its API can still be reached for a year.
+ */
 export const usualLifetimes: Lifetimes = {
   membershipMs: 400 * DAY_MS,
   servingMs: 365 * DAY_MS,
@@ -42,13 +45,13 @@ export interface Issuer {
       readonly cluster: string;
       readonly peer: PeerId;
       readonly zone: string;
-      /** The certificate is valid from now, but not before this time. */
+      /** The earliest start of validity: the certificate is valid from now or from this time, whichever is later. */
       readonly notBeforeMs: number;
     },
   ) => Uint8Array;
   /**
-   * For a peer's API, which containers reach at `apiAddress`. Errors: invalid, when the request was not signed with its
-   * own key.
+   * Signs a serving certificate for a peer's API, which containers reach at `apiAddress`. Errors: invalid, when the
+   * request was not signed with its own key.
    */
   readonly serving: (
     authority: AuthorityKeys,
@@ -63,7 +66,7 @@ export interface Issuer {
     claims: AccountClaims,
     algorithm: AccountAlgorithm,
   ) => string;
-  /** Valid for `lifeMs`, if that is shorter than the default. */
+  /** Signs a client certificate. It is valid for `lifeMs` if that is shorter than the default. */
   readonly client: (
     authority: AuthorityKeys,
     request: string,

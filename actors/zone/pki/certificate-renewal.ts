@@ -54,7 +54,7 @@ export function keepRenewed(
     if (!isStopped) timer = clock.setTimer(delayMs, check);
   };
 
-  /** How long until the renewal; 0 when it is due. */
+  /** The time until renewal is due; 0 if it is due now. */
   const leftIn = ({ notBeforeMs, notAfterMs }: ReturnType<Renewable['period']>): number => {
     const nowMs = clock.wallMs();
     const leftMs = notAfterMs - fraction * (notAfterMs - notBeforeMs) - nowMs;

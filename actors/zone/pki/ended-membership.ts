@@ -1,4 +1,5 @@
-// Builds the transaction that ends a membership: the peer's record, name, authority and seat in the zone. Pure.
+// Builds the transaction that ends a membership: ends the peer's record, frees its name, and removes its CA keys and
+// its Raft replica. Pure.
 
 import { forgetReplicasOf } from '../../../consensus/index.ts';
 import type { KeyValue, StoreView, Transaction } from '../../../consensus/index.ts';

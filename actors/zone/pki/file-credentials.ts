@@ -11,26 +11,28 @@ const schema = z.object({
   cluster: z.string(),
   zone: z.string(),
   name: z.string(),
-  /** In base64. */
+  /** The membership certificate, in base64. */
   membership: z.string(),
   membershipKey: z.string(),
   apiKey: z.string(),
-  /** PEM */
+  /** The certificate of the API's certificate authority, in PEM. */
   apiAuthority: z.string(),
   servingCertificate: z.string(),
   servingKey: z.string(),
   /** True for a witness; it stays one as long as it is a member. */
   isWitness: z.literal(true).optional(),
   introductions: z.array(z.object({ peer: z.string(), addresses: z.array(z.string()) })),
-  /** Set when somebody ended the membership: the message that said so. Only a new token brings this peer back. */
+  /** Set when the membership was ended: the message that reported it. This peer can rejoin only with a new token. */
   ended: z.string().optional(),
-  /** At the founder of a zone, from its request to federate until the first link to another zone is up. */
+  /**
+   * Set on the peer that bootstraps a zone, from its request to federate until the first link to another zone is up.
+   */
   isFederating: z.literal(true).optional(),
-  /** At the founder of a zone that was restored: which backup it was. */
+  /** Set on the peer that bootstraps a restored zone: identifies the backup. */
   restored: z.string().optional(),
-  /** At a founder: the authority in base64, until it is stored in the zone's log. */
+  /** Set on the peer that bootstraps a zone: the CA keys in base64, until they are stored in the zone's Raft log. */
   founding: z.string().optional(),
-  /** At a founder: the address ranges of its zone, until they are stored too. */
+  /** Set on the peer that bootstraps a zone: the zone's address ranges, until they are stored in the Raft log. */
   ranges: z.object({ services: z.array(z.string()), pods: z.array(z.string()) }).optional(),
 });
 
@@ -40,8 +42,8 @@ export type Credentials = z.infer<typeof schema>;
 const leftPath = (path: string): string => `${path}.left`;
 
 /**
- * Undefined when there are none. Rejects with corrupt, unavailable, or conflict when the peer of this directory has
- * left.
+ * Reads the credentials; undefined if none are stored. Rejects with corrupt, unavailable, or conflict when the peer of
+ * this directory has left.
  */
 export async function readCredentials(path: string): Promise<Credentials | undefined> {
   let text: string;

@@ -50,8 +50,8 @@ export async function renewAdminKubeconfig(
 }
 
 /**
- * The lifetime of the present certificate. It counts as long expired if it was removed or damaged, or if this machine
- * has become an administrator since, or if another authority than this one (PEM) has signed it.
+ * The validity period of the administrator's certificate. It counts as long expired if it was removed or damaged, if
+ * this machine has since become an administrator, or if the given authority (PEM) did not sign it.
  */
 export function adminPeriod(
   location: Pick<KubeconfigLocation, 'path' | 'name'>,
@@ -79,7 +79,7 @@ async function write(
   return ok(undefined);
 }
 
-/** An unreadable file is written again, and that reports what is wrong. */
+/** Reads a file; undefined if it is unreadable. The file is then written again, and that write reports any problem. */
 function textOf(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');

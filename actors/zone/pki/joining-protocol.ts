@@ -1,4 +1,4 @@
-// The requests that a peer may send to one that holds the cluster's authority.
+// The requests that a peer may send to a peer that holds the cluster's CA keys.
 
 import { z } from 'zod';
 import { joinRequest, federationRequest } from '../../../mesh/index.ts';
@@ -49,7 +49,7 @@ export type JoiningMessage =
   | {
       readonly type: 'sign-account';
       readonly claims: AccountClaims;
-      /** The bearer token of the user who asked for it. */
+      /** The bearer token of the user who requested the signature. */
       readonly proof?: string;
       readonly replyTo: ActorRef<Answer<string>>;
     }

@@ -1,4 +1,5 @@
-// Admits peers and signs certificates: here when this peer holds the authority, else through a peer that does.
+// Admits joining peers and signs certificates: locally if this peer holds the CA keys, otherwise through a peer that
+// does.
 
 import type { JoiningMessage } from './joining-protocol.ts';
 import { joiningProtocol } from './joining-protocol.ts';
@@ -43,7 +44,7 @@ import type { ClientSubject } from './x509-authority.ts';
 
 /** How often a decision is repeated when another write was faster. */
 const ATTEMPTS_LIMIT = 8;
-/** How long a peer without the authority waits for one that has it. */
+/** How long a peer without the CA keys waits for a response from a peer that has them. */
 const FORWARD_TIMEOUT_MS = 8_000;
 /** How many peers are asked, one after the other. */
 const FORWARDS_LIMIT = 3;

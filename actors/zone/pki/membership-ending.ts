@@ -7,10 +7,7 @@ import { inNameOf } from '../../objects/store/object-store.ts';
 import { endMembershipTransaction } from './ended-membership.ts';
 import { parsePeer, peerKey } from './records.ts';
 
-/**
- * If the end of a membership could not be written, it is tried again after this time, since the peer can still get in
- * until then.
- */
+/** The retry delay for recording the end of a membership. Until the write succeeds, the peer can still connect. */
 const RETRY_MS = 1_000;
 
 /** Watches members and leadership; returns a function that stops it. */

@@ -5,10 +5,10 @@ import type { PeerId, MembershipState } from '../../../mesh/index.ts';
 import { clusterKey, parsePeer, peerKey } from './records.ts';
 
 /**
- * Looks up a peer in this replica. The replica counts as up to date if it has heard of a leader within the last two
- * election timeouts. It may still miss the newest member, which then has to dial once more. Without a leader the
- * answer is `unknown`, so that the certificate alone decides: otherwise the peers of a zone that starts as a whole
- * could never connect.
+ * Looks up a peer in this Raft replica. The replica counts as up to date if it had contact with a leader within the
+ * last two election timeouts. It may still miss the newest member, which then has to dial again. Without a leader the
+ * result is `unknown`, so that the certificate alone decides: otherwise peers could never connect when a whole zone
+ * starts at once.
  */
 export function lookUpMembership(
   store: Pick<Store, 'view' | 'status'>,

@@ -24,7 +24,7 @@ export interface RemovalDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'member'>;
 }
 
-/** What decides whether a peer can be removed. */
+/** The facts about the zone that decide whether a peer can be removed. */
 export interface ZoneView {
   readonly self: PeerId;
   readonly voters: readonly PeerId[];
@@ -94,7 +94,7 @@ export async function removePeer(
     if (refusal !== undefined) return failed(refusal);
     last = await write(name, peer, kv, { store, objects, mesh }, clock, behalf);
     if (last.ok) return ok(peer);
-    // Its Node, or a duty that it holds, was written or deleted meanwhile.
+    // Retry if the peer's Node, or the lock of a duty that it holds, was written or deleted meanwhile.
     if (last.error.code !== 'conflict' && last.error.code !== 'not-found') return last;
   }
   return last as Result<never>;

@@ -17,7 +17,7 @@ export type RotationStep = 'trusted' | 'signing' | 'serving';
 /** Readable by all peers. It is written when the cluster is founded, and again only if its authority is replaced. */
 export interface ClusterRecord extends PublicAuthority {
   readonly name: string;
-  /** The authority that is going to replace this one. */
+  /** During a rotation, the certificate authority that will replace the current one. */
   readonly next?: PublicAuthority & { readonly step: RotationStep };
 }
 
@@ -37,7 +37,7 @@ export interface TokenRecord {
   /** The Ed25519 public key that verifies joiners' proofs, in base64. */
   readonly publicKey: string;
   readonly zone: string;
-  /** The rights of the machines that join with it. */
+  /** The rights of the machines that join with this token. */
   readonly rights?: MemberRights;
   /** Set if the token admits a new zone named `zone`, and no machines. */
   readonly newZone?: {
@@ -47,7 +47,7 @@ export interface TokenRecord {
   };
   readonly uses: number;
   readonly usesLeft: number;
-  /** The user who created it. */
+  /** The user who created the token. */
   readonly createdBy: string;
   /** Milliseconds since the Unix epoch. */
   readonly createdAtMs: number;
@@ -68,9 +68,9 @@ export interface PeerRecord {
   /** The X25519 public key for secrets that only this peer may read, in base64. */
   readonly sealingKey: string;
   readonly admittedAtMs: number;
-  /** The rights of its join token. */
+  /** The rights that the peer's join token granted. */
   readonly rights?: MemberRights;
-  /** The id of the token with which it joined; absent for a founder. */
+  /** The id of the token with which the peer joined; absent for the peer that bootstrapped the zone. */
   readonly token?: string;
   /** Set when the membership ended. The record is kept, so that it stays ended. */
   readonly endedAtMs?: number;

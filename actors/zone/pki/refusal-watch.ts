@@ -6,13 +6,16 @@
 import type { MemberVerdict } from '../../../mesh/index.ts';
 
 /**
- * A peer was removed if it is refused for this long without any link. No replica is behind for seconds, and peers are
- * dialled every few seconds.
+ * A peer concludes that it was removed after being refused for this long without any connection. Raft replicas do not
+ * lag by seconds, and peers are dialled every few seconds.
  */
 const CONCLUDE_AFTER_MS = 3_000;
 
 export interface RefusalWatch {
-  /** `isLinked` says whether this peer has any link now. Undefined while there is nothing to conclude. */
+  /**
+   * Records a refusal by another peer. `isLinked` is whether this peer has any connection now. Returns undefined until
+   * a conclusion is possible.
+   */
   readonly heard: (
     verdict: MemberVerdict,
     isLinked: boolean,
@@ -40,7 +43,7 @@ export function createRefusalWatch(): RefusalWatch {
   };
 }
 
-/** The codes are those of member-judgement.ts. */
+/** Interprets the error code of a refused connection, as set in `mesh/identity/member-verification.ts`. */
 function meaningOf(code: string): 'ended' | 'stranger' | undefined {
   if (code === 'forbidden') return 'ended';
   return code === 'unavailable' ? 'stranger' : undefined;

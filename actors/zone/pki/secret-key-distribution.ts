@@ -39,7 +39,7 @@ import type { NewestKey } from './secret-keys.ts';
 /** How long other peers have to learn a new key before it is used. */
 const LEARNED_MS = 5_000;
 const RETRY_MS = 1_000;
-/** A leader gives up on a key that no peer has had for this long. */
+/** A leader treats an encryption key as lost once no peer has had it for this long. */
 const LOST_MS = 60_000;
 /** When idle, check this often for work that has become due. */
 const IDLE_INTERVAL_MS = 30_000;
@@ -66,7 +66,7 @@ export interface SecretKeyring extends SecretKeys {
   readonly all: () => readonly SecretKey[];
   /** Whether this peer can decrypt the Secrets that are written now. */
   readonly isReady: () => boolean;
-  /** Starts the work. `ask` gets the keys from a peer that stores them; its errors: unavailable. */
+  /** Starts managing the keys. `ask` fetches the keys from a peer that stores them, and may fail with `unavailable`. */
   readonly begin: (ask: AskForKeys) => void;
   readonly stop: () => void;
 }
@@ -160,7 +160,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     return boxes.length === 0 ? Promise.resolve(true) : write([], boxes.slice(0, 64));
   };
 
-  /** Seals some of the Secrets that are not sealed with the newest key; false when none is left. */
+  /** Re-encrypts a batch of the Secrets that are not encrypted with the newest key; false when none are left. */
   const sealSome = async (key: SecretKey): Promise<boolean> => {
     const late: KeyValue[] = [];
     const sealed: Operation[] = [];

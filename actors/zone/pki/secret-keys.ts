@@ -17,7 +17,7 @@ const KEY_LIFETIME_MS = 90 * 86_400_000;
 export interface NewestKey {
   readonly id: string;
   readonly madeAtMs: number;
-  /** The id of the key that follows, once all peers have had time to learn it. */
+  /** The id of the next encryption key, which takes over once all peers have had time to learn it. */
   readonly next?: string;
 }
 
@@ -63,7 +63,7 @@ export function keyHoldersOf(
     .map(({ peer }) => peer);
 }
 
-/** When a membership last ended: the former member knows the keys of that time. */
+/** The time at which a membership last ended. The former member knows the encryption keys of that time. */
 export const lastEndIn = (view: Records): number =>
   membersIn(view).reduce((last, { endedAtMs = 0 }) => Math.max(last, endedAtMs), 0);
 

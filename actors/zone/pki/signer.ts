@@ -19,7 +19,10 @@ import { grantedSubject, isForOwnPod } from './signing-rights.ts';
 import { subjectOf } from './x509-authority.ts';
 import type { ClientSubject } from './x509-authority.ts';
 
-/** A node's request may refer to a write so recent that this peer has not applied it yet. */
+/**
+ * How long to wait for this replica to catch up: a node's request may refer to a write that this peer has not applied
+ * yet.
+ */
 const CATCH_UP_TIMEOUT_MS = 2_000;
 
 export interface SignerOptions {
@@ -40,7 +43,10 @@ export interface SignerOptions {
   readonly mayMakeTokens: (proof: string, claims: AccountClaims) => Promise<boolean>;
 }
 
-/** `asker` is the peer that gets the answer. Errors: unavailable (this peer has no authority), forbidden, invalid. */
+/**
+ * Signs on behalf of the requesting peer, which receives the response. Errors: unavailable (this peer has no CA keys),
+ * forbidden, invalid.
+ */
 export interface Signer {
   /** The keys that decrypt Secrets: each member needs them for its pods. */
   readonly secretKeys: (requester: PeerId) => Result<readonly SecretKey[]>;
@@ -67,14 +73,17 @@ export function createSigner(options: SignerOptions): Signer {
     return record?.endedAtMs === undefined ? record : undefined;
   };
 
-  /** Whether the condition holds, at the latest once this peer has caught up. */
+  /** Whether the condition holds now, or after this peer's replica has caught up. */
   const holdsSoon = async (holds: () => boolean): Promise<boolean> => {
     if (holds()) return true;
     const caughtUp = await store.barrier(CATCH_UP_TIMEOUT_MS);
     return caughtUp.ok && holds();
   };
 
-  /** A user's request at the asking peer cannot be verified here, so only an administrator peer is trusted. */
+  /**
+   * This peer cannot verify the user behind a forwarded request, so only administrator peers are trusted to forward
+   * one.
+   */
   const isTrusted = (requester: PeerId): Promise<boolean> =>
     holdsSoon(() => {
       const member = memberOf(requester);

@@ -15,10 +15,13 @@ export const MASTERS = 'system:masters';
 
 /** Members of this group may view what runs in the zone; `replication/access/default-roles.ts` binds the role. */
 const PEERS_GROUP = 'skein:peers';
-/** Names the peer that a certificate belongs to, so that it ends with the membership. */
+/**
+ * The prefix of the group that names a certificate's peer, so that the certificate becomes invalid when the peer's
+ * membership ends.
+ */
 const PEER_GROUP = 'skein:peer:';
 
-/** The user that a member's machine acts as, until it asks for more. */
+/** The administrator identity of a member's machine, as used in its kubeconfig. */
 export const administratorOf = (name: string): ClientSubject => ({
   user: `admin:${name}`,
   groups: [MASTERS],
@@ -37,8 +40,8 @@ export const peerOfUser = (groups: readonly string[]): string | undefined =>
   groups.find((group) => group.startsWith(PEER_GROUP))?.slice(PEER_GROUP.length);
 
 /**
- * The subject of a certificate that a member asks for. A node that asks to be the administrator of its machine, as all
- * peers do, gets the certificate of the node. Undefined when it may not have one for this user.
+ * The certificate subject granted to a member. A member with only node rights that asks for its administrator identity,
+ * as all peers do, gets the node's identity instead. Undefined if the member may not have a certificate for this user.
  */
 export function grantedSubject(
   member: PeerRecord,

@@ -15,7 +15,7 @@ const RETRY_MS = 5_000;
 /** The most tokens deleted by one transaction; the rest follows at once. */
 const DELETED_AT_ONCE = 64;
 
-/** Returns a function that stops it. */
+/** Starts deleting expired tokens. Returns a function that stops the deletion. */
 export function collectTokens(store: Store, clock: Clock): () => void {
   let timer: Timer | undefined;
   let isDeleting = false;

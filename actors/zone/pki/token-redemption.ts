@@ -158,7 +158,10 @@ function refusalOf(
   return undefined;
 }
 
-/** Compares the revisions of the log, which do not depend on any clock. An ended record is never written again. */
+/**
+ * Whether the token was created after the membership ended. Compares store revisions, which depend on no clock; the
+ * record of an ended membership is never written again.
+ */
 const isNewer = (token: KeyValue | undefined, ended: KeyValue | undefined): boolean =>
   (token?.createRevision ?? 0) > (ended?.modRevision ?? 0);
 

@@ -35,13 +35,16 @@ export interface ClientSubject {
   readonly groups: readonly string[];
 }
 
-/** A clock that shows a time before this program was written is wrong: machines without a battery boot in the past. */
+/**
+ * The earliest plausible time: a clock that shows a time before this program was written is wrong. Machines without a
+ * clock battery boot in the past.
+ */
 export const WRITTEN_MS = Date.UTC(2026, 0, 1);
 
 /**
- * A validity period from now for `lifeMs` that tolerates a wrong clock, which may be ahead by half the lifetime, or
- * years behind. The verifier may have the right time, and the signing machine may get it later. The certificate is then
- * still valid, and is renewed.
+ * A validity period from now for `lifetimeMs` that tolerates a signer's clock that is ahead by half the lifetime, or
+ * years behind. The verifier may have the right time, and the signer's clock may be corrected later. The certificate
+ * then stays valid, and is renewed.
  */
 export const validity = (nowMs: number, lifetimeMs: number): Validity => ({
   notBeforeMs: Math.max(0, nowMs - lifetimeMs / 2),
@@ -66,7 +69,7 @@ export function isForHost(certificate: string, host: string): boolean {
   return (isIP(host) === 0 ? parsed.checkHost(host) : parsed.checkIP(host)) !== undefined;
 }
 
-/** Whether a certificate (PEM) is for this common name: that of a user, or of an authority. */
+/** Whether a certificate (PEM) has this common name, which names a user or an authority. */
 export const isFor = (certificate: string, name: string): boolean =>
   new X509Certificate(certificate).subject.split('\n').includes(`CN=${name}`);
 

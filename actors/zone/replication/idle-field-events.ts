@@ -19,7 +19,7 @@ const isOwned = ({ metadata }: Stored<KindId>): boolean =>
 const told = (kind: KindId, object: Stored<KindId> | undefined): string =>
   object === undefined || isOwned(object) ? '' : idleFieldsOf(kind, object).join('; ');
 
-/** Status changes keep the text, and so do most others. */
+/** Reconciles an object only if its list of ineffective fields has changed, which most updates leave the same. */
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly string[] {
   const text = told(kind, object);
   return text === '' || text === told(kind, previous)
@@ -43,7 +43,7 @@ export const idleFieldNotes: Controller = {
   writes: {},
   kinds: kindNames.filter((kind) => hasIdleFields(kind) && !KINDS_WITHOUT_EVENTS.includes(kind)),
   keysOf,
-  // A new holder of the duty has nothing to repeat.
+  // No initial scan: a new holder of the duty must not repeat earlier Events.
   allKeys: () => [],
   reconcile,
 };

@@ -18,13 +18,13 @@ export const RETRY_MS = 10_000;
 
 export interface PodCreation {
   /**
-   * The first of the wanted pods, up to one that the namespace refused, and without those that webhooks or policies
-   * refused.
+   * The pods to create: the requested pods up to the first that the namespace refused, without pods that webhooks or
+   * policies refused.
    */
   readonly pods: readonly Pod[];
   /** The changed usage of the namespace's quotas. */
   readonly writes: readonly ObjectWrite[];
-  /** Why there are not more, such as `pods "web-" is forbidden: ...`. */
+  /** Why not all requested pods are created, such as `pods "web-" is forbidden: ...`. */
   readonly refusal?: string;
 }
 

@@ -65,8 +65,8 @@ function boundNote({ pending, node }: Placed): Note {
 const isAwaiting = ({ volumes }: Placed): boolean => volumes.some((one) => one.isAwaited === true);
 
 /**
- * Adds pods to one node's allocation record, if that is unchanged since the decision. For a pod that waits for a driver,
- * only the choice is written, and it is decided again when its volume is there.
+ * Adds pods to one node's allocation record, if the record is unchanged since the decision. For a pod that waits for a
+ * CSI driver, only the volume choice is written; the pod is scheduled again once its volume exists.
  */
 function bindNode({ node, use }: NodeView, placed: readonly Placed[], nowMs: number): Parcel {
   const ready = placed.filter((one) => !isAwaiting(one));
@@ -102,12 +102,12 @@ const join = (a: Parcel, b: Parcel): Parcel => ({
   notes: [...a.notes, ...b.notes],
 });
 
-/** A parcel has pods of all namespaces, so one namespace's large pods must not make it too large. */
+/** One transaction binds pods of all namespaces, so one namespace's large pods must not make it too large. */
 const fits = ({ pods, writes, notes, also }: Parcel, bytes = BURST_BYTES): boolean =>
   writes.length + notes.length + also.compare.length <= PLAN_LIMIT &&
   pods.reduce((sum, { pod }) => sum + sizeOf(pod), 0) <= bytes;
 
-/** Joins neighbours as long as they fit into a transaction, with at most `limit` pods. */
+/** Merges adjacent groups of writes as long as they fit into one transaction with at most `limit` pods. */
 function joined(parcels: readonly Parcel[], limit: number): readonly Parcel[] {
   const result: Parcel[] = [];
   for (const parcel of parcels) {
@@ -158,8 +158,8 @@ function placedByNode(decisions: readonly Decision[]): ReadonlyMap<string, reado
 }
 
 /**
- * Binds all of these pods in one transaction. If they are too many for one, there are several, of which some may fail:
- * then the rest is bound pod by pod.
+ * Binds all of these pods in one transaction. If they do not fit, several transactions are used; if some of those fail,
+ * the remaining pods are bound one by one.
  */
 export function bindingsTogether(
   view: ClusterView,
@@ -194,8 +194,8 @@ const unchangedNode = ({ node }: NodeView): Compare => ({
 const hasVictims = ({ rescue }: Unplaced): boolean => (rescue?.victims ?? []).length > 0;
 
 /**
- * Writes into the pod's status why it is waiting, and its nominated node. Undefined when both are there already, so
- * that waiting pods cause no writes.
+ * Writes to the pod's status why it is pending, and its nominated node. Undefined if the status already has both, so
+ * that pending pods cause no writes.
  */
 function refusal(decision: Unplaced, nowMs: number): Parcel | undefined {
   const { pending, reasons, rescue, isGang } = decision;
@@ -227,7 +227,7 @@ export function refusals(
   return joined(parcels, limit);
 }
 
-/** Says that the scheduler cannot process this pod; nothing if the pod says so already. */
+/** Writes to the pod's status that the scheduler cannot process it, unless the status already reports that. */
 export function schedulerError(pod: Pod, why: string, nowMs: number): readonly Parcel[] {
   const message = `the scheduler cannot process this pod: ${why}`;
   if (findCondition(pod.status?.conditions, 'PodScheduled')?.message === message) return [];

@@ -11,9 +11,9 @@ import { pricesOf, tranchesOf } from './prices.ts';
 import { schedule } from './schedule.ts';
 
 export interface OfferInput {
-  /** A pod as the workload would make it. */
+  /** A sample pod, built from the workload's template. */
   readonly pod: Pod;
-  /** The result of `runtimeHandlerOf` for it. */
+  /** The result of `runtimeHandlerOf` for the sample pod. */
   readonly handler: string | undefined;
   readonly count: number;
   /** Pods of the workload that have a node already. */

@@ -34,11 +34,11 @@ export interface ClusterReader {
 
 interface KnownNode {
   view: NodeView;
-  /** The last reading that found an allocation record. */
+  /** The number of the last read that found an allocation record for the node. */
   recordedAt: number;
 }
 
-/** What it remembers is bounded by the number of nodes. */
+/** Creates the reader. The size of its cache is bounded by the number of nodes. */
 export function createClusterReader(sources: ClusterSources): ClusterReader {
   const { objects, records, mesh, podCounts } = sources;
   const known = new Map<string, KnownNode>();

@@ -18,23 +18,23 @@ import type { StorageView } from './storage-view.ts';
 export const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
 /** The key of the annotation or label with a node's drivers, separated by commas or dots. */
 export const DRIVERS_KEY = 'skein.dev/drivers';
-/** The driver for pods that do not name one, if there is no other. */
+/** The built-in driver. It runs pods that name no driver only if the zone has no other driver. */
 export const EMBEDDED_DRIVER = 'process';
 
-/** What the Node object says about a node. */
+/** The scheduling attributes of a node, read from its Node object. */
 export interface NodeTraits {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The failure domain; all nodes without one share ''. */
+  /** The node's failure domain; all nodes without a domain label share ''. */
   readonly domain: string;
   readonly taints: readonly Taint[];
   readonly isReady: boolean;
   readonly isCordoned: boolean;
   readonly drivers: ReadonlySet<string>;
-  /** Whether it has another driver than the embedded one. */
+  /** Whether the node has a driver other than the built-in `process` driver. */
   readonly offersOtherDriver: boolean;
   readonly allocatable: NodeAllocatable;
-  /** The size of an image, by its full name, that the node has already; 0 for others. */
+  /** The size of an image that the node already has, by full image name; 0 if the node lacks the image. */
   readonly imageBytes: (image: string) => number;
 }
 
@@ -60,7 +60,7 @@ export interface NodeView {
   readonly node: Stored<'Node'>;
   readonly traits: NodeTraits;
   readonly use: NodeUse;
-  /** As gossip has it now. */
+  /** The node's current load, from gossip. */
   readonly load: () => NodeLoad | undefined;
 }
 
@@ -76,7 +76,7 @@ export interface ClusterView extends JobView {
   readonly budgetsOf: (pod: Stored<'Pod'>) => readonly Stored<'PodDisruptionBudget'>[];
   /** The pods of a budget that are ready and not terminating. */
   readonly healthyOf: (budget: Stored<'PodDisruptionBudget'>) => readonly Stored<'Pod'>[];
-  /** Waiting pods that have preempted others, in no order. */
+  /** Pending pods that have preempted other pods, in no particular order. */
   readonly nominated: readonly PendingPod[];
   /** Whether pods may be preempted for more important ones. */
   readonly allowsPreemption: boolean;

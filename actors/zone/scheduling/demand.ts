@@ -23,11 +23,11 @@ export interface Demand {
   readonly required: NodeSelector | undefined;
   readonly preferred: PreferredTerms;
   readonly tolerations: readonly Toleration[];
-  /** Whether it claims devices. */
+  /** Whether the pod has ResourceClaims. */
   readonly hasDevices: boolean;
-  /** The drivers that make volumes for this pod alone. */
+  /** The CSI drivers that create volumes for this pod alone. */
   readonly volumeDrivers: readonly string[];
-  /** The full names of its containers' images. */
+  /** The full names of the pod's container images. */
   readonly images: readonly string[];
   /** The driver, or the engine's runtime, from the pod's RuntimeClass. */
   readonly handler: string | undefined;
@@ -39,9 +39,9 @@ export interface PendingPod {
   readonly demand: Demand;
   /** The pod's affinity and topology spread terms. */
   readonly affinityTerms: AffinityTerms;
-  /** Pods of the same group are spread out: those of one controller, or with the same labels. */
+  /** The pod's spreading group: pods with the same controller, or the same labels, are spread across nodes. */
   readonly group: string;
-  /** The names of the claims that it uses. */
+  /** The names of the PersistentVolumeClaims that the pod uses. */
   readonly claims: readonly string[];
   /** Pods with the same value have the same demand, and nodes are scored only once for them. */
   readonly likeness: string;
@@ -56,7 +56,7 @@ export const isPending = (pod: Stored<'Pod'>): boolean =>
   isPodActive(pod) &&
   (pod.spec?.schedulerName ?? DEFAULT_NAME) === DEFAULT_NAME &&
   (pod.spec?.schedulingGates ?? []).length === 0 &&
-  // The pod's ResourceClaims are created first.
+  // The pod is not scheduled until its ResourceClaims have been created.
   podClaims(pod.spec).every((entry) => claimNameFor(pod, entry) !== undefined);
 
 function demandOf(pod: Pod, handler: string | undefined): Demand {

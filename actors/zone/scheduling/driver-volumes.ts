@@ -14,9 +14,9 @@ import type { StorageView } from './storage-view.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 
 export interface DriverVolumes {
-  /** Why the node cannot have the pod's volumes of drivers; undefined when it can. */
+  /** Why the node cannot take the pod's CSI volumes; undefined if it can. */
   readonly refuses: (pending: PendingPod, node: NodeView) => string | undefined;
-  /** Why no volume for the claim can be made that the node reaches; undefined when one can, as far as is known. */
+  /** Why no volume that the node can reach can be provisioned for the claim; undefined if no obstacle is known. */
   readonly refusesNew: (
     claim: Claim,
     storageClass: StorageClass,

@@ -14,17 +14,17 @@ import { verdictsOn } from './schedule.ts';
 
 export interface NodeExplanation {
   readonly node: string;
-  /** Undefined when the pod could be there. */
+  /** Why the pod cannot run on the node; undefined if it can. */
   readonly reason?: string;
   readonly remedy?: string;
 }
 
 /** A waiting Job's position in the queue. */
 export interface QueuePosition {
-  /** From 1. */
+  /** The Job's position in the queue, starting at 1. */
   readonly place: number;
   readonly length: number;
-  /** The Jobs ahead of it, in order, as far as the user may see them. */
+  /** The Jobs ahead in the queue, in order, limited to those that the user may see. */
   readonly before: readonly { readonly namespace: string; readonly name: string }[];
 }
 
@@ -48,7 +48,7 @@ export function explainPod(view: ClusterView, pending: PendingPod): Explanation 
   return { summary: waitingSummary(pending.pod, verdicts), nodes };
 }
 
-/** For pods that wait for no node. */
+/** The summary for a pod that is not waiting for a node. */
 function settledSummary(pod: Stored<'Pod'>): string | undefined {
   const { nodeName = '', schedulingGates = [], schedulerName } = pod.spec ?? {};
   if (isPodTerminal(pod)) return `It has terminated on node ${nodeName}: ${pod.status?.phase}.`;
@@ -77,7 +77,7 @@ function waitingSummary({ status }: Stored<'Pod'>, verdicts: readonly FilterVerd
 
 type Remedy = (pending: PendingPod, verdict: FilterVerdict) => string | undefined;
 
-/** By the beginning of the reason. */
+/** The remedy for each refusal, matched by the beginning of the reason. */
 const REMEDIES: readonly (readonly [string, Remedy])[] = [
   [
     'node(s) were unschedulable',

@@ -11,7 +11,7 @@ import type { NodeState } from './node-state.ts';
 
 /** Facts about the whole zone that the filters need. */
 export interface ZoneTraits {
-  /** Whether any node has another driver than the embedded one. */
+  /** Whether any node has a driver other than the built-in `process` driver. */
   readonly offersOtherDrivers: boolean;
 }
 
@@ -50,7 +50,8 @@ const isSelected: TraitFilter = (demand, node) =>
 
 const hasDriver: TraitFilter = ({ handler }, { drivers, offersOtherDriver }, zone) => {
   if (handler !== undefined) {
-    // Only the engine knows its runtimes, and refuses unknown ones.
+    // Only the container engine knows its runtime handlers, so any other handler passes this filter. The engine refuses
+    // unknown handlers.
     const isEngines = handler !== EMBEDDED_DRIVER && offersOtherDriver;
     const isOffered = drivers.has(handler) || isEngines;
     return isOffered ? undefined : `node(s) didn't offer the driver ${handler}`;

@@ -12,7 +12,7 @@ export interface NodeState {
   readonly memoryBytes: number;
   readonly storageBytes: number;
   readonly pods: number;
-  /** What is left of an extended resource, or of huge pages. */
+  /** The node's free amount of an extended resource, or of huge pages. */
   readonly leftOf: (resource: string) => number;
   readonly arePortsFree: (ports: readonly string[]) => boolean;
   /** Counts placements; a score from an earlier version is outdated. */

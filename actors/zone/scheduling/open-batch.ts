@@ -1,4 +1,5 @@
-// What is known while one batch of pods is decided: what each node has left, and what earlier decisions have taken.
+// The scheduler's state while one batch of pods is decided: each node's free resources, and what earlier decisions have
+// taken.
 
 import type { Random } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -25,9 +26,12 @@ import type { VolumeChoices } from './volume-choice.ts';
 /** The live pods of one group, with the placements of this batch. */
 export interface Neighbours {
   readonly onNode: (node: string) => number;
-  /** On how many nodes there are any; placements beside others count twice. */
+  /**
+   * The number of nodes that have a pod of the group. A node with both a running pod and a pod placed in this batch is
+   * counted twice.
+   */
   readonly nodes: () => number;
-  /** By failure domain. */
+  /** The number of the group's pods in each failure domain. */
   readonly inDomain: ReadonlyMap<string, number>;
   readonly add: (node: string, domain: string, pods: number) => void;
 }
@@ -40,13 +44,16 @@ export interface RankedDomain {
   readonly ranking: Ranking;
 }
 
-/** What pods with the same demand and group share. */
+/** The scheduling state shared by pods with the same resource demand and spreading group. */
 export interface Alike {
   /** The affinity and spread rules that apply; undefined if there are none. */
   readonly rules: AffinityRules | undefined;
-  /** Set once no node is left: later pods of the same kind cannot be placed in this batch either. */
+  /** The refusal reasons, set once no node is left: later identical pods cannot be placed in this batch either. */
   reasons: Tally | undefined;
-  /** The number of placements at that time. With rules, a later one may help. */
+  /**
+   * The number of placements in the batch when `reasons` was set. With affinity or spread rules, a later placement may
+   * make the pod schedulable.
+   */
   refusedAt: number;
   /** Set once no victims for preemption were found. */
   isHopeless: boolean;
@@ -61,9 +68,9 @@ export interface Batch {
   readonly devices: DeviceChoices;
   readonly affinity: BatchAffinity;
   readonly random: Random;
-  /** By likeness. */
+  /** The shared scheduling state of identical pods, keyed by their `likeness`. */
   readonly known: Map<string, Alike>;
-  /** By demand, and by the topology keys that divide the nodes into domains. */
+  /** The node rankings, keyed by pod demand and by the topology keys that divide the nodes into domains. */
   readonly ranked: Map<string, readonly RankedDomain[]>;
   readonly nodeStateOf: (node: string) => OpenNodeState | undefined;
   /** Whether all pods are bound or none. */

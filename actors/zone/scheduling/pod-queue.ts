@@ -34,16 +34,16 @@ export interface PodQueue {
   /** Takes up to `limit` pods of at least this priority: highest priority first, then oldest. */
   readonly take: (limit: number, priority?: number) => readonly string[];
   /**
-   * Call this when a pod found no node or its binding failed: it waits, longer each time. `awaitsCompany` says whether
-   * it is blocked by pod affinity or topology spread, so that new pods may help too.
+   * Call this when a pod found no node or its binding failed: the pod backs off, for longer each time.
+   * `awaitsOtherPods` means that it is blocked by pod affinity or topology spread, so new pods may unblock it too.
    */
   readonly rest: (key: string, pod: Pod, nowMs: number, awaitsOtherPods?: boolean) => void;
   /**
-   * Call this when something changed that may help: waiting pods are tried as soon as their backoff allows. `company`
-   * requeues only the pods that are blocked by pod affinity or topology spread.
+   * Call this after a change that may make pods schedulable: waiting pods are tried as soon as their backoff allows.
+   * `company` requeues only the pods that are blocked by pod affinity or topology spread.
    */
   readonly stir: (scope?: 'all' | 'company') => void;
-  /** Moves the pods whose wait is over, and returns when the next one's is; undefined when none is waiting. */
+  /** Requeues the pods whose wait is over, and returns when the next pod is due; undefined if no pod is waiting. */
   readonly wake: (nowMs: number) => number | undefined;
   readonly eager: () => number;
   readonly resting: () => number;
@@ -90,7 +90,7 @@ export function createPodQueue(): PodQueue {
   const eager = createSortedQueue<Waiting>(before);
   /** The pods for which nothing has changed since they were tried. */
   const resting = createSortedQueue<Resting>(byMoment('dueMs'));
-  /** Those of them that are blocked by pod affinity or topology spread, which a new pod may help. */
+  /** The waiting pods that are blocked by pod affinity or topology spread, which a new pod may unblock. */
   const lonely = createSortedQueue<Resting>(byMoment('dueMs'));
   /** The pods for which something has changed. They are tried after their back-off. */
   const stirred = createSortedQueue<Resting>(byMoment('notBeforeMs'));
@@ -137,7 +137,7 @@ export function createPodQueue(): PodQueue {
       }
     },
     wake: (nowMs) => {
-      /** Moves the pods of one set that are due, and returns when the next one is. */
+      /** Requeues the due pods of one waiting set, and returns when the set's next pod is due. */
       const wakeLine = (line: typeof resting, what: 'notBeforeMs' | 'dueMs'): number => {
         for (let pod = line.first(); pod !== undefined; pod = line.first()) {
           if (pod[what] > nowMs) return pod[what];

@@ -44,7 +44,7 @@ export interface Search {
   readonly reservedOn: (nodeState: NodeState) => Reserved;
   /** Whether a running pod may be preempted for the waiting one. */
   readonly yields: (pod: Pod) => boolean;
-  /** Whether a running pod is waited for, because it ends by itself. */
+  /** Whether to wait for a running pod to finish by itself instead of preempting it. */
   readonly passes: (pod: Pod) => boolean;
   /** Whether the pod's affinity and spread rules would allow this node if these pods were gone. */
   readonly suits: (nodeState: NodeState, gone: readonly Pod[]) => boolean;
@@ -86,7 +86,7 @@ const isStuck = (pod: Pod, nowMs: number): boolean => endsAtMs(pod) + STUCK_MS <
 
 interface NodeCapacity {
   readonly tenants: readonly Pod[];
-  /** Whether the pod could be there if only these stayed. */
+  /** Whether the pending pod would fit on the node if only the pods in `staying` remained. */
   readonly fitsBeside: (staying: readonly Pod[]) => boolean;
 }
 
@@ -180,7 +180,9 @@ const startedMs = ({ status, metadata }: Pod): number =>
 /** How many pods of a budget may be disrupted now. */
 type Allowance = (budget: Stored<'PodDisruptionBudget'>) => number;
 
-/** A budget's own count is a moment old: pods may have ended since, and others were chosen in this batch. */
+/**
+ * A PodDisruptionBudget's status is slightly stale: pods may have ended since, and this batch may have chosen victims.
+ */
 function allowance({ view, isVictim }: Search): Allowance {
   const known = new Map<unknown, number>();
   return (budget) => {
@@ -217,14 +219,17 @@ function protectedBy(
   return (pod) => found.has(pod);
 }
 
-/** More than any difference of priorities, so that fewer victims are better than less important ones. */
+/**
+ * The base cost of each victim. It exceeds any priority difference, so fewer victims are preferred over less important
+ * victims.
+ */
 const VICTIM_COST = 2 ** 31;
 
 const costOf = (victims: readonly Pod[], isProtected: (pod: Pod) => boolean): readonly number[] => [
   victims.filter(isProtected).length,
   firmnessOf(victims[0]!),
   victims.reduce((sum, pod) => sum + firmnessOf(pod) + VICTIM_COST, 0),
-  // The most important victim should have run for a short time only.
+  // Prefer the node whose most important victim started most recently.
   -startedMs(victims[0]!),
 ];
 

@@ -3,7 +3,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { givesWay, jobOf } from '../../kinds/batch/batch-options.ts';
 
-/** Less than the difference of any two priorities. */
+/** A rank offset that is smaller than the difference between any two priorities. */
 const HALF = 0.5;
 
 export const priorityOf = ({ spec }: Readonly<Pod>): number => spec?.priority ?? 0;

@@ -34,7 +34,7 @@ export function addPod(
   jobs.add(key, { ...about, isGang: isInGang(pod) }, amountsOf(podRequests(pod)));
 }
 
-/** A gang may have become complete because fewer pods are wanted. */
+/** A change of a Job may complete its gang, if the Job now needs fewer pods. */
 export function jobChanged(
   { jobs }: SchedulerQueues,
   { object, previous }: ObjectChange<'Job'>,

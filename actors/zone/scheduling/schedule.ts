@@ -71,7 +71,10 @@ function bestNode(batch: Batch, alike: Alike, pending: PendingPod): OpenNodeStat
   return best;
 }
 
-/** The cost of this many neighbours in a domain. A pod's own terms take precedence over the default spreading. */
+/**
+ * The score penalty for this many pods of the same group in a domain. A pod's own terms take precedence over the
+ * default spreading.
+ */
 export function domainCost(
   { affinityTerms, demand }: PendingPod,
   { rules }: Pick<Alike, 'rules'>,
@@ -162,9 +165,9 @@ function honour(batch: Batch, pending: PendingPod, isAsked: boolean): Decision |
 /** One node's verdict on one pod. */
 export interface FilterVerdict {
   readonly nodeState: NodeState;
-  /** Undefined when the pod could be there. */
+  /** Why the pod cannot run on the node; undefined if it can. */
   readonly reason: string | undefined;
-  /** Which claim on devices cannot be fulfilled there, and why. */
+  /** Which ResourceClaim cannot be satisfied on the node, and why. */
   readonly lack?: string;
 }
 

@@ -47,7 +47,7 @@ export const BATCH_LIMIT = 512;
 const NAMED_LIMIT = 3;
 const NAME = 'scheduler';
 
-/** Pods may wait for changes of any of these, which are rare. */
+/** Pending pods may be waiting for a change to an object of these storage kinds. Such changes are rare. */
 const STORAGE_KINDS = [
   'PersistentVolumeClaim',
   'PersistentVolume',
@@ -185,7 +185,7 @@ function start(args: SchedulerArguments, ctx: SchedulerContext): SchedulerState 
       jobs.stir();
       wake();
     },
-    // Pods are retried after the maximum wait in any case.
+    // If this watch ends, waiting pods are still retried after their maximum wait.
     ended: () => undefined,
   });
   const unsubscribe = (): void => [stopObjects, stopRecords].forEach((stop) => stop());
@@ -231,7 +231,7 @@ function send(state: SchedulerState, parcel: Parcel, ctx: SchedulerContext): voi
   );
 }
 
-/** Takes what is decided next: services and Jobs by priority, services first where it is the same. */
+/** Takes the pods to schedule next: by priority, with other pods before Job pods at equal priority. */
 function takeNext(
   { lines, holdings }: SchedulerState,
   restMs: number,
@@ -273,7 +273,7 @@ function work(state: SchedulerState, ctx: SchedulerContext): SchedulerState {
   }
   for (const decision of decisions) {
     if (decision.type === 'placed') continue;
-    // A pod that preempted others is tried as soon as they have ended, however often it failed before.
+    // A pod that preempted other pods is tried as soon as its victims have terminated, however often it failed before.
     if (decision.rescue !== undefined) lines.others.remove(keyOf(decision.pending));
     rest(state, decision.pending, restMs);
   }
@@ -372,10 +372,10 @@ export function schedulingDuties(
       name: NAME,
       writes: {
         Pod: ['bind', 'update-status', 'delete'],
-        // For the volume or node that the first pod of a claim chooses.
+        // To write the volume or node that is chosen for a claim's first pod.
         PersistentVolumeClaim: ['update'],
         PersistentVolume: ['update'],
-        // For the devices that its claims get.
+        // To write the devices that are allocated to a pod's ResourceClaims.
         ResourceClaim: ['update'],
       },
       spawn: (spawn, fence) =>

@@ -7,11 +7,11 @@ import { matchesTerm } from '../../kinds/pod/node-affinity.ts';
 import type { NodeState } from './node-state.ts';
 
 /**
- * What each pod of the same group in the same failure domain costs: so much that fuller nodes in another domain are
- * preferred.
+ * The score penalty for each pod of the same group in the same failure domain. It is large enough that fuller nodes in
+ * another domain are preferred.
  */
 export const DOMAIN_POINTS = 300;
-/** What each pod of the same group on the same node costs in addition. */
+/** The additional score penalty for each pod of the same group on the same node. */
 export const NODE_POINTS = 100;
 const FREE_POINTS = 100;
 const SKEW_POINTS = 50;
@@ -20,7 +20,7 @@ const LOAD_POINTS = 50;
 export const PREFERENCE_POINTS = 5_000;
 const TAINT_POINTS = 100;
 const IMAGE_POINTS = 100;
-/** Images of this size, for each container, get all of these points. */
+/** A node gets all of `IMAGE_POINTS` if it already has this many image bytes per container of the pod. */
 const LARGE_IMAGE_BYTES = 1_000_000_000;
 
 /** The part of the score that stays the same during a batch: preferences, soft taints, images, load. */

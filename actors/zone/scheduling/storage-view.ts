@@ -8,7 +8,7 @@ import type { Stored } from '../../kinds/kinds.ts';
 
 export interface StorageView {
   readonly claim: (namespace: string, name: string) => Stored<'PersistentVolumeClaim'> | undefined;
-  /** Why no pod of this zone may use the claim; undefined when they may. */
+  /** Why no pod of this zone may use the claim; undefined if pods may use it. */
   readonly zoneRefusal: (claim: Stored<'PersistentVolumeClaim'>) => string | undefined;
   readonly volume: (name: string) => Stored<'PersistentVolume'> | undefined;
   readonly volumes: () => readonly Stored<'PersistentVolume'>[];
@@ -28,7 +28,7 @@ export interface StorageView {
   readonly capacities: () => readonly Stored<'CSIStorageCapacity'>[];
 }
 
-/** Reflects a single moment, so make a new one for each view of the zone. */
+/** The storage view is a snapshot, so create a new one for each view of the zone. */
 export function storageView(
   objects: Pick<ObjectView, 'get' | 'list' | 'podsOnNode'>,
   records?: Pick<StoreView, 'get' | 'range'>,

@@ -15,11 +15,12 @@ import { createRanking } from './ranking.ts';
 import { NODE_POINTS, resourcePoints, traitPoints } from './scores.ts';
 import type { OpenNodeState } from './node-state.ts';
 
-/** What a node costs, in points; Infinity where a pod cannot be. */
+/** A node's score penalty for a pod; Infinity if the pod cannot run on the node. */
 type Cost = (nodeState: OpenNodeState) => number;
 
 /**
- * A group on more than this part of all nodes has rankings of its own: for it, a shared one would be searched to its end.
+ * A pod group that occupies more than this fraction of all nodes gets its own rankings, because a shared ranking would
+ * be searched to its end.
  */
 const WIDESPREAD = 0.25;
 
@@ -65,7 +66,7 @@ function rankDomains(
 
 export interface Choice {
   readonly domains: readonly RankedDomain[];
-  /** What a node costs this pod in particular, which the rankings do not hold. */
+  /** A node's score penalty for this particular pod, which the shared rankings do not include. */
   readonly costOf: Cost;
 }
 

@@ -42,9 +42,9 @@ type StorageVolume = Stored<'PersistentVolume'>;
 export interface VolumeChoice {
   readonly claim: Claim;
   readonly node: string;
-  /** Undefined when a new volume must be made on the node. */
+  /** The existing volume to bind; undefined if a new volume must be provisioned on the node. */
   readonly volume: StorageVolume | undefined;
-  /** Whether a driver makes the volume first, and may refuse. The pod gets its node only after that. */
+  /** Whether a CSI driver must first provision the volume, which it may refuse. The pod is bound only afterwards. */
   readonly isAwaited?: boolean;
 }
 
@@ -119,7 +119,7 @@ export function createVolumeChoices(
     return leftBytes >= storageBytes(claim.spec?.resources?.requests) ? undefined : NO_SPACE;
   };
 
-  /** Whether a pod that is bound and has not finished uses it, or a pod that was placed in this batch. */
+  /** Whether the claim is used by a bound pod that has not finished, or by a pod placed in this batch. */
   const isInUse = ({ metadata }: Claim): boolean =>
     usedHere.has(metadata?.uid ?? '') ||
     storage
@@ -213,15 +213,18 @@ const isAllowed = ({ allowedTopologies = [] }: StorageClass, { traits }: NodeVie
   );
 
 /**
- * An earlier chosen node that seemed lost may be making the volume at this very moment. In that case the transaction
- * fails, and the choice stays.
+ * A previously selected node that seemed lost may be creating the volume right now. In that case the transaction fails,
+ * and the earlier selection stays.
  */
 export const choiceCompares = ({ claim, volume }: VolumeChoice): readonly Compare[] => {
   const key = storeKey({ kind: 'PersistentVolume', namespace: '', name: localVolumeName(claim) });
   return volume === undefined ? [{ target: 'create', key, is: '=', to: 0 }] : [];
 };
 
-/** Binds an existing volume at once. For a new one, the claim names the node, which then makes it. */
+/**
+ * Binds an existing volume at once. For a new volume, annotates the claim with the selected node, which then creates
+ * the volume.
+ */
 export function choiceWrites(
   { claim, node, volume }: VolumeChoice,
   nowMs: number,

@@ -38,8 +38,8 @@ import { defaultClass, waitsForConsumer, wantsDefaultClass } from './storage-cla
 type Claim = Stored<'PersistentVolumeClaim'>;
 
 /**
- * When no node has space or the class does not exist, no change of the claim shows when that is over, so it is checked
- * again after this time.
+ * The retry interval when no node has space or the class does not exist, because no change of the claim signals that
+ * the obstacle is gone.
  */
 const RETRY_MS = 60_000;
 const OTHER_ZONE = 'skein.dev/OtherZone';
@@ -67,7 +67,10 @@ export function reconcileClaim(
   return refusal === undefined ? bindClaim(view, claim, moment) : NO_PLAN;
 }
 
-/** Tells users why the claim stays pending here. Its removal also wakes the scheduler. Undefined without a change. */
+/**
+ * Sets the condition that explains why the claim stays pending in this zone. Removing the condition also wakes the
+ * scheduler. Undefined if nothing changes.
+ */
 function withZoneCondition(
   claim: Claim,
   message: string | undefined,
@@ -87,7 +90,10 @@ function withZoneCondition(
   return { ...claim, status: { ...status, ...(conditions.length > 0 && { conditions }) } };
 }
 
-/** The data is deleted after the last pod that may write it. A pod without a node can no longer start. */
+/**
+ * A claim's data is deleted only after the last pod that may write to it is gone. Unscheduled pods do not count, since
+ * they can no longer start.
+ */
 function endClaim(view: ObjectView, claim: Claim): Plan {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   if (!finalizersOf(claim).includes(CLAIM_PROTECTION)) return NO_PLAN;
@@ -154,7 +160,7 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
   return selectNode(view, claim);
 }
 
-/** Provisioners look for these annotations. Undefined if the claim has them, or needs none. */
+/** Adds the annotations that ask a provisioner for a volume. Undefined if the claim already has them, or needs none. */
 function askProvisioner(claim: Claim, provisioner: string): Claim | undefined {
   const { annotations = {} } = claim.metadata ?? {};
   const isAsked = ASKED_PROVISIONER.every((key) => annotations[key] === provisioner);

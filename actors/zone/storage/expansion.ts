@@ -48,8 +48,8 @@ export function expansion(
 }
 
 /**
- * A driver's resizer expands its volumes and reports the progress in the claim. So do the machines with the replicas of
- * a replicated volume.
+ * Whether another component expands the volume and reports progress in the claim: a CSI resizer, or the machines with
+ * the replicas of a replicated volume.
  */
 const isLeftToResizer = (view: ObjectView, claim: Claim, volume: StorageVolume): boolean =>
   (volume.spec?.csi !== undefined || isReplicated(volume)) &&

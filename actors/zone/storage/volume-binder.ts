@@ -51,7 +51,8 @@ function keysOf(
     case 'StorageClass':
       return waiting(view);
     case 'Deployment':
-      // They decide which zone provides the volume.
+      // The claims that a Deployment mounts are affected, because Deployments decide which zone provides a claim's
+      // volume.
       return [object, previous]
         .flatMap((one) => (one === undefined ? [] : templateClaims(one)))
         .map((name) => keyOf('PersistentVolumeClaim', key.namespace, name));

@@ -15,7 +15,7 @@ import {
   withStatusOf,
 } from '../../objects/store/proposed-writes.ts';
 
-/** The rights by the name of the duty. */
+/** The write permissions of each duty, keyed by duty name. */
 export type RightsOfDuties = ReadonlyMap<string, Pick<DutyDefinition, 'writes' | 'refuse'>>;
 
 /** Returns why this peer may not write as the holder of the duty. */
@@ -65,7 +65,7 @@ function covers(rights: ReadonlySet<DutyRight>, object: ProposedObject): boolean
   const { type, before, after } = object;
   if (type !== 'update' || rights.has('update')) return rights.has(type);
   if (rights.has('update-status') && object.isOfStatus()) return true;
-  // An object that must end first, or that has finalizers, is deleted by a mark.
+  // An object that must terminate first, or that has finalizers, is deleted by setting its deletion timestamp.
   const mayMark = rights.has('delete') && isEnding(after()!);
   if (!mayMark && !MAY_CHANGE.some((right) => rights.has(right))) return false;
   const [old, next] = [before()!, after()!];

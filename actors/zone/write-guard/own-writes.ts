@@ -51,7 +51,7 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
     case 'PersistentVolume':
       return isOwnVolume(node, object, view) || isOwnHold(node, object, view);
     case 'PersistentVolumeClaim':
-      // The file system of its volume has grown here.
+      // A node may report that the file system of a claim's volume has been expanded.
       return (
         type === 'update' &&
         object.isOfStatus() &&
@@ -68,8 +68,8 @@ function isOwn(node: string, object: ProposedObject, view: View): boolean {
 }
 
 /**
- * Signers trust what a request says about its pod. So a node may request certificates only for its own pods, and only
- * those that the pods ask for.
+ * Signers trust a certificate request's claims about its pod. So a node may request certificates only for its own pods,
+ * and only the certificates that their specs ask for.
  */
 function isOwnRequest(
   node: string,

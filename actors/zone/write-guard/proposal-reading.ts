@@ -12,9 +12,9 @@ import { isSameBut, withStatusOf } from '../../objects/store/proposed-writes.ts'
 import type { ProposedObject, ProposedRecord } from '../../objects/store/proposed-writes.ts';
 
 export type Reading =
-  /** Based on an outdated state: its comparisons will fail, so nothing is written. */
+  /** The transaction is based on an outdated state: its comparisons will fail, so nothing is written. */
   | { readonly type: 'futile' }
-  /** No peer of this version sends such a transaction. */
+  /** The transaction has a form that no peer of this release sends. */
   | { readonly type: 'odd'; readonly why: string }
   | {
       readonly type: 'writes';

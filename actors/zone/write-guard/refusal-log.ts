@@ -3,7 +3,7 @@
 import type { Proposal } from '../../../consensus/index.ts';
 import type { Clock, Logger } from '../../../runtime/index.ts';
 
-/** The least time between two lines. */
+/** The minimum time between two log lines. */
 const LINE_INTERVAL_MS = 10_000;
 
 /** Each line shows the newest refusal, and the number of refusals since the line before. */

@@ -26,7 +26,7 @@ export const allocationRule = (duties: RightsOfDuties): RecordRule => ({
       behalf?.type === 'duty'
         ? duties.get(behalf.duty)?.writes.Pod?.includes('bind') === true
         : behalf?.type === 'user' && behalf.deed.subresource === 'binding';
-    // A pod's own node knows best whether the running pod can be resized.
+    // A pod's own node may change the pod's allocation, because it knows best whether the running pod can be resized.
     const isResized = (uid: string): boolean => behalf === undefined && Object.hasOwn(was, uid);
     if (!mayBind && !added.every((uid) => isResized(uid) || mirrors(among, uid))) {
       return 'only a scheduler may allocate capacity';

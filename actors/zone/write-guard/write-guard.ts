@@ -72,7 +72,7 @@ export function createWriteGuard(options: WriteGuardOptions): ProposalGuard {
 const overtaken = (): SkeinError =>
   new SkeinError('conflict', 'this peer is no longer the leader of the zone', { reason: 'judged' });
 
-/** Whether the writer does not know yet that webhooks or policies exist. */
+/** Whether the writer skipped admission because it has not yet seen that webhooks or policies exist. */
 const overtakes = ({ store }: WriteGuardOptions, { transaction }: Proposal): boolean =>
   admissionRevision(store) > 0 &&
   !isUnderAdmission(transaction.compare) &&

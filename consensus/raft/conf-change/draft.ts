@@ -1,4 +1,5 @@
-// A Raft configuration being edited, with sets instead of sorted lists and a note of who was newly added.
+// A mutable draft of a Raft configuration: uses sets instead of sorted lists, and records which members were newly
+// added.
 
 import { assert, unreachable } from '../../../runtime/index.ts';
 import type { ConfState, ReplicaId } from '../types.ts';
@@ -9,7 +10,7 @@ export interface Draft {
   readonly outgoing: Set<ReplicaId>;
   readonly learners: Set<ReplicaId>;
   readonly learnersNext: Set<ReplicaId>;
-  /** All members, and whether this edit added them: then their progress starts from nothing. */
+  /** All members, and whether this edit added each one. The progress of a new member starts from scratch. */
   readonly members: Map<ReplicaId, { readonly isNew: boolean }>;
   autoLeave: boolean;
 }

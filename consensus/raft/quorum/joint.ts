@@ -15,7 +15,7 @@ export function committedIndex(conf: Voters, acked: AckedIndex): number {
   );
 }
 
-/** Won when both halves are won; lost as soon as one is lost. */
+/** A joint vote is won when both halves are won, and lost as soon as either half is lost. */
 export function voteResult(conf: Voters, ballot: Ballot): VoteResult {
   const incoming = majorityVote(conf.voters, ballot);
   const outgoing = majorityVote(conf.votersOutgoing, ballot);

@@ -1,10 +1,10 @@
-// What a majority of voters has committed or voted for.
+// Computes the commit index and the vote result for a simple majority of voters.
 
 import type { ReplicaId } from '../types.ts';
 
 export type VoteResult = 'won' | 'pending' | 'lost';
 
-/** The index that a voter has acknowledged; undefined when it was never heard. */
+/** The index that a voter has acknowledged; undefined if the voter has never responded. */
 export type AckedIndex = (id: ReplicaId) => number | undefined;
 
 /** A voter's answer; undefined while there is none. */
@@ -15,7 +15,7 @@ export function majorityCommitted(voters: readonly ReplicaId[], acked: AckedInde
   if (voters.length === 0) return Infinity;
   if (voters.length === 1) return acked(voters[0]!) ?? 0;
   const indexes = voters.map((id) => acked(id) ?? 0).sort((a, b) => a - b);
-  // With n voters, n/2+1 of them have everything up to the index at this place.
+  // With n voters, n/2+1 of them have every entry up to the index at this position of the sorted list.
   return indexes[voters.length - (Math.floor(voters.length / 2) + 1)]!;
 }
 

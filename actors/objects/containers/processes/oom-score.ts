@@ -6,7 +6,9 @@ const SCORE_FILE = '/proc/self/oom_score_adj';
 
 export const ownScore = (): number => Number(readFileSync(SCORE_FILE, 'latin1'));
 
-/** A child inherits the OOM score of its parent, so this process changes its own for a moment. */
+/**
+ * Runs `act` with this process's OOM score temporarily changed, so that a child spawned by `act` inherits the score.
+ */
 export function withScore<T>(score: number, act: () => T): T {
   const own = String(ownScore());
   const isSet = trySetScore(String(score));

@@ -9,7 +9,7 @@ export const SERVICE_UNIT = 'skein.service';
 /** The cgroup of the service's long-lived children. It has the default CPU weight and no protected memory. */
 export const HELPERS_CGROUP = '/skein-helpers';
 
-/** The same as in the systemd unit. */
+/** The peer's OOM score adjustment, the same as in its systemd unit. */
 const PEER_SCORE = -999;
 /** As for containerd's shims: a keeper is killed before the peer, but after the pods that depend on it. */
 export const KEEPER_SCORE = -998;
@@ -26,14 +26,17 @@ function trySetNice(nice: number): void {
 
 const isLinuxRoot = (): boolean => process.platform === 'linux' && process.getuid?.() === 0;
 
-/** Does what root may do without leaving its cgroup. A nice value or OOM score that the user has chosen stays. */
+/**
+ * When running as root, lowers the peer's OOM score and nice value, without changing its cgroup. Values that the user
+ * has set are kept.
+ */
 export function protectPeer(): void {
   if (!isLinuxRoot()) return;
   if (ownScore() === 0) trySetScore(String(PEER_SCORE));
   if (getPriority() === 0) trySetNice(PEER_NICE);
 }
 
-/** The path of this process's cgroup if it is that of the systemd service. */
+/** The path of this process's cgroup; undefined unless the process runs in Skein's systemd service. */
 export function serviceGroup(): string | undefined {
   if (!isLinuxRoot()) return undefined;
   try {
@@ -48,7 +51,8 @@ export function serviceGroup(): string | undefined {
 /** Calls `spawn` so that the child has an ordinary priority, an OOM score of at least `score`, and another cgroup. */
 export function spawnUnprotected<C extends ChildProcess>(spawn: () => C, score: number = 0): C {
   if (!isLinuxRoot()) return spawn();
-  // The child inherits both, and may start threads or fork before they could be changed from outside.
+  // The child must inherit its nice value and OOM score: it may start threads or fork before they could be set from
+  // outside.
   const isRaised = getPriority() === PEER_NICE;
   if (isRaised) trySetNice(0);
   try {
@@ -69,7 +73,7 @@ function leaveService(pid: number): void {
       mkdirSync(`${tree}${HELPERS_CGROUP}`, { recursive: true });
       writeFileSync(`${tree}${HELPERS_CGROUP}/cgroup.procs`, String(pid));
     } catch {
-      // The child has ended already, or cgroups are read-only and it stays with the peer.
+      // The child has already exited, or cgroups are read-only and the child stays in the peer's cgroup.
     }
   }
 }

@@ -7,12 +7,12 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
 import type { Gateway } from './gateway-kinds.ts';
 
-/** Labels the objects that belong to a Gateway, as other implementations do. */
+/** The label on the objects that belong to a Gateway, as in other Gateway API implementations. */
 export const GATEWAY_LABEL = 'gateway.networking.k8s.io/gateway-name';
 
 const NAME_LIMIT = 63;
 
-/** Undefined if the result is not a valid Service name. */
+/** The name of the Gateway's Service; undefined if that would not be a valid Service name. */
 export function serviceNameOf({ metadata, spec }: Gateway): string | undefined {
   const name = `${metadata?.name}-${spec.gatewayClassName}`;
   return name.length > NAME_LIMIT || !/^[a-z][a-z0-9-]*[a-z0-9]$/.test(name) ? undefined : name;

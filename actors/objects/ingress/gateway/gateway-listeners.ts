@@ -69,7 +69,7 @@ const PORT_SHARING_GROUPS: Readonly<Record<ListenPort['type'], string>> = {
   tcp: 'TCP',
 };
 
-/** `shared` is the result of `sharedPorts`. */
+/** Evaluates the listeners of a Gateway. `shared` is the result of `sharedPorts`. */
 export function listenersOf(
   gateway: Gateway,
   view: View,
@@ -83,7 +83,7 @@ export function listenersOf(
     const listenPort = { port: port ?? listener.port, shown: listener.port, type };
     const evaluated = evaluateListener(gateway, listener, listenPort, taken, view);
     if (port !== undefined || evaluated.refusal !== undefined) return evaluated;
-    // The machines' port of that number belongs to something else.
+    // Do not fall back to the listener's own port number: on the machines, that port belongs to something else.
     const message = `Service ${service?.metadata?.name} does not have port ${listener.port} yet`;
     return { ...evaluated, refusal: { reason: 'Pending', message } };
   });
@@ -103,7 +103,10 @@ export const portClaim = (
 ): Claim =>
   claims.declare(metadata?.namespace ?? '', `Gateway ${metadata?.name} port ${port} ${protocol}`);
 
-/** Gateways without addresses of their own share the ports of machines, and the first claim decides what each is for. */
+/**
+ * Gateways without addresses of their own share the machines' ports. The first claim on a port decides the port's
+ * protocol.
+ */
 export function sharedPorts(view: View, claims: Claims): ReadonlyMap<number, PortOwner> {
   const listeners = listGateway(view, 'Gateway')
     .filter((one) => isOurs(one, view) && serviceOf(one, view) === undefined)
@@ -184,7 +187,7 @@ function conflictOf(
   const { name, port, hostname = '' } = listener;
   const isKindred = (other: ListenPort['type'] | undefined): boolean =>
     other === undefined || PORT_SHARING_GROUPS[other] === PORT_SHARING_GROUPS[type];
-  // A listener that is not served conflicts with no other: DNS uses the same port for UDP and TCP.
+  // Listeners that are not served cause no conflicts: DNS, for example, uses the same port for UDP and TCP.
   const others = spec.listeners.filter(
     (one) => one.port === port && one.name !== name && isProtocolServed(one),
   );

@@ -1,4 +1,5 @@
-// Reads the Gateways, and the listeners and hosts that each of their routes is attached to, with what that costs. Pure.
+// Reads Gateways and their routes: the listeners and hosts that each route attaches to, and the route's cost in the
+// proxy's budget. Pure.
 
 import { addressesOfNode } from '../../routing/machine-ports.ts';
 import type { ObjectView } from '../../objects.ts';
@@ -19,7 +20,7 @@ type View = Pick<ObjectView, 'get' | 'list'>;
 export interface ReadGateway extends Expense {
   readonly gateway: Gateway;
   readonly listeners: readonly EvaluatedListener[];
-  /** False where it asks for addresses of other machines. It still has its claims. */
+  /** False if the Gateway requests only addresses of other machines. The Gateway still claims its hosts and ports. */
   readonly isHere: boolean;
   /** The number of routes of each listener. */
   readonly attachedRoutes: Map<EvaluatedListener, number>;
@@ -39,7 +40,7 @@ export interface ReadRoute extends Expense {
 }
 
 export interface ReadGateways {
-  /** By NAMESPACE/NAME, the oldest first. */
+  /** The Gateways by NAMESPACE/NAME, oldest first. */
   readonly gateways: ReadonlyMap<string, ReadGateway>;
   readonly routes: readonly ReadRoute[];
 }
@@ -83,7 +84,7 @@ export function readGateways(view: View, claims: Claims, node?: string): ReadGat
   return { gateways, routes };
 }
 
-/** Each listener once, however many references of the route select it. */
+/** Attaches a route to each listener at most once, however many of its parentRefs select the listener. */
 function attach(
   route: GatewayRoute,
   kind: RouteKind,
@@ -105,7 +106,10 @@ function attach(
 /** In the Gateway API, a wildcard also matches more than one label. */
 export const deepWildcard = (host: string): string => host.replace(/^\*\./, '**.');
 
-/** Where a route is served: at the hosts of its listener that no more specific listener takes. */
+/**
+ * The hosts and ports at which a route is served: its listener's hosts, except those that a more specific listener
+ * matches.
+ */
 export function hostPortsOf({ gateway, listener, hosts }: RouteAttachment): readonly HostPort[] {
   const narrower = gateway.listeners.filter((other) => isNarrower(other, listener));
   return hosts

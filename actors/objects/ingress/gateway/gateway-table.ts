@@ -37,7 +37,7 @@ export interface ClaimedGateways {
 export interface GatewayTable {
   readonly routes: readonly HttpRoute[];
   readonly streams: readonly StreamRoute[];
-  /** Hosts that have listeners of their own, with routes or without. */
+  /** The hosts and ports that have their own listener, whether or not routes are attached. */
   readonly ports: readonly HostPort[];
   readonly certificates: readonly Certificate[];
   readonly doors: readonly ListenPort[];
@@ -48,14 +48,17 @@ const listenerHostPort = ({ listenPort, listener }: EvaluatedListener): HostPort
   host: listener.hostname ?? '',
 });
 
-/** A Gateway claims the hosts of its listeners and routes for its own namespace, also while a Secret is missing. */
+/**
+ * A Gateway claims the hosts of its listeners and routes for its own namespace, even while a certificate's Secret is
+ * missing.
+ */
 export function claimGatewayHosts(
   given: readonly ReadGateway[],
   routes: readonly ReadRoute[],
   claims: Claims,
   owners: HostOwners,
 ): ClaimedGateways {
-  // A Gateway with parameters is not accepted, and they may restrict it.
+  // A Gateway with `parametersRef` is not accepted, because the unread parameters may restrict access to it.
   const gateways = given.filter(({ gateway }) => !gateway.spec.infrastructure?.parametersRef);
   const accepted = new Set(gateways);
   const isOpen = ({ refusal, conflict }: EvaluatedListener): boolean => !refusal && !conflict;
@@ -96,7 +99,7 @@ export function gatewayTable(
     ...route,
     ports: allowedHostPorts(route, owners, problems),
   }));
-  // The owner of a host lends it to a listener by attaching a route for it.
+  // A namespace that owns a host lets another namespace's listener serve the host by attaching a route for it.
   const routed = new Set(
     placed.flatMap(({ ports }) =>
       ports.map(
@@ -167,7 +170,10 @@ function allowedHostPorts(
 
 const isStream = (kind: RouteKind): boolean => kind === 'TLSRoute' || kind === 'TCPRoute';
 
-/** A stream takes its whole host, so it is served only if no route of any kind came before it. */
+/**
+ * A TLSRoute or TCPRoute takes all connections to its host, so it is served only if no route of any kind claimed the
+ * host earlier.
+ */
 function streamsOf(
   routes: ClaimedGateways['routes'],
   view: View,

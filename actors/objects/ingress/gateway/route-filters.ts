@@ -43,7 +43,7 @@ export function filterSettings(
   };
 }
 
-/** No header and no path can contain these. */
+/** Whether the value contains NUL, CR or LF, which no header or path can contain. */
 export const hasLineBreak = (value: unknown): boolean =>
   typeof value === 'string'
     ? ['\0', '\r', '\n'].some((character) => value.includes(character))
@@ -96,7 +96,8 @@ const OTHERS: Readonly<Record<string, (filter: RouteFilter, path: PathMatch) => 
     const exposed = listed(cors.exposeHeaders);
     return {
       crossOrigin: {
-        // Here a wildcard matches more than one label. If credentials are allowed, the request's origin is echoed.
+        // In the Gateway API, a wildcard origin matches more than one label. If credentials are allowed, the request's
+        // origin is echoed.
         origins: allowOrigins.map((one) =>
           one === '*' && !withCredentials ? one : one.replaceAll('*', '**'),
         ),

@@ -14,7 +14,7 @@ import type {
 
 export interface Attachment {
   readonly listener: EvaluatedListener;
-  /** Empty for all hosts; `*.example.com` for any subdomain. */
+  /** The hostnames served through the listener. Empty for all hosts; `*.example.com` for any subdomain. */
   readonly hosts: readonly string[];
 }
 

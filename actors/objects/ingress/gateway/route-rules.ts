@@ -59,7 +59,10 @@ export function readRules(
   });
 }
 
-/** What `readRules` would cost at this many hosts and ports, without expanding the rules. */
+/**
+ * The budget entries that the result of `readRules` would cost at this many hosts and ports, computed without expanding
+ * the rules.
+ */
 export function ruleEntries(
   { metadata, spec }: GatewayRoute,
   kind: RouteKind,

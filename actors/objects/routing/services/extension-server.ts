@@ -10,7 +10,7 @@ import type { ServiceRequest, ServiceTls } from './service-client.ts';
 
 const RESPONSE_LIMIT_BYTES = 4 * 1024 * 1024;
 
-/** Undefined for a group and version that are served here. */
+/** The Service of an APIService's extension server; undefined if Skein serves the group and version itself. */
 export function serviceOfServer({ spec }: Readonly<APIService>): ServicePortRef | undefined {
   if (spec?.service === undefined) return undefined;
   const { namespace = '', name = '', port = 443 } = spec.service;
@@ -72,7 +72,7 @@ export const AGGREGATOR: Requester = {
 };
 
 /**
- * A GET request for JSON that a peer makes on its own behalf. Undefined for a group and version that are served here.
+ * A GET request for JSON that a peer makes on its own behalf. Undefined if Skein serves the group and version itself.
  */
 export function requestToServer(
   view: Pick<ObjectView, 'get'>,

@@ -1,5 +1,5 @@
 // The Secret with the front-proxy client certificate that peers present to extension API servers. Like every Secret it
-// is sealed, and every peer that can open Secrets has it.
+// is encrypted at rest, and every peer that can decrypt Secrets can read it.
 
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView } from '../../objects.ts';
@@ -12,7 +12,7 @@ export const FRONT_PROXY = {
   user: 'front-proxy-client',
 } as const;
 
-/** Undefined while it does not exist, or cannot be opened here. */
+/** The front-proxy Secret; undefined while it does not exist, or this peer cannot decrypt it. */
 export function frontProxySecret(view: Pick<ObjectView, 'get'>): Secret | undefined {
   const secret = view.get('Secret', FRONT_PROXY.namespace, FRONT_PROXY.name);
   return secret === undefined || isClosed(secret) ? undefined : secret;

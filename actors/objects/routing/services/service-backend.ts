@@ -27,7 +27,9 @@ export interface BackendProblem {
   readonly message: string;
 }
 
-/** The ready pods of these slices that listen on the port with this name; '' for one without a name. */
+/**
+ * The ready pods of these EndpointSlices that listen on the port with this name; the name is '' for an unnamed port.
+ */
 export const readyBackends = (
   slices: readonly Stored<'EndpointSlice'>[],
   portName: string,

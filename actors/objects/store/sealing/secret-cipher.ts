@@ -65,7 +65,7 @@ function shownOf({ kind, apiVersion, metadata = {} }: Secret): Secret {
   return { kind: kind!, apiVersion: apiVersion!, metadata: shown };
 }
 
-/** The id of the key that has sealed this text; undefined for one that is not sealed. */
+/** The id of the key that encrypted this text; undefined if the text is not encrypted. */
 export function sealedWith(text: string): string | undefined {
   const mark = text.lastIndexOf(MARK);
   if (mark < 0) return undefined;

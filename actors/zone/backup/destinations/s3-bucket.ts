@@ -7,7 +7,7 @@ import { AwsClient } from 'aws4fetch';
 import { volumeFolder } from '../backup-file.ts';
 import type { BackupDestination, BucketAccess } from '../backup-destination.ts';
 
-/** S3 accepts no smaller part, except for the last. */
+/** The part size of a multipart upload. S3 requires a minimum size for every part except the last. */
 const PART_BYTES = 8 << 20;
 const TRIES_LIMIT = 3;
 const DEFAULT_REGION = 'us-east-1';
@@ -53,7 +53,7 @@ export function bucketDestination(
     },
     clear: async (name) => {
       const { text } = await ask('GET', '', { uploads: '', prefix: prefix + name });
-      // The uploads of the backup's volumes have longer keys.
+      // The list also has the uploads of the backup's volumes, whose keys start with the backup's key.
       for (const upload of text.split('<Upload>')) {
         const key = plain(/<Key>([^<]*)/.exec(upload)?.[1] ?? prefix + name);
         const uploadId = /<UploadId>([^<]*)/.exec(upload)?.[1];

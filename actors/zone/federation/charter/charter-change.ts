@@ -89,7 +89,7 @@ function handlePromises(round: CharterRound): RoundTransition {
   const promised = zonesAnswering(round, 'promised');
   const found = undecidedProposal(base, [...answers.values()]);
   // A proposal that a minority accepted may be refused forever, such as a failover from a zone that is reachable again.
-  // Only the responses of all voters show that.
+  // This can be established only once all voters have responded.
   if (found !== undefined && !votersOf(found.charter).every((zone) => answers.has(zone))) {
     return [round, WAIT];
   }

@@ -105,7 +105,8 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
         const { compare, success } = handoverTransaction(view, round.base, step.gives);
         const giveUp = async (): Promise<Result<boolean>> => {
           const written = await write(compare, success);
-          // The namespaces accept no more writes here. Let the next home zone mirror the last ones.
+          // This zone no longer accepts writes for the namespaces. Give the next home zone time to mirror the last
+          // writes.
           if (written.ok && written.value) await wait(clock, LAST_WRITES_MS);
           return written;
         };

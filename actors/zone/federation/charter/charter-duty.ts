@@ -70,7 +70,7 @@ type CharterMessage =
 interface CharterState extends CharterDutyArguments {
   readonly server: CharterServer;
   readonly talk: CharterRpc;
-  /** The time until which this zone's lease is guaranteed, by granting zone. */
+  /** For each zone that granted this zone a lease, the time until which the lease is guaranteed. */
   readonly held: ReadonlyMap<string, number>;
   readonly watch: LeaseWatch | undefined;
   readonly isWriting: boolean;
@@ -133,7 +133,7 @@ function renewed(
   if (!outcome.ok || charter === undefined) return runCheck(state, ctx);
   const { known, newest } = outcome.value;
   if (known !== undefined) {
-    // The lease counts only once this zone has learned the other zone's charter.
+    // The renewed lease counts only once this zone has stored the granting zone's newer charter.
     ctx.run(
       () => server.vote({ type: 'learn', charter: known }),
       () => ({ ...message, outcome: ok({ newest }) }),
@@ -174,7 +174,7 @@ function runCheck(before: CharterState, ctx: CharterContext): CharterState {
   const { store, fence, federation } = before;
   const at = federationCharter(store);
   if (at === undefined) {
-    // No peer takes the duty until there are other zones again.
+    // Stop the duty. No peer takes it again until this zone is federated with other zones.
     ctx.stop(ctx.self);
     return before;
   }
@@ -248,7 +248,7 @@ async function repairCharter(
     }),
   );
   const edit = (charter: Charter): Result<Charter> => {
-    // Only a zone that has just responded is given a vote.
+    // Only a zone that has just responded may be made a voter.
     const observations = {
       ...observationsIn(view, clock.wallMs()),
       reachable: new Set(followed.keys()),

@@ -8,12 +8,12 @@ import type { Charter } from '../../../objects/federation/charter.ts';
 const ZONES_LIMIT = 16;
 const NAMESPACES_LIMIT = 1_000;
 const BYTES_LIMIT = 256 * 1024;
-/** The same counts as for the Raft voters within a zone. */
+/** The allowed numbers of voting zones, the same as for the Raft voters within a zone. */
 const VOTER_COUNTS = [1, 3, 5];
 
 const name = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'must be a DNS label');
 
-/** Fields that only newer versions know are preserved. */
+/** The charter's schema. Fields that only newer releases know are preserved. */
 export const charterSchema: z.ZodType<Charter> = z.looseObject({
   epoch: z.number().int().min(1),
   recoveries: z

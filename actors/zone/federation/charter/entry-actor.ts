@@ -14,7 +14,10 @@ import { correctedEntry } from './own-entry.ts';
 import { electorateAfter, isQuorum } from './quorum.ts';
 
 const NAME = 'zone-entry';
-/** Covers a change that other zones did not answer, and changes of voters and their addresses, which send no event. */
+/**
+ * The periodic check retries updates that other zones did not answer, and notices changes of voters and their
+ * addresses, which send no event.
+ */
 const CHECK_INTERVAL_MS = 15_000;
 
 export interface EntryDependencies {
@@ -47,7 +50,7 @@ function checkEntry(state: EntryState, ctx: Context<EntryMessage>): EntryState {
   const written = self === undefined ? undefined : charterOf(store.view)?.zones[self];
   if (isChanging || self === undefined || written === undefined || !present.ok) return state;
   if (correctedEntry(written, present.value) === undefined) return state;
-  // An attempt writes to the Raft log, and cannot succeed without the voting zones.
+  // Try only if enough voting zones are reachable: each attempt writes to the Raft log, and would fail without them.
   const reachable = federation.zones().flatMap(({ name, isHeard }) => (isHeard ? [name] : []));
   const electorate = electorateAfter(charterOf(store.view)!);
   if (!isQuorum(electorate, new Set([self, ...reachable]))) return state;

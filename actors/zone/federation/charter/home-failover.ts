@@ -13,7 +13,7 @@ export interface MirrorProgress {
   readonly namespaces: readonly string[];
 }
 
-/** Keyed by home zone. */
+/** A zone's mirroring progress, keyed by home zone. */
 export type MirrorProgressByHome = Readonly<Record<string, MirrorProgress>>;
 
 const isFurther = (one: MirrorProgress, other: MirrorProgress): boolean =>
@@ -42,7 +42,7 @@ function successorOf(
   return furthest?.zone;
 }
 
-/** The namespaces after their homes have moved away from these zones; the same object if nothing moves. */
+/** The shared namespaces after moving their home zone away from these zones; the same object if nothing moves. */
 export function moveHomesFrom(
   lost: ReadonlySet<string>,
   charter: Charter,
@@ -61,7 +61,7 @@ export function moveHomesFrom(
 
 /**
  * The charter without a zone. Its namespaces that no other zone has are no longer shared. Zones that responded may
- * vote.
+ * become voters.
  */
 export function withoutZone(charter: Charter, zone: string, followers: MirroringZones): Charter {
   const { [zone]: _gone, ...zones } = charter.zones;

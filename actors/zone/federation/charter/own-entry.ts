@@ -5,12 +5,16 @@ import type { Member } from '../../../../mesh/index.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ZoneEntry } from '../../../objects/federation/charter.ts';
 
-/** Enough for a public and a private address of five voters, and a DNS name or two. */
+/**
+ * The maximum number of addresses per zone: enough for a public and a private address of five voters, and a DNS name or
+ * two.
+ */
 const ADDRESSES_LIMIT = 12;
 
 /**
- * A peer that listens on a wildcard gossips the address of every interface, including those of the pod network. Its
- * first address counts, and those with which it joined. Relay hints are of use only within the zone.
+ * The addresses of a peer that other zones can dial: its first address and the addresses it joined with. A peer that
+ * listens on a wildcard also gossips every other interface, including the pod network. Relay hints are useful only
+ * within the zone.
  */
 export const currentAddresses = (
   gossiped: readonly string[],

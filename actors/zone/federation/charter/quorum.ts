@@ -15,7 +15,7 @@ export const isQuorum = (
   isMost(voters, agreeing) && (votersBefore === undefined || isMost(votersBefore, agreeing));
 
 /**
- * Who decides the successor of a decided charter. The old voters are not needed: they have agreed to the change, and the
- * only possible successor is the same charter without them (see `nextCharter`).
+ * The zones that vote on the successor of a decided charter. The old voters are not needed: they have agreed to the
+ * change, and the only possible successor is the same charter without them (see `nextCharter`).
  */
 export const electorateAfter = ({ voters }: Charter): Electorate => ({ voters });

@@ -26,14 +26,16 @@ const LOST_MS = 3_600_000;
 
 export interface ZoneObservations {
   readonly reachable: ReadonlySet<string>;
-  /** The zones whose lease has expired here. */
+  /** The zones whose lease in this zone has expired. */
   readonly unreachable: ReadonlySet<string>;
   /** The zones whose lease expired at least an hour ago. */
   readonly lost: ReadonlySet<string>;
   readonly given: Handover | undefined;
-  /** This zone. */
+  /** The name of this zone. */
   readonly self: string;
-  /** Whether this zone may have lost its votes. If so, it gives up its vote and is granted a new one. */
+  /**
+   * Whether this zone may have lost its stored CASPaxos promises. If so, it leaves the voters and is then added again.
+   */
   readonly isForgetful: boolean;
 }
 
@@ -85,7 +87,7 @@ export function isUnfinished(view: Records): boolean {
   return isOpen || known.votersBefore !== undefined;
 }
 
-/** The zones that must give up their homes: unreachable zones, and this zone while it is being drained. */
+/** The zones that must stop being home zones: unreachable zones, and this zone while it is being drained. */
 const leavingHomes = (
   { zones }: Charter,
   { unreachable, self }: ZoneObservations,

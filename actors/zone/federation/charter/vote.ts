@@ -42,7 +42,10 @@ export const isAfter = (one: Ballot, other: Ballot): boolean =>
   one.counter === other.counter ? one.id > other.id : one.counter > other.counter;
 
 export interface Proposal {
-  /** The proposing zone. Homes that move away from the proposer are handed over; all other moves are failovers. */
+  /**
+   * The proposing zone. A namespace whose home zone moves away from the proposer is handed over; all other moves are
+   * failovers.
+   */
   readonly by: string;
   readonly charter: Charter;
 }
@@ -71,7 +74,7 @@ export type VoteAnswer =
   | { readonly type: 'outbid'; readonly promised: Ballot }
   /** A newer charter was decided. */
   | { readonly type: 'behind'; readonly known: Charter }
-  /** The proposal would take a home from zones whose lease has not expired here. */
+  /** The proposal would replace a home zone whose lease in this zone has not expired. */
   | { readonly type: 'heard'; readonly zones: readonly string[] }
   | { readonly type: 'unable'; readonly why: string };
 
@@ -101,7 +104,9 @@ export const blankVote = (view: Pick<StoreView, 'get'>): Operation =>
     promised: voteOf(view)?.promised ?? { counter: 0, id: '' },
   } satisfies Vote);
 
-/** Whether this zone may have lost its votes. If so, neither its vote nor its lease responses count. */
+/**
+ * Whether this zone may have lost its stored CASPaxos promises. If so, neither its vote nor its lease responses count.
+ */
 export function mayHaveLostVotes(view: Pick<StoreView, 'get'>): boolean {
   const vote = voteOf(view);
   return vote !== undefined && vote.log !== epochOf(view);
@@ -190,7 +195,7 @@ function learnTransaction(view: Records, known: Charter, charter: Charter): Tran
   };
 }
 
-/** The zones that lose a home without having handed it over. */
+/** The zones that would stop being a namespace's home zone without having handed the namespace over. */
 export function zonesLosingHomes(base: Charter, { by, charter }: Proposal): readonly string[] {
   const lost = Object.entries(base.namespaces).filter(([namespace, { home }]) => {
     const next = Object.hasOwn(charter.namespaces, namespace)

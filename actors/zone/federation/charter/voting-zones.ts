@@ -3,7 +3,7 @@
 import type { Charter } from '../../../objects/federation/charter.ts';
 
 export interface VoterFacts {
-  /** Zones that hold a lease here. This zone always counts as reachable. */
+  /** Zones that hold a lease in this zone. This zone always counts as reachable. */
   readonly reachable: ReadonlySet<string>;
   /** Zones that have been unreachable for so long that another zone takes over their vote. */
   readonly lost: ReadonlySet<string>;

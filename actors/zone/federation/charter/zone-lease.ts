@@ -1,5 +1,5 @@
-// Zone leases: which zones are reachable from here, and until when other zones are sure to consider this zone
-// reachable. Pure.
+// Zone leases: which zones this zone can reach, and until when other zones are sure to consider this zone reachable.
+// Pure.
 //
 //   holder          renews every 8 s, counts from before it sent the request, and stops 10 % early
 //   granting zone   an ordinary lease of 30 s in its store, with the key `heard`; after it expires, the key `silent`
@@ -27,7 +27,10 @@ export interface LeaseAnswer {
   readonly known?: Charter | undefined;
 }
 
-/** Call this after the renewal. Undefined if this zone has diverged from the holder, or may have lost its votes. */
+/**
+ * Builds the response to a lease renewal; call it after renewing. Undefined if this zone's charter has diverged from
+ * the lease holder's, or this zone may have lost its votes.
+ */
 export function leaseAnswer(view: Records, holder: CharterStamp): LeaseAnswer | undefined {
   const known = charterOf(view);
   if (known === undefined || mayHaveLostVotes(view)) return undefined;
@@ -77,7 +80,7 @@ export const watchOn = (
     ? { charter, sinceMs: nowMs }
     : { charter, sinceMs: watch.sinceMs };
 
-/** The zones whose lease has expired here, after a full lease duration of watching. */
+/** The zones whose lease in this zone has expired, reported only after a full lease duration of watching. */
 export function newlyUnreachable(
   view: Records,
   { charter, sinceMs }: LeaseWatch,

@@ -76,7 +76,7 @@ function requestFor(
   const isOpen = (zone: string): boolean =>
     !['silent', 'drained'].includes(absences.get(zone)?.state ?? '');
   const { replicas = 1 } = spec ?? {};
-  // Ask for enough to know how many fit after the reserve is subtracted.
+  // Ask for extra replicas, so that the offer still shows how many fit after the failover reserve is subtracted.
   const asked = Math.min(OFFER_REPLICAS_LIMIT, Math.max(1, Math.ceil(replicas * 1.2)));
   return {
     replicas,
@@ -124,7 +124,7 @@ function reconcile(
         };
   }
   const { spec, status, metadata } = deployment;
-  // Replicas that ran before the namespace was shared stay here.
+  // Replicas that ran before the namespace was shared stay in this zone.
   const here = Math.min(spec?.replicas ?? 1, status?.replicas ?? 0);
   const unpinned = requestFor(view, records, sharing, deployment);
   const pin = pinOf(view, records, deployment);

@@ -15,7 +15,7 @@ type Records = Pick<StoreView, 'get'>;
 
 export interface FailoverLoad {
   readonly workloads: readonly FailedOverWorkload[];
-  /** How many pods of their size fit in a tenth of the free capacity. */
+  /** How many of these pods fit in a tenth of this zone's free capacity. */
   readonly tenth: number;
 }
 

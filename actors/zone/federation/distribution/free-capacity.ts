@@ -13,7 +13,7 @@ import { ownZone } from '../../../objects/federation/charter.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
-/** In millicores. */
+/** This zone's unreserved CPU, in millicores. */
 export const freeMillis = (view: ObjectView, records: Records): number =>
   view
     .list('Node')

@@ -87,8 +87,8 @@ function answerHere(
 }
 
 /**
- * Answers offer requests from any federated zone, because a home zone may ask before this zone has learned that it is
- * one. Returns a function that stops answering.
+ * Answers offer requests from any federated zone, because a new home zone may ask before this zone has learned of the
+ * change. Returns a function that stops answering.
  */
 export const answerOffers = (
   deps: Pick<OfferDependencies, 'federation' | 'offerHere'>,

@@ -42,7 +42,10 @@ interface Slot extends Tranche {
   readonly zone: string;
 }
 
-/** What remains of a zone's offer after it has been given `removeReplicas` replicas. */
+/**
+ * The slots that remain in a zone's offer after the number of replicas in the last argument has been assigned to the
+ * zone.
+ */
 function slotsIn(
   market: CapacityOffers,
   zone: string,
@@ -99,7 +102,7 @@ export function addReplicas(
 
 const compare = (one: number, other: number): number => (one === other ? 0 : one - other);
 
-/** Removes the most expensive replicas, but leaves at least one replica in `having` zones. */
+/** Removes the most expensive replicas, but keeps replicas in at least `having` zones. */
 export function removeReplicas(
   replicas: ReplicaCounts,
   count: number,

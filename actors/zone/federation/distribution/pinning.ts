@@ -31,7 +31,10 @@ type Deployment = Stored<'Deployment'>;
 
 export interface Pin {
   readonly claims: NonNullable<ReplicaDistribution['claims']>;
-  /** Empty while no claim has a zone yet. More than one only by the user's choice, or by a decision of 0.2.0. */
+  /**
+   * The zones to pin the Deployment to. Empty while no claim has a zone yet. There are several only by the user's
+   * choice, or by a decision of release 0.2.0.
+   */
   readonly zones: readonly string[];
 }
 
@@ -41,7 +44,7 @@ const sharedName = ({ metadata }: Deployment): SharedName => ({
   name: metadata?.name ?? '',
 });
 
-/** The zones that are in every list. A list that would leave none is skipped. */
+/** Intersects the lists of zones. A list that would make the result empty is skipped. */
 const narrow = (lists: readonly (readonly string[])[]): readonly string[] =>
   lists.reduce((zones, list) => {
     const common = zones.length === 0 ? list : zones.filter((zone) => list.includes(zone));
@@ -65,7 +68,10 @@ function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly
   });
 }
 
-/** The zones that may have data of the claim. A zone that runs its pods and reports nothing, as in 0.2.0, may. */
+/**
+ * The zones that may hold the claim's data. This includes a zone that runs the claim's pods but sends no volume
+ * reports, as in release 0.2.0.
+ */
 function dataZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
   const { namespace = '', name = '' } = claim.metadata ?? {};
   const reports = volumeReports(records, namespace, name);
@@ -81,7 +87,7 @@ function dataZones(view: ObjectView, records: Records, claim: Claim): readonly s
   return zones.length > 0 ? zones : pinned.toSorted().slice(0, 1);
 }
 
-/** Undefined for a Deployment that mounts no claim. */
+/** The zones that a Deployment is pinned to by its claims; undefined if the Deployment mounts no claim. */
 export function pinOf(view: ObjectView, records: Records, deployment: Deployment): Pin | undefined {
   const names = templateClaims(deployment);
   if (names.length === 0) return undefined;
@@ -94,13 +100,14 @@ export function pinOf(view: ObjectView, records: Records, deployment: Deployment
   const chosen = existing.map((claim) => chosenZones(records, claim));
   if (chosen.some((zones) => zones.length > 0)) return { claims, zones: narrow(chosen) };
   const known = distributionOf(records, shared);
-  // No claim exists yet, and the first choice stands.
+  // No claim exists yet, so keep the zone that was chosen earlier.
   if (existing.length === 0 && known?.claims !== undefined) {
     return { claims, zones: Object.keys(known.copies) };
   }
   const candidates = narrow(existing.map((claim) => dataZones(view, records, claim)));
   if (candidates.length <= 1) return { claims, zones: candidates };
-  // Several zones have volumes. No pod that runs is stopped, and none starts on a volume that is not in use.
+  // Several zones have volumes. Prefer the zones already in use, so that no running pod is stopped and no pod starts on
+  // an unused volume.
   const assigned = Object.entries(known?.copies ?? {}).flatMap(([zone, n]) => (n > 0 ? zone : []));
   const preferences =
     known?.claims === undefined
@@ -161,7 +168,7 @@ export function decidePinned(
   request: DistributionRequest,
   { zones, claims }: Pin,
 ): DistributionDecision & Pick<ReplicaDistribution, 'claims'> {
-  // Replicas that follow their data are paid for already.
+  // Replicas that only move to the zone with their data already count against the cost limit.
   const total = Object.values(before.copies).reduce((sum, count) => sum + count, 0);
   const replicas = zones.length === 1 ? { [zones[0]!]: total } : before.copies;
   return {
@@ -171,7 +178,10 @@ export function decidePinned(
   };
 }
 
-/** A pin fails if another Deployment was pinned, or a claim was bound, after it was decided. */
+/**
+ * The comparisons that fail the write of a pin if another Deployment was pinned, or a claim was bound, after the
+ * decision.
+ */
 export const pinCompares = (
   records: Pick<StoreView, 'revision'>,
   namespace: string,

@@ -15,7 +15,7 @@ import { NO_PLAN } from '../../duties/controller.ts';
 
 export const SERVING_DUTY = 'zone-serving';
 
-/** Undefined for a Service that does not exist, or that no other zone has. */
+/** The pod counts of a Service; undefined if the Service does not exist, or no other zone has it. */
 function countsOf(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
@@ -42,7 +42,7 @@ function countsOf(
   };
 }
 
-/** Undefined for a claim that does not exist, or that concerns no other zone. */
+/** The volume report of a claim; undefined if the claim does not exist, or concerns no other zone. */
 function reportOf(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
@@ -59,7 +59,7 @@ function reportOf(
 function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: string): Plan {
   const [namespace = '', resource, name = ''] = path.split('/');
   const self = ownZone(records);
-  // The Deployment controller writes these, but misses a deletion while it is not running.
+  // The Deployment controller writes a Deployment's counts, but misses a deletion that happens while it is not running.
   const isDeployment = resource === 'deployments';
   if (self === undefined || (isDeployment && view.get('Deployment', namespace, name)))
     return NO_PLAN;
@@ -74,7 +74,7 @@ function reconcile(view: ObjectView, records: Pick<StoreView, 'get'>, path: stri
   return { writes: [], also: { compare: [], success: [write] } };
 }
 
-/** Includes namespaces that are no longer shared, and records whose objects are gone. */
+/** All work keys, including those of namespaces that are no longer shared and of records whose objects are gone. */
 function allKeys(view: ObjectView, records: StoreView): readonly string[] {
   const prefix = countsPrefix(ownZone(records) ?? '');
   return [

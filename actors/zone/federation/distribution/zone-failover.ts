@@ -62,7 +62,7 @@ function whileUnreachable(
   if (known?.state === 'silent') return stay(known);
   if (forMs < FAILOVER_AFTER_MS) return stay(known, FAILOVER_AFTER_MS - forMs);
   const lately = (known?.fellMs ?? []).filter((atMs) => atMs > nowMs - DAY_MS);
-  // While other zones run all of the zone's replicas, another outage moves none.
+  // Another outage is not a new failover while other zones still run all of the zone's replicas.
   const isFall = known === undefined || known.covered < 1;
   const fellMs = isFall ? [...lately, nowMs].slice(-FAILBACK_DELAY_MINUTES.length) : lately;
   const stage = isFall ? undefined : known.wave;
@@ -93,7 +93,7 @@ function returning(known: FailoverState, nowMs: number): NextFailoverState {
       nextMs - nowMs,
     );
   }
-  // The outage is remembered until then.
+  // The failover state is kept for a day after the zone's last failover.
   const forgottenMs = (known.fellMs.at(-1) ?? 0) + DAY_MS;
   if (forgottenMs <= nowMs) return stay(undefined);
   return stay(known.covered === 0 ? known : { ...known, covered: failedOver }, forgottenMs - nowMs);

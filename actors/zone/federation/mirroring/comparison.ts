@@ -36,9 +36,9 @@ export interface Comparison {
   readonly wanted: readonly string[];
   /** Keys that exist here but not at the publisher. */
   readonly lacking: readonly string[];
-  /** Whether an operator must approve their deletion. */
+  /** Whether an operator must approve deleting the keys in `lacking`. */
   readonly isBraked: boolean;
-  /** Kinds that this version of Skein does not know. */
+  /** The listed kinds that this release of Skein does not know. */
   readonly unknown: readonly string[];
 }
 

@@ -27,7 +27,7 @@ type Records = Pick<StoreView, 'get'>;
 interface TakeoverRecord {
   readonly zone: string;
   readonly revision: number;
-  /** The epoch of that zone whose state was mirrored; absent in records of 0.2.0. */
+  /** The Raft log epoch of the previous home zone at the time it was mirrored; absent in records of release 0.2.0. */
   readonly epoch?: number | undefined;
 }
 
@@ -54,8 +54,8 @@ export function knownOf(records: Records, namespace: string, zone: string): Know
 }
 
 /**
- * At the former home zone: the last revision that the new home zone knew. It knew none of an epoch that it never
- * accepted.
+ * Runs in the former home zone: returns its last revision that the new home zone had mirrored. Revisions from a later
+ * epoch than the mirrored epoch never count.
  */
 export function lastKnown(records: Records, { known, knownEpoch }: KnownRevision): number {
   const isSameEpoch = knownEpoch === undefined || knownEpoch === epochOf(records);
@@ -71,7 +71,10 @@ export const prefixesByKind = (namespace: string): readonly (readonly [KindName,
       : storePrefix(kind, namespace),
   ]);
 
-/** Marks the objects that the new home zone knew as mirrored. Its list then shows which version it has, if any. */
+/**
+ * Marks the objects that the new home zone knew as mirrored objects. The new home zone's next list then shows which
+ * version of each object it has, if any.
+ */
 export function formerOriginals(
   view: ObjectView,
   records: StoreView,

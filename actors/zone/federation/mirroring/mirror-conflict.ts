@@ -16,7 +16,10 @@ export interface MirrorConflict {
   readonly conflicts?: NameList | undefined;
   /** Objects that the home zone's list lacks. They stay until an operator accepts their deletion. */
   readonly lacking?: NameList | undefined;
-  /** The home zone was restored or recovered, and `lacking` names what it would roll back. Nothing is mirrored. */
+  /**
+   * The home zone was restored or recovered, and `lacking` names the objects that it would roll back. Nothing is
+   * mirrored meanwhile.
+   */
   readonly isRollback?: true | undefined;
   /** Why some objects could not be written. */
   readonly refused?: NameList | undefined;
@@ -62,7 +65,7 @@ export function conflictOf(
 }
 
 export interface Found {
-  /** Keys in the store. */
+  /** The store keys of this zone's own objects that conflict with the home zone's objects. */
   readonly conflicts?: readonly string[];
   readonly lacking?: readonly string[];
   readonly isRollback?: true;

@@ -60,7 +60,7 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       continue;
     }
     const isRunElsewhere = runsElsewhere(records, key);
-    // An object that stays with an earlier home zone was published by that zone.
+    // Skip a workload that still runs in an earlier home zone: its origin names that zone, not the previous home zone.
     if (sharing?.isHome === true && !isRunElsewhere) {
       taken.set(namespaceOf(key), origin.home);
     }
@@ -82,7 +82,9 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   return { ending, kept: retained, orphaned, taken };
 }
 
-/** Whether the namespace is no mirror, as in the zone that was its last home. */
+/**
+ * Whether the Namespace is this zone's own object rather than a mirrored object, as in the namespace's last home zone.
+ */
 function ownsNamespace(view: ObjectView, records: StoreView, name: string): boolean {
   const namespace = view.get('Namespace', '', name);
   const key = keyInStore({ kind: 'Namespace', namespace: '', name });
@@ -97,7 +99,7 @@ export async function leaveNamespaces(deps: MirrorWriterDependencies): Promise<v
   const { ending, kept, orphaned, taken } = planRemoval(objects.view, store.view);
   const gone = (key: string): Change => ({ key, revision: 0 });
   const changes = [
-    // Record this first: it cannot be derived once the origin records are gone.
+    // Record the takeover first: it cannot be derived once the origin records are gone.
     ...[...taken].map(([namespace, zone]) => takenChange(store.view, namespace, zone)),
     ...ending.map(gone),
     ...[...kept, ...orphaned].map((key) => gone(originsPrefix + key)),

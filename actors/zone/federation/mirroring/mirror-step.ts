@@ -67,7 +67,10 @@ export function stepOf(here: MirrorContext, change: Change): MirrorStep | string
   return updateStep(here, key, original, present, change, isActedOnHere);
 }
 
-/** A zone that has adopted an object keeps its own uid, which others first see when that zone becomes the home. */
+/**
+ * A zone that has adopted an object keeps its own uid for it. Other zones first see that uid when the zone becomes the
+ * home zone.
+ */
 const isAdoptedByNewHome = (
   { teller }: MirrorContext,
   origin: MirrorOrigin | undefined,
@@ -150,7 +153,10 @@ const contextOf = (
   seed: `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`,
 });
 
-/** Allocates this zone's addresses and ports. A port that is taken here is replaced by a free one. */
+/**
+ * Allocates a mirrored Service's addresses and ports in this zone. A port that is already taken is replaced by a free
+ * port.
+ */
 function addressed(
   here: MirrorContext,
   service: Service,

@@ -12,7 +12,7 @@ import type { KindId, KubernetesObject, ObjectTypes } from '../../../kinds/kinds
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
 
-/** Written by the controllers of each zone. */
+/** The annotations that each zone's own controllers write, which are not mirrored. */
 const OWN_ANNOTATIONS = [
   'deployment.kubernetes.io/',
   'pv.kubernetes.io/',
@@ -122,7 +122,7 @@ export function mirrorOf(
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
   const metadata = metadataOf(original.metadata ?? {}, here?.metadata ?? {});
-  // No controller acts on the object here, so it is only displayed.
+  // No controller in this zone acts on the object, so it is stored only for display.
   if (isCustom(kind) || mirrorModeOf(kind) === 'home') return { ...original, metadata };
   const creation = { nowMs: 0, uid: metadata.uid ?? '' };
   const given = { ...homeOwnedSpec(kind, original, here), metadata };

@@ -113,7 +113,10 @@ function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
   }
 }
 
-/** Whether records remain of a deleted object: mirroring removes them only for what it deletes itself. */
+/**
+ * Whether a deleted object has left mirroring records behind. Mirroring removes the records only for objects that it
+ * deletes itself.
+ */
 const leavesRecords = ({ store }: MirroringDependencies, { key, object }: ObjectChange): boolean =>
   object === undefined &&
   (key.kind === 'Namespace' || store.view.get(originKey(storeKey(key))) !== undefined);

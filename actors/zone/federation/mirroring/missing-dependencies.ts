@@ -34,7 +34,7 @@ function needsOf(kind: KindName, object: KubernetesObject): readonly Need[] {
   ];
 }
 
-/** Such as `PriorityClass gold`. */
+/** The dependencies that a namespace lacks in this zone, such as `PriorityClass gold`. */
 export function missingIn(view: ObjectView, namespace: string): readonly string[] {
   const needs = NEEDING.flatMap((kind) =>
     (view.list(kind, namespace) as readonly KubernetesObject[]).flatMap((object) =>

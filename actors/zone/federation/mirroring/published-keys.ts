@@ -33,8 +33,8 @@ export function sharedWith(view: Records, zone: string): ReadonlyMap<string, num
 const CONTENT_KINDS = mirroredKinds.filter((kind) => kind !== 'Namespace');
 
 /**
- * The prefixes that `self` publishes for a namespace even if it is not the home zone: what runs there, and what it
- * could not mirror.
+ * The key prefixes that `self` publishes for a namespace even if it is not the home zone: its replica counts, and what
+ * it could not mirror.
  */
 const ownPrefixes = (self: string, namespace: string): readonly string[] => [
   `${countsPrefix(self)}${namespace}/`,

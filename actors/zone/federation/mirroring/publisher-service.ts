@@ -47,7 +47,7 @@ function hasMirrored(
   });
 }
 
-/** Returns a function that stops it. */
+/** Serves change streams to subscribing zones. Returns a function that stops serving. */
 export function serveSubscribers(deps: PublisherServiceDependencies): () => void {
   const { federation, log } = deps;
   const publish = async (zone: string, header: unknown, stream: Duplex): Promise<void> => {

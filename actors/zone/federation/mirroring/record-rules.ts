@@ -79,7 +79,10 @@ export function refuseMirroring(
   return `this zone does not mirror the namespace ${namespace}`;
 }
 
-/** Why a user may not write this object here: it is mirrored, or the home zone would not have it. */
+/**
+ * Why a user may not write this object in a zone that is not the home zone: the object is mirrored, or the home zone
+ * would never receive it.
+ */
 export function refuseAtMirror(object: ProposedObject, records: Records): string | undefined {
   const { key, type } = object;
   const { kind } = key;
@@ -91,7 +94,7 @@ export function refuseAtMirror(object: ProposedObject, records: Records): string
     type === 'create'
       ? isMirrorable(kind, object.after()!)
       : originOf(records, storeKey(key)) !== undefined;
-  // Each zone writes the status of its own part.
+  // Each zone writes the status for its own part of a mirrored object.
   const isOwnStatus = mirrorModeOf(kind) === 'everywhere' && object.isOfStatus();
   return isMirror && !isOwnStatus
     ? `the home zone of namespace ${namespace} is ${sharing.home}: send the write to a peer there`

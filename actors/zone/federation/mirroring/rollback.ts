@@ -15,13 +15,18 @@ import type { Change } from './change-stream.ts';
 import { conflictOf } from './mirror-conflict.ts';
 import { userFieldsOf } from './unreplicated-writes.ts';
 
-/** A restore itself marks claims, which changes nothing that a user wrote. */
+/**
+ * The fields to compare. The pending-restore annotation is ignored, because a restore adds it without changing what
+ * users wrote.
+ */
 function contentOf(object: KubernetesObject): object {
   const { [PENDING_RESTORE]: _mark, ...annotations } = object.metadata?.annotations ?? {};
   return userFieldsOf({ ...object, metadata: { ...object.metadata, annotations } });
 }
 
-/** Whether the change would create, delete or edit an object here. A new status is no edit. */
+/**
+ * Whether the change would create, delete or edit an object in this zone. A status change does not count as an edit.
+ */
 export function altersObject(view: ObjectView, records: StoreView, change: Change): boolean {
   const key = parseStoreKey(change.key);
   if (key === undefined) return false;

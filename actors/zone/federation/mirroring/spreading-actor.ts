@@ -60,7 +60,7 @@ const isCount = (key: string): boolean => key.startsWith(`${zonesPrefix}counts/`
 const endsOrigin = (type: string, key: string): boolean =>
   type === 'delete' && key.startsWith(originsPrefix);
 
-/** Whether that zone has seen that the namespace is gone, and which epoch of this zone it mirrors. */
+/** Asks a mirroring zone whether it has removed the namespace, and which Raft log epoch of this zone it mirrors. */
 async function askMirror(
   deps: SpreadingDependencies,
   zone: string,
@@ -79,7 +79,10 @@ async function askMirror(
   return response.ok ? response.value : undefined;
 }
 
-/** After a restore the Placement may be outdated, so no zone loses the namespace before it follows the new epoch. */
+/**
+ * After a restore the Placement may be outdated, so a zone is not dropped from the namespace until it mirrors the new
+ * epoch.
+ */
 async function mayDrop(
   deps: SpreadingDependencies,
   zones: readonly string[],
@@ -124,7 +127,7 @@ async function spread(
   return changed.ok ? ok(false) : changed;
 }
 
-/** The namespaces that have a Placement, and those that had one. */
+/** The namespaces that have a Placement or used to have one. */
 function concerned({ store, objects }: SpreadingDependencies): readonly string[] {
   const placed = objects.view.list('Placement').map(({ metadata }) => metadata?.namespace ?? '');
   return [...new Set([...placed, ...Object.keys(charterOf(store.view)?.namespaces ?? {})])];

@@ -33,7 +33,7 @@ export type Spread =
     }
   /** Only the home zone has the namespace. */
   | { readonly type: 'end' }
-  /** The namespace is deleted. These zones have to learn that first. */
+  /** The namespace is deleted, but stays in the charter until these zones have seen the deletion. */
   | { readonly type: 'wait'; readonly for: readonly string[] };
 
 const DONE: Spread = { type: 'done' };
@@ -53,7 +53,7 @@ function wantedOf(
   return [...new Set([...known, self])].sort();
 }
 
-/** Whether that zone has reported running replicas of Deployments. */
+/** Whether `zone` has reported running replicas of the namespace's Deployments. */
 function runsIn(records: StoreView, zone: string, namespace: string): boolean {
   const prefix = `${countsPrefix(zone)}${namespace}/deployments/`;
   return records
@@ -61,7 +61,7 @@ function runsIn(records: StoreView, zone: string, namespace: string): boolean {
     .kvs.some(({ value }) => (JSON.parse(value) as ZoneCounts).replicas > 0);
 }
 
-/** Whether that zone has the volume of a claim that still exists, and for which the user has chosen no other zone. */
+/** Whether `zone` has the volume of a claim that still exists, and for which the user has chosen no other zone. */
 function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace: string): boolean {
   const prefix = reportsPrefix(zone, namespace);
   return records.range(prefix, prefixEnd(prefix)).kvs.some(({ key, value }) => {
@@ -76,7 +76,7 @@ function hasDataIn(view: ObjectView, records: StoreView, zone: string, namespace
 const isJobFinished = ({ status }: Job): boolean =>
   ['Complete', 'Failed'].some((type) => isConditionTrue(status?.conditions, type));
 
-/** Whether that zone, as an earlier home zone, still runs a workload that no other zone may start. */
+/** Whether a zone that used to be the home zone still runs a run-once workload, which no other zone may start. */
 const runsOnceIn = (
   view: ObjectView,
   records: StoreView,
@@ -107,7 +107,7 @@ export function spreadOf(view: ObjectView, records: StoreView, namespace: string
   const wanted = wantedOf(view, namespace, charter, self);
   const isAlone = wanted !== 'all' && wanted.every((zone) => zone === self);
   if (shared === undefined) {
-    // The mirror of a Placement is about to be deleted here, and must not make this zone the home.
+    // A mirrored Placement that is about to be deleted must not make this zone the home zone.
     const placement = storeKey({ kind: 'Placement', namespace, name: PLACEMENT_NAME });
     const isMirror = readOrigin(records, placement) !== undefined;
     return isAlone || isMirror ? DONE : { type: 'share', zones: wanted, leaving: [] };

@@ -14,9 +14,9 @@ import { syncedNamespacesOf } from './stream-cursor.ts';
 import { takenPrefix } from './former-home.ts';
 import { isSharedWith, rangeOf } from './published-keys.ts';
 
-/** The next segment of these keys is a namespace. */
+/** Key prefixes whose next path segment is a namespace. */
 const BY_NAMESPACE = [distributionPrefix, takenPrefix, acceptedPrefix];
-/** The next segments of these keys are a zone and a namespace. */
+/** Key prefixes whose next path segments are a zone and a namespace. */
 const BY_ZONE = [ALL_COUNTS_PREFIX, conflictsPrefix, needsPrefix];
 
 export function staleRecords(view: ObjectView, records: StoreView): readonly Change[] {
@@ -24,7 +24,9 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
   const self = ownZone(records) ?? '';
   const under = (prefix: string): readonly { key: string; path: string[] }[] =>
     rangeOf(records, prefix).map(({ key }) => ({ key, path: key.slice(prefix.length).split('/') }));
-  /** After a zone was removed, its reports keep workloads from starting without the data that it has. */
+  /**
+   * The volume reports of a removed zone are kept, so that workloads do not start elsewhere without that zone's data.
+   */
   const isLastReport = (key: string, zone: string, namespace: string): boolean =>
     key.startsWith(reportsPrefix(zone, namespace)) &&
     !(Object.hasOwn(zones, zone) && Object.hasOwn(zones, self)) &&

@@ -80,7 +80,7 @@ export async function mirrorZone(
   const ask = (request: SubscriberMessage): Promise<void> => talk.say(request);
   const askAgain = (namespace: string, afterMs = RETRY_MS): void => {
     timers.get(namespace)?.cancel();
-    // A stream that has broken ends the loop below.
+    // Ignore send errors: a broken stream ends the receive loop below anyway.
     const again = (): void => void ask({ type: 'list', namespace }).catch(() => undefined);
     timers.set(namespace, clock.setTimer(afterMs, again));
   };
@@ -109,7 +109,10 @@ export async function mirrorZone(
     log.warn('a namespace is only partly mirrored', { namespace, zone, why: change.value });
   };
 
-  /** Writes the withheld changes, unless they would roll something back. Resolves with whether it did. */
+  /**
+   * Writes the withheld changes, unless they would roll back a mirrored object. Resolves with whether they were
+   * written.
+   */
   const review = async (namespace: string, list: Arriving): Promise<boolean> => {
     const changes = [...(list.withheld?.values() ?? [])];
     const altered = [...changes, ...list.lacking.map((key) => ({ key, revision: 0 }))]
@@ -142,7 +145,7 @@ export async function mirrorZone(
     await report(namespace, { refused, unknown, lacking: left });
     if (refused.size === 0 && left.length === 0) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
-      // The new epoch is accepted, although something is still missing.
+      // Accept the home zone's new epoch, although some objects could not be written yet.
       if (left.length === 0 && synced.has(namespace)) await setSynced(namespace, 0, epoch);
       askAgain(namespace);
     }
@@ -215,7 +218,8 @@ export async function mirrorZone(
       change,
       namespace: publishedNamespace(records, zone, change.key) ?? '',
     }));
-    // Counts say what runs in the other zone, so Services need them meanwhile.
+    // Replica counts are never withheld: Services need to know what runs in the other zone even while a rollback is
+    // pending.
     const isWithheld = ({ change, namespace }: (typeof about)[number]): boolean =>
       frozen.has(namespace) && !change.key.startsWith(ALL_COUNTS_PREFIX);
     for (const { change, namespace } of about.filter(isWithheld)) {
@@ -241,7 +245,7 @@ export async function mirrorZone(
         else list.refused.set(change.key, why);
         if (list.missing.size === 0) await finish(namespace, list);
       } else if (why !== undefined) {
-        // The next list finds what is missing.
+        // Mark the namespace as out of sync, so that the next list recovers the missing changes.
         await setSynced(namespace, 0, epoch);
         askAgain(namespace, 0);
       } else if (held.has(namespace) && change.key === placementKey(namespace)) {

@@ -12,7 +12,7 @@ import type { Change } from './change-stream.ts';
 import { prefixesByKind } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
-/** Followed by the object's key in the store. */
+/** The key prefix of unreplicated writes, followed by the object's store key. */
 export const unreplicatedPrefix = `${zonesPrefix}late`;
 
 /** Unreplicated writes are retained for a week. */
@@ -24,7 +24,7 @@ export interface UnreplicatedWrite {
   readonly foundAtMs: number;
   /** The object as the new home zone knew it; absent if it was created later, or that revision is compacted. */
   readonly before?: KubernetesObject | undefined;
-  /** The object as it was here; absent if it was deleted. */
+  /** The object as it was in this zone; absent if it was deleted. */
   readonly after?: KubernetesObject | undefined;
   /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
   readonly why?: string;
@@ -50,14 +50,14 @@ export function userFieldsOf(object: KubernetesObject): object {
   return { ...work, metadata: named };
 }
 
-/** Secrets are encrypted under their own keys only, so their data does not go into this record. */
+/** Strips a Secret's data from the record, because only values under a Secret's own store key are encrypted. */
 function shown(kind: KindName, object: KubernetesObject | undefined): KubernetesObject | undefined {
   if (kind !== 'Secret' || object === undefined) return object;
   const { data: _data, ...rest } = object as KubernetesObject & { data?: unknown };
   return rest;
 }
 
-/** Undefined if the revision has been compacted. */
+/** Reads a key range at a past revision; undefined if the revision has been compacted. */
 function rangeAt(
   records: StoreView,
   prefix: string,

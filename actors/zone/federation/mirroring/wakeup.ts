@@ -2,7 +2,7 @@
 
 export interface Wake {
   readonly wake: () => void;
-  /** Resolves after the next call of `wake`, or at once after an earlier one. */
+  /** Resolves after the next call of `wake`, or at once if `wake` was called earlier. */
   readonly asleep: () => Promise<void>;
 }
 

@@ -28,7 +28,7 @@ export type NotifyReceiver = (
   signal: AbortSignal,
 ) => Promise<Result<void>>;
 
-/** A part of a URL may contain unescaped characters. */
+/** Percent-decodes a part of a URL, tolerating unescaped characters. */
 function plain(part: string): string {
   try {
     return decodeURIComponent(part);

@@ -5,7 +5,7 @@ const RETRY_LIMIT_MS = 600_000;
 
 export interface ReceiverBackoff {
   readonly failures: number;
-  /** By the monotonic clock. */
+  /** The end of the backoff, by the monotonic clock. */
   readonly untilMs: number;
 }
 

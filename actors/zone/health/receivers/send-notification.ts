@@ -13,7 +13,10 @@ const RESPONSE_LIMIT_BYTES = 64 << 10;
 const QUOTED_LENGTH_LIMIT = 200;
 const USUAL_PORTS = { 'smtp:': 587, 'smtps:': 465 };
 
-/** Where operating systems keep their trusted certificate authorities. Other systems get Node's built-in ones. */
+/**
+ * The files in which operating systems keep their trusted certificate authorities. On other systems, Node's built-in
+ * list is used.
+ */
 const AUTHORITIES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -25,7 +28,7 @@ function systemAuthorities(): string | undefined {
     try {
       return readFileSync(path, 'latin1');
     } catch {
-      // This system keeps them elsewhere.
+      // This operating system keeps its certificate authorities at another path.
     }
   }
   return undefined;

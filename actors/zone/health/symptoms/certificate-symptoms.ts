@@ -7,7 +7,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Symptom } from '../alert.ts';
 
 const DAY_MS = 86_400_000;
-/** Automatic renewal happens well before this. */
+/** A certificate that expires within this time causes a warning. Automatic renewal happens well before that. */
 const SOON_MS = 7 * DAY_MS;
 const URGENT_MS = DAY_MS;
 
@@ -58,7 +58,7 @@ export function certificateSymptoms(
     remedy: `See why it was not renewed: skein describe ingress/${users[0]!.metadata?.name ?? ''} -n ${namespace}`,
     afterMs: 0,
   };
-  // The urgent symptom replaces the other one when its time comes.
+  // The critical symptom replaces the warning once its start time is reached.
   return [
     { ...symptom, severity: 'critical', sinceMs: endsMs - URGENT_MS },
     { ...symptom, severity: 'warning', sinceMs: endsMs - SOON_MS },

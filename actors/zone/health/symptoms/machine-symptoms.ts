@@ -5,7 +5,7 @@ import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Symptom } from '../alert.ts';
 
-/** A restarted peer is back sooner than this, and so is a machine after a brief outage. */
+/** A machine counts as lost after this time. A peer restart or a brief outage takes less. */
 const LOST_AFTER_MS = 60_000;
 const SHORT_AFTER_MS = 300_000;
 

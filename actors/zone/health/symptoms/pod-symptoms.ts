@@ -8,11 +8,14 @@ import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
 import type { Symptom, AlertSubject } from '../alert.ts';
 
 const MINUTE_MS = 60_000;
-/** A container that ran for longer did not crash at startup, and one that last exited longer ago is stable again. */
+/**
+ * A container that ran for longer than this did not crash at startup, and a container that last exited longer ago is
+ * stable again.
+ */
 const RECENT_MS = 10 * MINUTE_MS;
 const RESTARTS_LIMIT = 3;
 const MEMORY_MS = 60 * MINUTE_MS;
-/** Large images and slow registries are common. */
+/** How long a pod may take to start before it causes an alert. Large images and slow registries are common. */
 const START_AFTER_MS = 5 * MINUTE_MS;
 const UNSCHEDULABLE_AFTER_MS = 10 * MINUTE_MS;
 const MESSAGE_LENGTH_LIMIT = 300;
@@ -48,7 +51,7 @@ const short = (text: string): string =>
 export const subjectText = ({ kind, namespace, name }: AlertSubject): string =>
   `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
-/** The worst first. `thing` is the workload, or the pod itself. */
+/** The symptoms of a pod, worst first. `thing` is the pod's workload, or the pod itself. */
 export function podSymptoms(pod: Pod, thing: AlertSubject, nowMs: number): readonly Symptom[] {
   if (!isPodActive(pod)) return [];
   const { nodeName = '' } = pod.spec ?? {};

@@ -11,9 +11,12 @@ import type { Symptom } from '../alert.ts';
 import { unreadySinceMs } from './pod-symptoms.ts';
 import { ownerOfPod } from './workload-symptoms.ts';
 
-/** For a Service that had endpoints. */
+/** The alert delay for a Service that used to have endpoints. */
 const LOST_AFTER_MS = 60_000;
-/** For a Service that is new, or that this peer has never seen with endpoints: its pods may still be starting. */
+/**
+ * The alert delay for a Service that is new, or that this peer has never seen with endpoints: its pods may still be
+ * starting.
+ */
 const NEVER_AFTER_MS = 600_000;
 
 type ServiceSymptoms = (
@@ -42,7 +45,7 @@ export function createServiceSymptoms(): ServiceSymptoms {
     }
     if (served.get(key) === 'now') served.set(key, nowMs);
     const pods = view.listSelected('Pod', namespace, selector).filter(isPodActive);
-    // No pods are wanted, or the EndpointSlices only have to catch up.
+    // The Service selects no active pods, or a pod is ready and the EndpointSlices only have to catch up.
     if (pods.length === 0 || pods.some(isPodReady)) return [];
     const lostMs = served.get(key) as number | undefined;
     const madeMs = Math.min(

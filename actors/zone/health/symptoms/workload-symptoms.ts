@@ -7,7 +7,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { Symptom, AlertSubject } from '../alert.ts';
 import { podSymptoms, unreadySinceMs, subjectText } from './pod-symptoms.ts';
 
-/** Deployments give up after this time, too. */
+/** How long a workload may lack pods without progress. This is also the default progress deadline of Deployments. */
 const PROGRESS_MS = 600_000;
 
 export const WORKLOADS = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'] as const;

@@ -9,7 +9,7 @@ export interface AcmeChallenge {
   readonly answer: string;
 }
 
-/** PEM texts. */
+/** An issued certificate and its key, in PEM. */
 export interface AcmeCertificate {
   readonly chain: string;
   readonly key: string;

@@ -22,12 +22,12 @@ const NAME = 'acme';
 const ACCOUNT_SECRET = 'skein-acme-account';
 /** Changes within this time are handled together, such as an Ingress and its Secret. */
 const SETTLE_MS = 2_000;
-/** Certificates age without causing an event. */
+/** The interval of periodic checks, needed because no event reports that a certificate is due for renewal. */
 const CHECK_INTERVAL_MS = 3_600_000;
 /** The backoff after a failure. Authorities rate-limit clients that ask too often. */
 const RETRY_MS = 60_000;
 const RETRY_LIMIT_MS = 6 * 3_600_000;
-/** By then every live peer and its proxy have the challenge responses. */
+/** How long to wait so that every live peer and its proxy have the challenge responses. */
 const SPREAD_MS = 2_000;
 
 interface AcmeArguments {

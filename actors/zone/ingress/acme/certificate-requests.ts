@@ -41,7 +41,7 @@ export function acmeRequests(
     const allowed = certifiableHosts.get(ownerKey({ kind: 'Ingress', namespace, name }));
     if (authority === undefined || allowed === undefined) continue;
     const { tls = [] } = ingress.spec ?? {};
-    // Of several entries without hosts, only the first is served.
+    // Of an Ingress's TLS entries without hosts, only the first is served.
     const unnamed = tls.find(({ hosts, secretName }) => hosts === undefined && secretName);
     for (const entry of tls.filter((one) => one.hosts !== undefined || one === unnamed)) {
       const { secretName: secret = '', hosts: named = ruledHosts(ingress) } = entry;
@@ -71,7 +71,7 @@ const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [
   ...new Set((spec?.rules ?? []).flatMap(({ host = '' }) => (host === '' ? [] : [host]))),
 ];
 
-/** A third of the certificate's lifetime is left for failed attempts. */
+/** A certificate is renewed after this fraction of its lifetime, which leaves a third for failed attempts. */
 const RENEWED_AT = 2 / 3;
 
 function isDue(

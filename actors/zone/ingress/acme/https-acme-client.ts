@@ -24,7 +24,10 @@ const RESPONSE_TIMEOUT_MS = 30_000;
 /** Retry on `badNonce` (RFC 8555, section 6.5). */
 const TRIES = 5;
 const PENDING_STATUSES = ['pending', 'ready', 'processing'];
-/** With a clock further off, new certificates would look old, and be ordered again and again. */
+/**
+ * The maximum clock skew against the ACME server. With more skew, new certificates would look old and be ordered again
+ * and again.
+ */
 const CLOCK_LIMIT_MS = 86_400_000;
 const BAD_NONCE = 'urn:ietf:params:acme:error:badNonce';
 const RESPONSE_LIMIT_BYTES = 1 << 20;

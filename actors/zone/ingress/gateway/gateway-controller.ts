@@ -74,7 +74,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   if (own !== undefined) {
     const ownKey = `${own}/${key.namespace}/${key.name}`;
     if (!changesRoutes(change)) return [ownKey];
-    // A route concerns other routes only through the problems in the table.
+    // A change of one route affects other routes only through the problems in the route table.
     if (own.endsWith('Route')) return [ownKey, ...keysOfKind(view, 'Gateway')];
   }
   if (kind === 'Node') {

@@ -35,7 +35,10 @@ const NAME = 'gateway-services';
 /** Lists the labels and annotations that were copied from the Gateway, so that they are removed when it drops them. */
 const GIVEN = 'skein.dev/from-gateway';
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
-/** No event reports that other Services have released ports or addresses. */
+/**
+ * The retry interval for a failed allocation, because no event reports that other Services have released ports or
+ * addresses.
+ */
 const RETRY_MS = 600_000;
 
 const keyOf = ({ metadata }: Gateway): string => workKey(metadata?.namespace, metadata?.name);
@@ -135,7 +138,7 @@ function written(
   };
 }
 
-/** A Service with only the labels and annotations that others wrote. */
+/** The Service without the labels and annotations that were copied from its Gateway. */
 function withoutGiven({ metadata, ...service }: Stored<'Service'>): Stored<'Service'> {
   const { labels = {}, annotations = {} } = metadata ?? {};
   const [ofLabels = '', ofAnnotations = ''] = (annotations[GIVEN] ?? '').split(' ');
@@ -177,8 +180,8 @@ const comparable = ({ spec }: Readonly<Service>): unknown => [
 ];
 
 /**
- * The EndpointSlices of the machines whose proxies serve, for each IP family. No machine listens on an address that a
- * cloud maps to it.
+ * Writes EndpointSlices, one per IP family, that list the machines whose proxies are serving. Addresses that a cloud
+ * maps to a machine by NAT are left out, since the machine does not listen on them.
  */
 function sliceWrites(
   service: Stored<'Service'>,

@@ -41,7 +41,10 @@ import type { ObjectView } from '../../../objects/objects.ts';
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** A verdict that is undefined or has no reason is good, and the condition's type is then used as its reason. */
+/**
+ * The outcome for one condition. A verdict that is undefined or has no reason means success, and the condition's type
+ * is then used as its reason.
+ */
 type Verdict = (Partial<ConditionReason> & { readonly isGood?: true }) | undefined;
 
 const isBad = (verdict: Verdict): boolean =>
@@ -88,7 +91,10 @@ interface GatewayStatus {
   }[];
 }
 
-/** Undefined for a Gateway of another controller. `ofOthers` has the ports that other objects own. */
+/**
+ * Computes a Gateway's status; undefined for a Gateway of another controller. `ofOthers` lists the ports that other
+ * objects own.
+ */
 export function gatewayStatus(
   gateway: Gateway,
   view: View,
@@ -235,8 +241,8 @@ function listenerConditions(
 }
 
 /**
- * The entries of other controllers stay, in their order: two controllers that sorted them differently would write
- * forever.
+ * Computes a route's status. Entries of other controllers keep their order: two controllers that sorted them
+ * differently would write forever.
  */
 export function routeStatus(
   route: GatewayRoute,

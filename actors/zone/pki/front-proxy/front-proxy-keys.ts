@@ -8,7 +8,10 @@ import { FRONT_PROXY } from '../../../objects/routing/services/front-proxy.ts';
 import { createApiAuthority, issueClient, periodOf, validity } from '../x509-authority.ts';
 import type { KeyedCertificate } from '../x509-authority.ts';
 
-/** Ten years for the authority, which servers learn when they start, and one for the certificate. */
+/**
+ * The front-proxy CA lasts ten years, because extension servers read it only at startup. The client certificate lasts
+ * one year.
+ */
 const AUTHORITY_LIFETIME_MS = 3_650 * 86_400_000;
 const CLIENT_LIFETIME_MS = 365 * 86_400_000;
 

@@ -32,7 +32,7 @@ import type { RotationMove } from './rotation.ts';
 
 /** A step that could not be written, or waits for a peer that is dying, is checked again after this time. */
 const RETRY_MS = 1_000;
-/** Otherwise only the passing of time changes anything. */
+/** The check interval while no rotation is in progress, when only the ageing of the CA certificate matters. */
 const IDLE_INTERVAL_MS = 86_400_000;
 
 export interface RotationLeaderOptions {
@@ -44,7 +44,7 @@ export interface RotationLeaderOptions {
   readonly authority: () => Authority | undefined;
   /** Makes new keys. */
   readonly create: typeof createAuthority;
-  /** Renews the certificate of these keys. */
+  /** Renews the CA certificate, keeping its keys. */
   readonly prolong: typeof prolongAuthority;
   readonly isAlive: (peer: PeerId) => boolean;
 }
@@ -228,8 +228,8 @@ function resealed({ store }: RotationLeaderOptions, authority: Authority): Omit<
 }
 
 /**
- * The certificates that pods trust change with the same transaction in one namespace, from where they are published to
- * the others.
+ * Updates the CA bundle in kube-system in the same transaction as the rotation step. It is published from there to the
+ * other namespaces.
  */
 function publication({ objects }: RotationLeaderOptions, cluster: ClusterRecord) {
   const found = objects.view.get('ConfigMap', 'kube-system', 'kube-root-ca.crt');

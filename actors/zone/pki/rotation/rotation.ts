@@ -74,8 +74,8 @@ export const trustedApis = (cluster: Parameters<typeof signersOf>[0]): string =>
     .join('');
 
 /**
- * The keys that belong to a public authority, if they are among these. A peer of an earlier release may have passed them
- * on with a certificate that was renewed since.
+ * Finds the private keys of a public authority among the given keys. A peer of an earlier release may have passed them
+ * on with a certificate that has since been renewed.
  */
 export const keysOf = (
   held: Authority | undefined,
@@ -86,8 +86,8 @@ export const keysOf = (
   );
 
 /**
- * The certificates that pods trust. They change only once the new authority signs, so that pods get new tokens with
- * them.
+ * The CA certificates that pods trust. They change only once the new authority signs, so that pods get the new
+ * certificates and new tokens together.
  */
 export const publishedApis = (cluster: Parameters<typeof signersOf>[0]): string =>
   cluster.next?.step === 'trusted' ? cluster.apiAuthority : trustedApis(cluster);

@@ -18,7 +18,7 @@ const CLIENT_USAGES: ReadonlySet<string> = new Set([
 ]);
 
 export type SigningVerdict =
-  /** It waits for an approval, is finished, or belongs to another signer. */
+  /** The request waits for approval, is finished, or belongs to another signer. */
   | { readonly type: 'leave' }
   | { readonly type: 'fail'; readonly reason: string; readonly message: string }
   /** Without `lifeMs`, the certificate gets the authority's default lifetime. */

@@ -58,7 +58,7 @@ function planFor(kind: (typeof OBJECTS)[number], given: object, { nowMs, random 
 function configPlan(view: ObjectView, authority: string | undefined, moment: Moment): Plan {
   const found = view.get('ConfigMap', NAMESPACE, CONFIG_MAP);
   const proxies = frontProxyAuthority(view);
-  // Without both, extension servers would start and then trust no client.
+  // Without both CA certificates, extension servers would start and then trust no client.
   if (authority === undefined || proxies === undefined) return NO_PLAN;
   const data: ConfigMap['data'] = {
     'client-ca-file': authority,

@@ -31,7 +31,7 @@ export interface ScalingFacts {
   readonly exported: CurrentMetrics;
   /** How many pods of the target run in other zones. */
   readonly remoteReplicas?: number;
-  /** Undefined at the first decision. */
+  /** The autoscaler's scaling history; undefined at the first decision. */
   readonly history: ScalingHistory | undefined;
   readonly nowMs: number;
 }
@@ -49,7 +49,7 @@ interface Outcome {
   readonly conditions: Conditions;
   readonly notes?: readonly Pick<Note, 'type' | 'reason' | 'message'>[];
   readonly metrics?: readonly MetricStatus[];
-  /** The size that the target gets, and why; undefined when it stays. */
+  /** The target's new size, and the reason; undefined if the size does not change. */
   readonly size?: { readonly replicas: number; readonly why: string } | undefined;
   readonly history?: ScalingHistory;
   /** No decision was possible, so the status keeps the previous desired size. */
@@ -187,7 +187,7 @@ function outcomeFor(
 ): Outcome {
   const { minReplicas: min = 1, maxReplicas: max } = autoscaler.spec!;
   const { replicas } = target;
-  // A user who scales to zero by hand wants the size to stay zero.
+  // A target that a user scaled to zero by hand stays at zero.
   if (replicas === 0 && !hasScaledToZero(autoscaler)) {
     const message = 'scaling is disabled since the replica count of the target is zero';
     const disabled = condition('ScalingActive', false, 'ScalingDisabled', message);

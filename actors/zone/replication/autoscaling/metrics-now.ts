@@ -5,13 +5,16 @@ import type { MetricSpec } from 'kubernetes-types/autoscaling/v2.d.ts';
 /** Larger values are clamped to this, so that nothing computed from them is infinite. */
 const VALUE_LIMIT = Number.MAX_SAFE_INTEGER;
 
-/** For each pod by name, and for all together. */
+/** A metric's current value for each pod by name, and the total over all pods. */
 export interface CurrentMetric {
   readonly pods: ReadonlyMap<string, number>;
   readonly sum: number;
 }
 
-/** By `metricKey`. A string says why a server returned no value; a metric that no source has is missing. */
+/**
+ * Metric values keyed by `metricKey`. A string is the reason why a server returned no value; a metric that no source
+ * provides is absent.
+ */
 export type CurrentMetrics = ReadonlyMap<string, CurrentMetric | string>;
 
 /** The key omits the target, so a value still counts if the target changed while it was read. */

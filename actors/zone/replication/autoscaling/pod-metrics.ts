@@ -5,7 +5,7 @@ import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.
 import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
 import type { NodeUsage } from '../../../objects/metrics/node-usage.ts';
 
-/** The resource, and the container that counts alone, if one is named. */
+/** The resource to measure, and optionally the only container to measure it for. */
 export interface Measure {
   readonly resource: string;
   readonly container?: string | undefined;
@@ -17,7 +17,7 @@ export interface PodMetric {
   readonly windowMs: number;
 }
 
-/** By the uid of the pod; those without a measurement are missing. */
+/** Measurements keyed by pod uid. Pods without a measurement are absent. */
 export type PodMetrics = ReadonlyMap<string, PodMetric>;
 
 const uidOf = ({ metadata }: Pod): string => metadata?.uid ?? '';
@@ -50,7 +50,7 @@ const lasting = ({ spec }: Pod): readonly Container[] => [
   ...(spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always'),
 ];
 
-/** What the pod requests, or which of its containers requests nothing. */
+/** The pod's request for the resource, or an error message that names a container without a request. */
 export function requestOf(pod: Pod, { resource, container }: Measure): number | string {
   if (container === undefined && podLevelResources(pod.spec)?.requests !== undefined) {
     const { cpuMillis, memoryBytes } = podRequests(pod);

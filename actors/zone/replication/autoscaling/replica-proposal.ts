@@ -11,12 +11,12 @@ import type { Measure, PodMetric, PodMetrics } from './pod-metrics.ts';
 
 /** For this long a pod may be busy starting up, which says nothing about its load. */
 const START_MS = 5 * 60_000;
-/** A pod that lost its readiness later than this after its start has been ready. */
+/** A pod that became unready later than this after its start is assumed to have been ready before. */
 const FIRST_READINESS_MS = 30_000;
 
 export type Target =
   | { readonly type: 'utilization'; readonly percent: number }
-  /** In the units of the metrics. */
+  /** An average per pod, in the metric's own unit. */
   | { readonly type: 'average'; readonly value: number };
 
 export interface Tolerance {

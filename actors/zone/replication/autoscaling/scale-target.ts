@@ -1,4 +1,4 @@
-// What an autoscaler scales: its present size, its pods, and the write that gives it another size.
+// An autoscaler's scale target: its current size, its pods, and the write that resizes it.
 
 import type { CrossVersionObjectReference } from 'kubernetes-types/autoscaling/v2.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -17,13 +17,13 @@ import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 export interface ScaleTarget {
   readonly kind: ServedKind;
   readonly object: KubernetesObject;
-  /** The wanted size. */
+  /** The target's desired number of replicas. */
   readonly replicas: number;
   readonly selector: Selector | undefined;
   readonly pods: readonly Pod[];
 }
 
-/** The target, or why there is none. */
+/** The autoscaler's scale target, or the reason why it cannot be found. */
 export function scaleTargetOf(
   view: ObjectView,
   namespace: string,
@@ -59,7 +59,7 @@ function selectorIn({ id, scale }: ServedKind, object: KubernetesObject): Select
     : selectorOf((object as Stored<'ReplicaSet'>).spec?.selector);
 }
 
-/** As users do it through the scale subresource: a new size is a new generation. */
+/** Resizes the target as the scale subresource does: a new size also increments the generation. */
 export function resizeWrite({ kind, object }: ScaleTarget, replicas: number): ObjectWrite {
   const metadata = {
     ...object.metadata,

@@ -57,7 +57,9 @@ export function remember(
   };
 }
 
-/** Grows only to the lowest, and shrinks only to the highest recommendation within a window. */
+/**
+ * Applies the stabilisation windows: scales up only to the lowest recent recommendation, and down only to the highest.
+ */
 function stabilize({ behavior, history, replicas, desired, nowMs }: ScalingRequest): number {
   const since = (seconds: number): readonly number[] =>
     history.asked.filter(({ atMs }) => atMs > nowMs - seconds * 1_000).map((one) => one.replicas);
@@ -100,7 +102,10 @@ const scalingReason = (reason: string, what: string): ScalingReason => ({
   message: `the desired replica count is ${what}`,
 });
 
-/** Without a behaviour, the size doubles at most, but four pods are always possible. */
+/**
+ * The limit for one scaling step. Without `behavior`, the size at most doubles, but growing to four pods is always
+ * allowed.
+ */
 function limitOf(request: ScalingRequest): {
   readonly replicas: number;
   readonly limit: ScalingReason;

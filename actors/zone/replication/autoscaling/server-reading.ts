@@ -31,13 +31,13 @@ export interface MetricRequester {
   readonly ask: CallService;
   /** The autoscaler's namespace. No other namespace is queried. */
   readonly namespace: string;
-  /** Chooses the pods of its target. */
+  /** The selector for the pods of the autoscaler's target. */
   readonly selector: Selector;
 }
 
 interface MetricEndpoint {
   readonly api: keyof typeof API_SERVICES;
-  /** The path after the namespace, or why there is none. */
+  /** The URL path segments after the namespace, or the reason why no path can be built. */
   readonly steps: readonly string[] | string;
   readonly query: Readonly<Record<string, Selector | undefined>>;
 }
@@ -51,7 +51,7 @@ function stepsTo(view: ObjectView, { describedObject, metric }: ObjectMetricSour
   return [names.group === '' ? names.plural : `${names.plural}.${names.group}`, name, metric.name];
 }
 
-/** Undefined for CPU and memory, which peers measure. */
+/** The API endpoint that serves a metric; undefined for CPU and memory, which peers measure themselves. */
 function endpointOf(
   { view, selector }: MetricRequester,
   spec: MetricSpec,

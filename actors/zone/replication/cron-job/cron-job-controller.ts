@@ -23,7 +23,7 @@ import { surplusRuns } from './finished-runs.ts';
 
 /** The clocks of peers differ a little, so a Job is created this long after its scheduled time and never too early. */
 const LATE_MS = 100;
-/** With more missed schedules than this, something is wrong. */
+/** A CronJob with more missed schedules than this gets a warning. */
 const MISSED_LIMIT = 100;
 /** The most old Jobs that are deleted together; the rest follows at once. */
 const BURST_LIMIT = 50;
@@ -57,7 +57,7 @@ const referenceTo = ({ metadata }: Job): Active[number] => ({
   uid: metadata?.uid ?? '',
 });
 
-/** The CronJob's Jobs that still run. Also reports what became of its other Jobs. */
+/** The CronJob's Jobs that still run. Also records Events for its Jobs that have finished or disappeared. */
 function stillActive(
   cronJob: CronJob,
   runs: readonly Job[],
@@ -156,7 +156,7 @@ export function reconcileCronJob(view: ObjectView, key: string, moment: Moment):
   const { nowMs } = moment;
   const { schedule = '', timeZone, suspend } = cronJob.spec ?? {};
   const parsed = parseCronSchedule(schedule);
-  // Validation refuses such a schedule.
+  // The schedule cannot be parsed. This should not happen, because validation refuses invalid schedules.
   if (typeof parsed === 'string') return NO_PLAN;
   const times = createCronTimes(parsed, timeZone);
   const { status, metadata } = cronJob;

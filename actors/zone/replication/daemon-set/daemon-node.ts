@@ -19,7 +19,7 @@ export interface DaemonState {
   readonly pod: Pod;
   readonly isTerminating: boolean;
   readonly phase: string;
-  /** Whether it has the present template. */
+  /** Whether the pod has the DaemonSet's current template. */
   readonly isUpdated: boolean;
   readonly isReady: boolean;
   readonly isAvailable: boolean;
@@ -36,7 +36,7 @@ export interface NodeStep {
 
 const NOTHING: NodeStep = { creates: false, end: [] };
 
-/** What a node needs regardless of updates. */
+/** The pods to create or delete on a node, apart from rolling updates. */
 export function settleNode({ fit, pods }: DaemonNode, allowsSurge: boolean): NodeStep {
   const staying = pods.filter(({ isTerminating }) => !isTerminating);
   if (!fit.mayStay) return { creates: false, end: staying };
@@ -45,14 +45,14 @@ export function settleNode({ fit, pods }: DaemonNode, allowsSurge: boolean): Nod
   const running = staying.filter((state) => !ended.includes(state));
   const resting = ended.filter(({ restsMs }) => restsMs > 0);
   const end = [...ended.filter(({ restsMs }) => restsMs === 0), ...surplus(running, allowsSurge)];
-  // A pod that is still ending may use what the next one needs, such as a port of the node.
+  // A pod that is still terminating may hold resources that its replacement needs, such as a host port.
   const isFree = allowsSurge || pods.every(({ isTerminating }) => !isTerminating);
   const creates = fit.shouldRun && running.length === 0 && resting.length === 0 && isFree;
   if (resting.length === 0) return creates || end.length > 0 ? { creates, end } : NOTHING;
   return { creates, end, inMs: Math.min(...resting.map(({ restsMs }) => restsMs)) };
 }
 
-/** The pods of a node beyond the one, or during a surge the two, that it may have. */
+/** The surplus pods on a node: a node may have one pod, or two during a surge. */
 function surplus(running: readonly DaemonState[], allowsSurge: boolean): readonly DaemonState[] {
   if (!allowsSurge) return running.slice(1);
   const fresh = running.find(({ isUpdated }) => isUpdated);

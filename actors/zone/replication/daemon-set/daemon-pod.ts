@@ -9,7 +9,7 @@ import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 
 /** The label with the hash of the template that a pod was made from. */
 export const HASH_LABEL = 'controller-revision-hash';
-/** The same for clients older than apps/v1: how often the template had changed. */
+/** The label with the template generation that a pod was made from, for clients older than apps/v1. */
 const GENERATION_LABEL = 'pod-template-generation';
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation';
 const NAME_FIELD = 'metadata.name';
@@ -20,7 +20,7 @@ const taint = (name: string, effect: string): Toleration => ({
   effect,
 });
 
-/** DaemonSet pods belong to their node, so they stay there whatever is wrong with it. */
+/** The taints that all DaemonSet pods tolerate, so that they stay on their node whatever is wrong with it. */
 const ALWAYS_TOLERATED = [
   taint('not-ready', 'NoExecute'),
   taint('unreachable', 'NoExecute'),
@@ -43,7 +43,10 @@ export function daemonTolerations(spec: PodSpec | undefined): readonly Toleratio
   return [...(spec?.tolerations ?? []).filter((one) => !isReplaced(one)), ...added];
 }
 
-/** The scheduler binds the pod, but can choose only this node. It has been found to match the template's own terms. */
+/**
+ * The node affinity that lets the scheduler bind the pod only to this node. It replaces the template's required terms,
+ * which the node is known to match.
+ */
 function boundTo(node: string, affinity: Affinity | undefined): Affinity {
   const matchFields = [{ key: NAME_FIELD, operator: 'In', values: [node] }];
   return {
@@ -55,7 +58,7 @@ function boundTo(node: string, affinity: Affinity | undefined): Affinity {
   };
 }
 
-/** The node that the pod runs on, or was created for; undefined for a pod that was created elsewhere for any node. */
+/** The node that the pod runs on or was created for; undefined for an unbound pod whose affinity names no node. */
 export function targetNode({ spec }: Pod): string | undefined {
   if ((spec?.nodeName ?? '') !== '') return spec!.nodeName;
   const { nodeSelectorTerms = [] } =

@@ -29,8 +29,8 @@ import { failureBackoffMs, asSuccessorOf } from './failure-backoff.ts';
 import { fitOf } from './node-fit.ts';
 
 /**
- * The most pods that one transaction creates, and the most that it deletes; the rest follows with the next one. There
- * must be space for an Event about each.
+ * The maximum number of pods that one transaction creates, and the maximum that it deletes. The transaction must also
+ * have space for an Event about each pod.
  */
 const BURST_LIMIT = PLAN_LIMIT / 4;
 
@@ -45,7 +45,7 @@ function limitsOf({ spec }: DaemonSet, desired: number): UpdateLimits | undefine
   };
 }
 
-/** Bound pods first, then the oldest: of several on a node, the first stays. */
+/** Sorts bound pods first, then the oldest. If a node has several pods, the first is kept. */
 function byRank(a: Pod, b: Pod): number {
   const rank = ({ spec, metadata }: Pod): string =>
     `${(spec?.nodeName ?? '') === '' ? 1 : 0} ${metadata?.creationTimestamp} ${metadata?.name}`;
@@ -67,7 +67,7 @@ function stateOf(set: DaemonSet, pod: Pod, hash: string, nowMs: number): DaemonS
 
 interface DaemonNodes {
   readonly places: readonly DaemonNode[];
-  /** Pods that wait for a node that is gone, or for any node. */
+  /** Unbound pods whose target node no longer exists, or that have no target node. */
   readonly homeless: readonly Pod[];
 }
 
@@ -99,7 +99,7 @@ function daemonNodesOf(
       pods: own.sort(byRank).map((pod) => stateOf(set, pod, hash, nowMs)),
     };
   });
-  // Pods that ran on a lost node are deleted together with it.
+  // Only unbound pods are collected: pods that ran on a deleted node are deleted together with the node.
   const homeless = [...podsOf.values()]
     .flat()
     .filter((pod) => (pod.spec?.nodeName ?? '') === '' && !isPodTerminating(pod));
@@ -113,7 +113,7 @@ interface Step {
   readonly waitsMs: readonly number[];
 }
 
-/** Updates go on only while every node has what it should. */
+/** A rolling update proceeds only while no node has missing or surplus pods. */
 function nextStep(set: DaemonSet, { places, homeless }: DaemonNodes): Step {
   const limits = limitsOf(set, places.filter(({ fit }) => fit.shouldRun).length);
   const steps = places.map((daemonNode) => ({

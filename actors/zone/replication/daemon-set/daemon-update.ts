@@ -17,7 +17,7 @@ export interface UpdateStep {
   readonly end: readonly DaemonState[];
 }
 
-/** At most one pod of each template, since others are removed first. */
+/** A node's old and new pod. There is at most one of each, since surplus pods are removed first. */
 interface Pair {
   readonly daemonNode: DaemonNode;
   readonly old: DaemonState | undefined;

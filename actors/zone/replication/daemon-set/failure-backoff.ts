@@ -3,7 +3,10 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
-/** How many pods have failed on the node one after another before this one. Its successor carries the count on. */
+/**
+ * The annotation with the number of consecutive pods that failed on the node before this pod. Its replacement continues
+ * the count.
+ */
 const FAILED_BEFORE = 'skein.dev/failed-before';
 const FIRST_BACKOFF_MS = 1_000;
 const BACKOFF_LIMIT_MS = 15 * 60_000;

@@ -8,13 +8,13 @@ import { tolerates } from '../../../kinds/pod/tolerations.ts';
 export interface NodeFit {
   /** Whether the node gets a pod. */
   readonly shouldRun: boolean;
-  /** Whether a pod that is there stays: a NoSchedule taint only keeps new ones away. */
+  /** Whether an existing pod may stay on the node: a NoSchedule taint only keeps new pods away. */
   readonly mayStay: boolean;
 }
 
 const NOWHERE: NodeFit = { shouldRun: false, mayStay: false };
 
-/** `spec` is that of the template, and `tolerations` are those of its pods. */
+/** `spec` is the DaemonSet's pod template spec, and `tolerations` are the tolerations that its pods get. */
 export function fitOf(
   spec: PodSpec | undefined,
   tolerations: readonly Toleration[],

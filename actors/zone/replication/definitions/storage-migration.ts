@@ -1,4 +1,4 @@
-// Decides what is left of a StorageVersionMigration, and says how it ended. Pure.
+// Finds the remaining work of a StorageVersionMigration, and computes its final status. Pure.
 
 import { isMigrated } from '../../../kinds/storagemigration/storage-version-migration.ts';
 import { apiVersionOf } from '../../../kinds/kind-table.ts';
@@ -16,7 +16,7 @@ type Migration = Stored<'StorageVersionMigration'>;
 const BATCH_LIMIT = 100;
 
 export interface Batch {
-  /** In the version to write. */
+  /** The objects' kind, in the storage version that they are migrated to. */
   readonly kind: ServedKind;
   readonly objects: readonly KubernetesObject[];
 }

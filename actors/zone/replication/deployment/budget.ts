@@ -29,9 +29,9 @@ export function rolloutBudget(deployment: Deployment): Budget {
 }
 
 /**
- * The share of the budget for a zone that runs `here` of all pods. All zones together may not have more unavailable
- * pods than the whole budget allows. A zone whose share allows no progress waits for its turn, and may then have one
- * pod unavailable.
+ * One zone's share of a rollout's maxSurge and maxUnavailable, where the zone runs `here` of all pods. All zones
+ * together must stay within maxUnavailable. A zone whose share allows no progress waits for its turn, and may then have
+ * one pod unavailable.
  */
 export function partOfBudget(whole: Budget, here: number, isTurn: boolean): Budget {
   const part = whole.desired === 0 ? 0 : here / whole.desired;

@@ -37,12 +37,12 @@ const DEFAULT_HISTORY_LIMIT = 10;
 /** The state of a Deployment and its ReplicaSets. */
 interface Rollout {
   readonly deployment: Deployment;
-  /** This zone's part; undefined if only this zone has the Deployment. */
+  /** This zone's share of a Deployment that several zones run; undefined if only this zone has the Deployment. */
   readonly part: ZonePart | undefined;
-  /** This zone's budget. */
+  /** This zone's rollout limits (maxSurge and maxUnavailable). */
   readonly budget: Budget;
   readonly current: ReplicaSet | undefined;
-  /** Oldest first. */
+  /** The old ReplicaSets, oldest first. */
   readonly old: readonly ReplicaSet[];
   readonly view: ObjectView;
   readonly moment: Moment;
@@ -91,7 +91,10 @@ function nextSizes(rollout: Rollout): NextSizes {
   return current === undefined ? new Map() : rollingStep(budget, sizeOf(current), old.map(sizeOf));
 }
 
-/** Makes the current set; undefined while it must wait for old pods, or while the Deployment is paused. */
+/**
+ * Builds the ReplicaSet for the current template; undefined while old pods must terminate first, or while the
+ * Deployment is paused.
+ */
 function createCurrent(rollout: Rollout): ReplicaSet | 'name-taken' | undefined {
   const { deployment, budget, old, moment, view } = rollout;
   const template = deployment.spec?.template;
@@ -299,7 +302,7 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { namespace } = change.key;
   if (change.kind === 'Deployment') return [workKey(namespace, change.key.name)];
   if (change.kind === 'Pod') {
-    // Only Recreate depends on pods, and only on their end.
+    // Pod changes matter only to the Recreate strategy, and only when a pod has ended or is deleted.
     if (change.object !== undefined && !isPodTerminal(change.object as Pod)) return [];
     const owner = change.previous === undefined ? undefined : controllerOf(change.previous);
     const set = owner === undefined ? undefined : view.get('ReplicaSet', namespace, owner.name);

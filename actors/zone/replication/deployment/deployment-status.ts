@@ -21,17 +21,17 @@ const DEFAULT_DEADLINE_SECONDS = 600;
 
 export interface StatusInput {
   readonly deployment: Deployment;
-  /** The budget of all zones together. */
+  /** The rollout limits for all zones together. */
   readonly budget: Budget;
-  /** The set with the present template; undefined before it exists. */
+  /** The ReplicaSet with the current template; undefined before it exists. */
   readonly current: ReplicaSet | undefined;
-  /** All sets, with the current one. */
+  /** All ReplicaSets of the Deployment, including the current one. */
   readonly sets: readonly ReplicaSet[];
   /** Whether this plan creates the current set. */
   readonly isCreating: boolean;
   /** The counts of other zones; undefined if only this zone has the Deployment. */
   readonly remoteCounts: ZoneCounts | undefined;
-  /** The ready pods of this zone. The status of its ReplicaSets counts those of all zones. */
+  /** The number of ready pods in this zone. The status of the ReplicaSets counts the ready pods of all zones. */
   readonly ready: number;
   readonly nowMs: number;
 }
@@ -48,7 +48,7 @@ const sumOf = (
   count: (set: ReplicaSet) => number | undefined,
 ): number => sets.reduce((total, set) => total + (count(set) ?? 0), 0);
 
-/** What runs in this zone. */
+/** The Deployment's pod counts in this zone. */
 export const countsHere = ({
   deployment,
   sets,
@@ -136,7 +136,7 @@ function progressOf(
   return { status: 'False', reason: 'ProgressDeadlineExceeded', message, moves: false };
 }
 
-/** Why one of its sets has too few pods, the current set first. */
+/** The failure condition of a ReplicaSet that cannot create its pods, checking the current ReplicaSet first. */
 function failureOf({ current, sets }: StatusInput): readonly DeploymentCondition[] {
   const found = [...(current === undefined ? [] : [current]), ...sets]
     .flatMap(({ status }) => status?.conditions ?? [])

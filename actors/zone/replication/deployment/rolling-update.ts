@@ -24,7 +24,10 @@ export type NextSizes = ReadonlyMap<string, number>;
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
-/** A set deletes pods that are not available first, so it keeps this many available ones. */
+/**
+ * The number of available pods that a ReplicaSet keeps when it scales down, given that it deletes unavailable pods
+ * first.
+ */
 const keepsAvailable = ({ wanted, available }: SetSize): number => Math.min(wanted, available);
 
 function nextNewSize(budget: Budget, fresh: SetSize, old: readonly SetSize[]): number {

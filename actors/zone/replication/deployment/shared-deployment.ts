@@ -27,11 +27,11 @@ import type { ZoneCounts, SharedName } from '../../../objects/federation/zone-re
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 
-/** The part of this zone. */
+/** This zone's share of a Deployment that several zones run. */
 export interface ZonePart {
-  /** How many pods run here. */
+  /** How many pods this zone runs now. */
   readonly desired: number;
-  /** How many of these pods remain once other zones have their replacements. */
+  /** How many of this zone's pods remain once other zones have started their replacements. */
   readonly wanted: number;
   /**
    * The sum of the other zones' reported counts. Unreachable zones are left out, since their replicas have failed over.
@@ -39,7 +39,7 @@ export interface ZonePart {
   readonly remoteCounts: ZoneCounts;
   /** Whether pods with a former template may run in another zone. */
   readonly hasOldElsewhere: boolean;
-  /** Whether all zones before this one have the present template. */
+  /** Whether it is this zone's turn to roll out: all earlier zones have the current template. */
   readonly isTurn: boolean;
 }
 
@@ -49,7 +49,7 @@ export const sharedName = (namespace: string, name: string): SharedName => ({
   name,
 });
 
-/** How many pods these sets were made for. */
+/** The desired pod count for which these ReplicaSets were last sized. */
 const decidedUntilNow = (sets: readonly ReplicaSet[]): number =>
   sets
     .filter(({ spec }) => (spec?.replicas ?? 1) > 0)

@@ -19,7 +19,7 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 
 type Claim = Stored<'ResourceClaim'>;
 
-/** Consumers that are not pods are managed by whatever added them. */
+/** Whether a claim's consumer still exists. Consumers that are not pods are left to the controller that added them. */
 function isStillThere(view: ObjectView, claim: Claim, consumer: ClaimConsumer): boolean {
   if (consumer.resource !== 'pods' || (consumer.apiGroup ?? '') !== '') return true;
   const pod = view.get('Pod', claim.metadata?.namespace ?? '', consumer.name);
@@ -48,7 +48,7 @@ export function reconcileClaim(view: ObjectView, key: string, { nowMs }: Moment)
   }
   const isOver = isLeftOver(view, claim);
   const isReturned = reservedFor.length > 0 || ((isEnding(claim) || isOver) && isHeld(claim));
-  // The status keeps nothing of devices that are gone.
+  // Clear the status once the claim's devices are deallocated.
   const returned: Claim = isReturned ? { ...claim, status: {} } : claim;
   if (isOver && !isEnding(claim)) {
     const finalizers = finalizersOf(claim).filter((one) => one !== DEVICE_FINALIZER);

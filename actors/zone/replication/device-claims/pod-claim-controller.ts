@@ -19,7 +19,10 @@ import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 /** The most characters of a generated name before its random end. */
 const BASE_LENGTH = 57;
 
-/** Both names are shortened by the same share, so that something of each is left. */
+/**
+ * Builds the prefix of a generated claim name. The pod name and the entry name are shortened in proportion, so that
+ * part of each remains.
+ */
 function baseName(pod: string, entry: string): string {
   const whole = `${pod}-${entry}-`;
   if (whole.length <= BASE_LENGTH) return whole;
@@ -108,7 +111,9 @@ export function reconcilePodClaims(view: ObjectView, key: string, moment: Moment
   return { writes: [...writes, { type: 'update', kind: 'Pod', object }] };
 }
 
-/** The scheduler reserves claims when it binds a pod. For pods that are bound otherwise, this controller does. */
+/**
+ * The scheduler reserves claims when it binds a pod. This function reserves them for pods that bypassed the scheduler.
+ */
 function reservations(view: ObjectView, pod: Stored<'Pod'>): readonly ObjectWrite[] {
   const { namespace = '', name = '', uid = '' } = pod.metadata ?? {};
   if ((pod.spec?.nodeName ?? '') === '') return [];

@@ -19,9 +19,9 @@ import { shareOf } from '../int-or-percent.ts';
 import { expectedScale } from './expected-scale.ts';
 
 interface Expectation {
-  /** The number of pods that there should be. */
+  /** The number of pods that the selected workloads should have. */
   readonly expected: number;
-  /** How many of them must stay healthy. */
+  /** How many of the expected pods must stay healthy. */
   readonly desired: number;
 }
 
@@ -46,10 +46,10 @@ function expectationOf(
   };
 }
 
-/** A pod that was reported as about to go, but still exists after this time, counts as staying. */
+/** A pod that is listed in `disruptedPods` but still exists after this time no longer counts as disrupted. */
 const DISRUPTION_MS = 2 * 60_000;
 
-/** The pods that the status lists as about to go, by name, with the time of the report. */
+/** The pods in the status's `disruptedPods`, by name, with the time of their eviction. */
 function disruptedPods(
   { status }: PodDisruptionBudget,
   pods: readonly Pod[],

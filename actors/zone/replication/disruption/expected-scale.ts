@@ -1,4 +1,5 @@
-// Counts the pods that workloads want, since a budget in percent refers to these, not to the pods that exist.
+// Counts the desired replicas of workloads: a PodDisruptionBudget in percent refers to this number, not to the existing
+// pods.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
@@ -26,7 +27,7 @@ function scaleOf(
 }
 
 /**
- * The number of pods that all workloads of these pods want in total, or a sentence that names one without a size. Pods
+ * The total desired replicas of these pods' workloads, or an error message that names a workload without a scale. Pods
  * without a workload do not count.
  */
 export function expectedScale(view: ObjectView, pods: readonly Pod[]): number | string {

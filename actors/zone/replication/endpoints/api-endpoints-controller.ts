@@ -18,7 +18,7 @@ import type { Backend } from './endpoint.ts';
 import type { IsNameKnown } from './endpoints-controller.ts';
 import { serviceAsOwner, slicesOf, slicingPlan } from './endpoints-controller.ts';
 
-/** More would be useless, since each connection tries only a few. */
+/** The maximum number of peers listed as endpoints. More would be useless, since each connection tries only a few. */
 const PEERS_LIMIT = 100;
 
 const PORT_NAME = 'https';
@@ -41,7 +41,10 @@ const serviceAt = (clusterIP: string): Service => ({
 export const isApiService = (metadata: ObjectMeta | undefined): boolean =>
   metadata?.name === API_SERVICE.name && metadata.namespace === API_SERVICE.namespace;
 
-/** Only containers of an engine use this Service; pods that run as processes ask their own peer. */
+/**
+ * Whether the node has a container engine. Only containers use the Service `kubernetes`; pods that run as processes
+ * call their own peer.
+ */
 const hasEngine = ({ metadata }: Readonly<Node>): boolean =>
   metadata?.annotations?.['skein.dev/drivers']?.includes('cri') === true;
 

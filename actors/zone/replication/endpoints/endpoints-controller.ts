@@ -27,10 +27,10 @@ const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 /** Other programs recognise the slices of this controller by this name, which Kubernetes uses too. */
 const MANAGER = 'endpointslice-controller.k8s.io';
 
-/** The name that peers of the first release used instead. They only recognise their slices by it. */
+/** The manager name that peers of the first release used. They recognise their slices only by this name. */
 const FORMER_MANAGER = 'endpoints.skein.dev';
 
-/** Whether all peers of the zone recognise slices by the new name. Older ones would not update them. */
+/** Whether all peers of the zone recognise slices by the new manager name. Older peers would not update such slices. */
 export type IsNameKnown = () => boolean;
 
 const managerOf = ({ metadata }: Readonly<EndpointSlice>): string | undefined =>

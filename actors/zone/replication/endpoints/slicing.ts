@@ -20,7 +20,7 @@ export interface Slicing {
 const identity = ({ targetRef, addresses }: Endpoint): string =>
   `${targetRef?.uid ?? ''} ${addresses[0] ?? ''}`;
 
-/** Assigns the endpoints with one set of ports to slices, and leaves each in its present slice. */
+/** Assigns the endpoints that share one set of ports to slices. Existing endpoints stay in their current slice. */
 function fill(
   slices: readonly EndpointSlice[],
   ports: readonly EndpointPort[],

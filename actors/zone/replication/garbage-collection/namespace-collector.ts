@@ -14,7 +14,7 @@ import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { withDeletionConditions } from './namespace-conditions.ts';
 
 const FINALIZER = 'kubernetes';
-/** These objects report on the deletion of others, so they are deleted last. */
+/** Objects of these kinds report on the deletion of other objects, so they are deleted last. */
 const LAST_KINDS: readonly KindId[] = ['EndpointSlice', 'Event'];
 
 const contentKinds = (view: ObjectView): readonly KindId[] => {
@@ -23,7 +23,10 @@ const contentKinds = (view: ObjectView): readonly KindId[] => {
   return [...ids.filter(isContent), ...LAST_KINDS];
 };
 
-/** Most namespaces disappear before anybody could read this status. */
+/**
+ * The delay before deletion conditions are written to the status. Most namespaces are gone before anyone could read
+ * them.
+ */
 const REPORT_AFTER_MS = 1_000;
 
 const contentOf = (view: ObjectView, kind: KindId, namespace: string): readonly KindAndObject[] =>
@@ -50,7 +53,7 @@ export function reconcileNamespace(view: ObjectView, name: string, moment: Momen
 const deletion = (kind: KindId, object: Stored<KindId>, nowMs: number): ObjectWrite =>
   kind === 'Pod' ? podDeletion(object as Pod, nowMs) : { type: 'delete', kind, object };
 
-/** All remaining objects wait for something else. The status says for what. */
+/** Writes to the namespace's status which objects remain and what blocks their deletion. */
 function reportRemaining(
   namespace: Stored<'Namespace'>,
   content: readonly KindAndObject[],

@@ -18,7 +18,10 @@ const well = (type: string, reason: string, message: string): DeletionCondition 
   message,
 });
 
-/** These can only fail if kinds are discovered over a network. */
+/**
+ * The conditions that never report a failure in Skein, because they can fail only if kinds are discovered over a
+ * network.
+ */
 const ALWAYS_HEALTHY: readonly DeletionCondition[] = [
   well(
     'NamespaceDeletionDiscoveryFailure',

@@ -42,7 +42,10 @@ function isStaying(view: ObjectView, reference: OwnerReference): boolean {
   return !(isEnding(owner) && owner.metadata?.finalizers?.includes(FOREGROUND) === true);
 }
 
-/** An owner that is deleted after all of its dependents. Those that others own as well stay, without it. */
+/**
+ * Foreground deletion: deletes an owner after all its dependents. Dependents that have other owners stay, and lose
+ * their reference to this owner.
+ */
 function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, nowMs: number) {
   const uid = owner.metadata?.uid ?? '';
   const blocking = view
@@ -62,7 +65,7 @@ function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, now
         const object = { ...dependent.object, metadata } as Anything;
         return { type: 'update', kind: dependent.kind, object };
       }
-      // Dependents with dependents of their own wait for these in turn; pods have none.
+      // A dependent that has dependents of its own is deleted in the foreground too. Pods have none.
       if (dependent.kind === 'Pod') return deletion('Pod', dependent.object, nowMs);
       const finalizers = [...(dependent.object.metadata?.finalizers ?? []), FOREGROUND];
       const metadata = { ...dependent.object.metadata, finalizers };
@@ -72,7 +75,7 @@ function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, now
   return { ...burstOf(writes), ...(writes.length === 0 ? {} : { requeueAfterMs: 0 }) };
 }
 
-/** An owner that is deleted without its dependents. */
+/** Orphan deletion: deletes an owner and keeps its dependents. */
 function orphan(view: ObjectView, kind: KindId, owner: KubernetesObject): Plan {
   const uid = owner.metadata?.uid ?? '';
   const dependents = view.listDependents(uid);
@@ -86,10 +89,7 @@ function orphan(view: ObjectView, kind: KindId, owner: KubernetesObject): Plan {
   return { ...burstOf(freed), requeueAfterMs: 0 };
 }
 
-/**
- * An object with owners: deleted when none of them exists any more; otherwise the missing ones are removed from its
- * list.
- */
+/** Deletes an object once none of its owners exists. Otherwise removes the references to missing owners. */
 function orphaned(view: ObjectView, kind: KindId, object: KubernetesObject, nowMs: number) {
   const references = object.metadata?.ownerReferences ?? [];
   const left = references.filter((reference) => ownerOf(view, reference) !== 'gone');

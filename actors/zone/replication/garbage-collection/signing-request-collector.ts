@@ -10,7 +10,10 @@ const HOUR_MS = 3_600_000;
 const ANSWERED_RETENTION_MS = HOUR_MS;
 const OPEN_RETENTION_MS = 24 * HOUR_MS;
 
-/** By the wall clock. An approval alone is not an answer, since the certificate may still be signed. */
+/**
+ * The wall-clock time at which the request is deleted. An approval alone does not count as an answer, since the
+ * certificate may still be signed.
+ */
 function dueMs({ metadata, status }: CertificateSigningRequest): number {
   const conditions = status?.conditions ?? [];
   const isAnswered =

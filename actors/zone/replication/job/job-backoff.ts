@@ -11,7 +11,7 @@ const LAST_WAIT_MS = 600_000;
 
 const isFailure = ({ status }: Readonly<Pod>): boolean => status?.phase === 'Failed';
 
-/** Not by Math.max(...), which fails for very many pods. */
+/** The latest of these times. Avoids `Math.max(...)`, which overflows the stack for very many pods. */
 const latest = (moments: readonly number[]): number =>
   moments.reduce((one, other) => Math.max(one, other), -Infinity);
 
@@ -28,7 +28,7 @@ export function nextPodAtMs(pods: readonly Pod[]): number {
   return latest(failures) + waitAfter(failures.length);
 }
 
-/** When the successor of this pod may be created, where each index has its own back-off. */
+/** When this pod's replacement may be created, for Jobs in which each index has its own backoff. */
 export function successorAtMs(pod: Pod): number {
   if (!isFailure(pod)) return -Infinity;
   const { counted, ignored } = earlierFailures(pod);

@@ -29,7 +29,7 @@ import { newJobPod } from './new-job-pod.ts';
 
 /** The most pods that one transaction changes or creates; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
-/** The value of `managedBy` for Jobs that are run here. */
+/** The value of `managedBy` for Jobs that this controller runs. */
 const OWN_NAME = 'kubernetes.io/job-controller';
 
 const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? OWN_NAME) === OWN_NAME;
@@ -52,7 +52,9 @@ function reconcileFinished(view: ObjectView, job: Stored<'Job'>, nowMs: number):
 const releasePods = (pods: readonly Pod[]): Plan =>
   burstOf(pods.map((pod) => withoutFinalizer('Pod', pod, TRACKING)));
 
-/** A pod that the Job adopts is counted from then on; one that it releases is not. */
+/**
+ * Writes a pod's adoption or release. The Job tracks an adopted pod from then on, and stops tracking a released pod.
+ */
 function ownershipWrite(job: Job, pod: Pod): ObjectWrite {
   const isOwn = controllerOf(pod)?.uid === job.metadata?.uid;
   if (isOwn === isTracked(pod)) return { type: 'update', kind: 'Pod', object: pod };

@@ -1,4 +1,4 @@
-// Decides whether a Job is over, and why: first what was decided before, then failures, then successes. Pure.
+// Decides whether a Job has finished, and why. Checks an earlier verdict first, then failure, then success. Pure.
 //
 //   FailureTarget        its pods are deleted ------> Failed      once all of them have ended
 //   SuccessCriteriaMet   the others are deleted ----> Complete    once all of them have ended
@@ -109,7 +109,7 @@ function successOf(
   return rule < 0 ? undefined : success('SuccessPolicy', `Matched rules at index ${rule}`);
 }
 
-/** Undefined while the Job goes on. */
+/** The Job's verdict of success or failure; undefined while the Job is still running. */
 export const verdictOf = (
   job: Readonly<Job>,
   pods: readonly Pod[],
@@ -118,7 +118,7 @@ export const verdictOf = (
 ): JobVerdict | undefined =>
   earlierVerdict(job) ?? failureOf(job, pods, progress, nowMs) ?? successOf(job, progress);
 
-/** Whether enough pods have succeeded; without a number, one is enough once the others have ended. */
+/** Whether enough pods have succeeded. Without `completions`, one success is enough once the other pods have ended. */
 export const completionOf = (
   { spec }: Readonly<Job>,
   { succeeded }: Progress,

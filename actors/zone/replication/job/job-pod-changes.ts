@@ -21,12 +21,12 @@ export interface PodChanges {
   /** The pods of the Job after these writes. */
   readonly pods: readonly Pod[];
   readonly deleted: readonly Pod[];
-  /** What the status counts after these writes. */
+  /** The number of succeeded pods in the Job's status after these writes. */
   readonly succeeded: number;
   readonly failed: number;
-  /** Pods that another controller has noted and that still have their finalizer. */
+  /** The pods in `uncountedTerminatedPods`, written by another controller, that still have their finalizer. */
   readonly noted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
-  /** More pods are to be changed; nothing else may be decided before that. */
+  /** Whether more pods remain to be changed. Nothing else may be decided until they are. */
   readonly hasMore: boolean;
 }
 

@@ -7,11 +7,13 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
 
-/** Keeps a pod until its Job has counted it. */
+/** The finalizer that keeps a pod until its Job has counted it. */
 export const TRACKING = 'batch.kubernetes.io/job-tracking';
 /** The label and annotation with the index of a pod. */
 export const INDEX = 'batch.kubernetes.io/job-completion-index';
-/** How often pods with this index had failed before, without and with the failures that do not count. */
+/**
+ * The annotations with the number of earlier failures of this index: the counted failures, and the ignored failures.
+ */
 export const INDEX_FAILURES = 'batch.kubernetes.io/job-index-failure-count';
 export const INDEX_IGNORED_FAILURES = 'batch.kubernetes.io/job-index-ignored-failure-count';
 
@@ -76,7 +78,7 @@ export const earlierFailures = (
   ignored: countIn(pod, INDEX_IGNORED_FAILURES) ?? 0,
 });
 
-/** When the pod ended, as well as its status tells. */
+/** When the pod ended, as far as its status shows. */
 export function endedAtMs({ metadata, status }: Readonly<Pod>): number {
   const ends = (status?.containerStatuses ?? []).map(endOf);
   const ready = findCondition(status?.conditions, 'Ready');

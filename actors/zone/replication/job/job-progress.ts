@@ -22,7 +22,10 @@ export interface Progress {
   readonly failedIndexes: IndexSet | undefined;
 }
 
-/** The uids that a controller of Kubernetes noted and did not count yet. Ours counts pods in one write. */
+/**
+ * The uids in `uncountedTerminatedPods`, left by Kubernetes' Job controller. Skein's controller counts pods in a single
+ * write instead.
+ */
 export const notedPods = ({
   status,
 }: Readonly<Job>): {
@@ -33,7 +36,7 @@ export const notedPods = ({
   failed: status?.uncountedTerminatedPods?.failed ?? [],
 });
 
-/** Whether this failed pod is the last that its index may have. */
+/** Whether this failed pod exhausts its index's backoff limit. */
 function endsIndex(job: Readonly<Job>, pod: Readonly<Pod>): boolean {
   const { action } = rulingOn(job, pod);
   if (action === 'FailIndex') return true;

@@ -10,7 +10,7 @@ import type { PodChanges } from './job-pod-changes.ts';
 import type { Progress } from './job-progress.ts';
 import type { JobVerdict } from './job-outcome.ts';
 
-/** The condition that says that nothing more happens to the Job. */
+/** The Job's terminal condition (Complete or Failed), if it has one. */
 export const endOf = ({ status }: Readonly<Job>): JobCondition | undefined =>
   ['Complete', 'Failed']
     .map((type) => findCondition(status?.conditions, type))

@@ -20,20 +20,20 @@ import type { Progress } from './job-progress.ts';
 
 /** A pod to be created. */
 export interface PodSlot {
-  /** Undefined for Jobs without indexes. */
+  /** The pod's completion index; undefined for a Job that is not Indexed. */
   readonly index?: number;
-  /** The failed pod with the same index whose failures the new one adds to its own. */
+  /** The failed pod with the same index, whose failure count the new pod inherits. */
   readonly replaces?: Pod | undefined;
 }
 
 export interface JobStep {
   readonly end: readonly Pod[];
   readonly create: readonly PodSlot[];
-  /** When more pods may be created; they wait because others have failed. */
+  /** When more pods may be created; set while creation is in backoff after failures. */
   readonly createAtMs?: number;
 }
 
-/** An Indexed Job keeps one pod for each of its indexes: the one whose loss would cost most. */
+/** An Indexed Job keeps one pod per index: the pod whose loss would cost most. */
 function wellPlaced(job: Readonly<Job>, active: readonly Pod[]): readonly Pod[] {
   if (!isIndexed(job)) return active;
   const retained = new Map<number, Pod>();
@@ -52,8 +52,8 @@ function wantedPods({ spec }: Readonly<Job>, { succeeded }: Progress, active: nu
 }
 
 /**
- * The last failed pod of each index that goes on. It stays until it is replaced, because it knows how often its index
- * has failed. Empty when failures are not counted by index.
+ * The last failed pod of each index that will be retried. The pod is kept until it is replaced, because it holds the
+ * index's failure count. Empty when failures are not counted per index.
  */
 export function awaitingSuccessors(
   job: Readonly<Job>,

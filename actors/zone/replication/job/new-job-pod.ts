@@ -35,7 +35,7 @@ const withIndex = (job: Job, spec: PodSpec, index: number): PodSpec => ({
   ...(spec.initContainers && { initContainers: spec.initContainers.map(withIndexVariable) }),
 });
 
-/** How often its index has failed, with the pod that it replaces. */
+/** The annotations with the failure count of the pod's index, including the failure of the replaced pod. */
 function failuresBefore(job: Job, replaced: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   if (replaced === undefined) return { [INDEX_FAILURES]: '0' };

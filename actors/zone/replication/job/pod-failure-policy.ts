@@ -34,8 +34,8 @@ function causeOf(rule: PodFailurePolicyRule, pod: Readonly<Pod>): string | undef
 }
 
 /**
- * The policy's action for a failed pod. Without a matching rule, the failure counts, unless the pod yielded its
- * capacity as it had offered to, or its node was lost.
+ * The policy's action for a failed pod. Without a matching rule the failure counts, unless the pod's node was lost, or
+ * the pod was preempted and its Job is preemptible or a gang.
  */
 export function rulingOn({ spec }: Readonly<Job>, pod: Readonly<Pod>): Ruling {
   for (const [at, rule] of (spec?.podFailurePolicy?.rules ?? []).entries()) {

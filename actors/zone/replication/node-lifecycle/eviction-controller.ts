@@ -72,7 +72,10 @@ function evictionNote(pod: Pod, node: string): Note {
   return { kind: 'Pod', about: pod, type: 'Normal', reason: 'TaintManagerEviction', message };
 }
 
-/** Reported once, because only an operator can end this wait. */
+/**
+ * The Event for a pod whose replacement waits for fencing. It is reported once, because only an operator can end this
+ * wait.
+ */
 function waitingNote(pod: Pod): readonly Note[] {
   const condition = findCondition(pod.status?.conditions, AWAITING_FENCE);
   if (condition?.reason !== FENCE_UNKNOWN) return [];
@@ -137,8 +140,8 @@ function askToEnd(node: Node, fates: readonly PodFate[], moment: Moment): Plan {
 }
 
 /**
- * No peer on the node can end these pods. Pods that are due are deleted at once if they have certainly ended or may
- * overlap with their successors.
+ * Plans evictions on a node whose peer cannot terminate pods. Pods that are due are deleted at once if they have
+ * certainly stopped or may overlap with their replacements.
  */
 function planUnattended(
   name: string,
@@ -157,7 +160,7 @@ function planUnattended(
   const waiting = evaluated.flatMap(({ pod, certainty }) => {
     if (certainty === 'ended') return [];
     const next = unready(awaitingFence(pod, name, certainty, nowMs), nowMs);
-    // Its Node was deleted, but the peer may still be alive and then ends the pods that are marked as deleted.
+    // If the Node was deleted, mark the pod for deletion: the peer may still be alive, and then terminates marked pods.
     const isRetained = node !== undefined || isPodTerminating(pod);
     return changed(pod, isRetained ? next : podDeletion(next, nowMs).object);
   });
@@ -196,7 +199,10 @@ function planUnattended(
   };
 }
 
-/** No pod is deleted from an outdated view of a node that has returned. */
+/**
+ * A comparison that the Node is unchanged, so that no pod is deleted based on an outdated view of a node that has
+ * returned.
+ */
 function unchangedNode(name: string, records: StoreView): Compare {
   const key = storeKey({ kind: 'Node', namespace: '', name });
   return { target: 'mod', key, is: '=', to: records.get(key)?.modRevision ?? 0 };
@@ -226,7 +232,7 @@ const nodeNames = (view: ObjectView): readonly string[] =>
 /** `store` has the allocation records, the leases and the policy. */
 export const evictionController = (store: Pick<Store, 'view' | 'watch'>): Controller => ({
   name: 'eviction',
-  // On Nodes it writes only the time at which a taint was added.
+  // On Nodes, this controller writes only a taint's `timeAdded`.
   writes: { Pod: ['update-status', 'delete'], Node: ['update'] },
   kinds: ['Node', 'Pod'],
   keysOf,

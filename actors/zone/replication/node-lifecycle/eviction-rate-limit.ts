@@ -22,19 +22,22 @@ const SEVERE_SHARE = 0.55;
 
 export interface NodeHealth {
   readonly name: string;
-  /** The failure domain: its nodes may well fail together. */
+  /** The node's failure domain, whose nodes are likely to fail together. */
   readonly domain: string;
-  /** Whether its peer is suspected, dead or unknown. */
+  /** Whether the node's peer is suspected, dead or unknown. */
   readonly isSilent: boolean;
-  /** Since when it is lost, if its pods are not evicted yet, in milliseconds since the Unix epoch. */
+  /**
+   * Since when the node has been lost, in milliseconds since the Unix epoch; set only while its pods are not evicted
+   * yet.
+   */
   readonly waitsSinceMs: number | undefined;
-  /** When its pods were evicted, by the same clock. */
+  /** When the node's pods were evicted, in milliseconds since the Unix epoch. */
   readonly evictedMs: number | undefined;
 }
 
 export interface EvictionTurn {
   readonly evict: ReadonlySet<string>;
-  /** The nodes whose pods have to wait. */
+  /** The lost nodes whose pods must wait for eviction. */
   readonly held: readonly string[];
   /** When the next node's pods may be evicted; undefined when none are waiting for their turn. */
   readonly retryAfterMs: number | undefined;
@@ -70,7 +73,7 @@ export function takeTurn(nodes: readonly NodeHealth[], nowMs: number): EvictionT
       .filter((node) => node.waitsSinceMs !== undefined)
       .sort((a, b) => a.waitsSinceMs! - b.waitsSinceMs! || (a.name < b.name ? -1 : 1));
     const apartMs = intervalMs(domain, isEverywhere);
-    // If the clock was set back, nobody has to wait longer than the interval.
+    // Even if the clock was set back, no node waits longer than the interval.
     const lastMs = Math.max(
       -Infinity,
       ...domain.map((n) => Math.min(n.evictedMs ?? -Infinity, nowMs)),

@@ -1,4 +1,4 @@
-// Decides a node's Ready condition and taints from what the mesh says of its peer.
+// Decides a node's Ready condition and taints from its peer's status in the mesh's failure detector.
 //
 //          peer dead or left                 its turn (eviction-rate-limit.ts)          pod-fate.ts
 //   Ready ------------------> Unknown, NoSchedule ---------------> NoExecute ------------> its pods are replaced

@@ -14,9 +14,11 @@ import { AWAITED, evictedNode, lostNode, returnedNode } from './node-health.ts';
 import { evaluateNodes } from './node-updates.ts';
 import type { NodeCase, NodeVerdict } from './node-updates.ts';
 
-/** When a new leader has led for this long without hearing of a node's peer, the node counts as lost. */
+/** A node counts as lost if a new leader has led for this long without any information about the node's peer. */
 export const UNKNOWN_GRACE_MS = 10_000;
-/** A leader that has not heard from its quorum for longer than this decides nothing, since it may be cut off itself. */
+/**
+ * A leader without contact to its quorum for longer than this makes no decisions, since it may be partitioned itself.
+ */
 export const STALE_LIMIT_MS = 1_500;
 const RETRY_MS = 250;
 const SOURCE = 'node-lifecycle';
@@ -35,7 +37,7 @@ export type NodeLifecycleMessage =
 
 interface NodeLifecycleState {
   readonly args: NodeLifecycleArguments;
-  /** Since when this peer leads, by the monotonic clock. */
+  /** Since when this peer has been the leader, by the monotonic clock. */
   readonly leadsSinceMs: number | undefined;
   /** Decisions that are being written to the log. */
   readonly writing: ReadonlyMap<string, NodeVerdict>;
@@ -170,7 +172,7 @@ function logHeld(before: number, held: number, ctx: NodeLifecycleContext): void 
   }
 }
 
-/** Runs on every peer, but acts only on the leader's. */
+/** Runs on every peer, but acts only while the peer is the Raft leader. */
 export const nodeLifecycleActor: Actor<
   NodeLifecycleMessage,
   NodeLifecycleState,

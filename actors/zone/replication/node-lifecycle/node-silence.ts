@@ -50,11 +50,12 @@ export function withoutSilence(node: Node): Node {
 /** What happens to a pod on an unreachable node if the pod has no toleration for that. */
 export interface LossHandling {
   /**
-   * What lets its replacement start. `supersede`: a condition, while the pod stays. `delete`: its deletion, because the
-   * replacement needs its name or its volume. `none`: nothing before `deleteAfterSeconds`.
+   * The step that lets the pod's replacement start. `supersede`: a condition is set, and the pod stays. `delete`: the
+   * pod is deleted, because the replacement needs its name or its volume. `none`: nothing happens before
+   * `deleteAfterSeconds`.
    */
   readonly replacement: 'supersede' | 'delete' | 'none';
-  /** Infinity for never. */
+  /** How long the node must be unreachable before the pod is deleted; Infinity for never. */
   readonly deleteAfterSeconds: number;
 }
 
@@ -76,7 +77,7 @@ export function lossHandling(
   });
   const owner = controllerOf(pod)?.kind;
   if (owner === undefined) return after(policy.deleteUnmanagedAfterSeconds, 'none');
-  // Its lease protects it: it is deleted only after its containers have ended.
+  // A single writer is protected by its node's lease: it is deleted only after its containers have stopped.
   if (isSingleWriter(pod) && !isPodTerminal(pod)) {
     return { replacement: 'none', deleteAfterSeconds: 0 };
   }
@@ -86,7 +87,7 @@ export function lossHandling(
   return after(policy.deleteAfterSeconds, REPLICA_OWNERS.has(owner) ? 'supersede' : 'none');
 }
 
-/** Whether it would be a single writer, but its user asked for a faster replacement instead. */
+/** Whether the pod would be a single writer, but its user opted out of fencing for a faster replacement. */
 const hasWaivedFencing = ({ metadata, spec }: Readonly<Pod>, owner: string): boolean =>
   metadata?.annotations?.[SINGLE_WRITER] === 'false' &&
   (owner === 'StatefulSet' ||

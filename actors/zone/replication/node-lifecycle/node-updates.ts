@@ -1,4 +1,4 @@
-// Decides which nodes' states the leader has to write now, from what the mesh says of their peers. Pure.
+// Decides which Node updates the leader must write now, from the peers' status in the mesh. Pure.
 
 import type { MemberStatus } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -10,14 +10,14 @@ import { evictedSinceMs, isLost, evaluateNode, lostSinceMs } from './node-health
 const DOMAIN_LABEL = 'topology.kubernetes.io/zone';
 
 /**
- * `hold`: the node is lost, but its pods stay until its turn for eviction, which is `evict`. `await`: the same for a
- * node whose peer announced its return, until the announced time is over.
+ * `hold`: the node is lost, but its pods stay until the rate limit allows `evict`. `await`: the node is lost, but its
+ * peer announced a restart, so its pods stay until the announced time is over.
  */
 export type NodeVerdict = 'lose' | 'hold' | 'await' | 'evict' | 'return';
 
 export interface NodeCase {
   readonly node: Stored<'Node'>;
-  /** Undefined while this leader is new and has not heard of the peer. */
+  /** The peer's status in the mesh; undefined while this leader is new and has no information about the peer. */
   readonly status: MemberStatus | 'unknown' | undefined;
   /** The node's peer has stopped, and announced that it returns within this many milliseconds. */
   readonly returnsWithinMs?: number | undefined;
@@ -29,7 +29,7 @@ export interface NodeVerdicts {
   readonly verdicts: readonly { readonly node: Stored<'Node'>; readonly verdict: NodeVerdict }[];
   /** How many lost nodes keep their pods for now. */
   readonly held: number;
-  /** When the next of them may be evicted. */
+  /** The delay until the pods of the next lost node may be evicted. */
   readonly retryAfterMs: number | undefined;
 }
 
@@ -54,7 +54,7 @@ export function evaluateNodes(cases: readonly NodeCase[], nowMs: number): NodeVe
 
 const nameOf = (node: Stored<'Node'>): string => node.metadata?.name ?? '';
 
-/** A peer that left has said so itself, so its pods can be evicted at once. */
+/** A peer that left announced its departure, so its pods can be evicted at once. */
 const isGone = (status: NodeCase['status']): boolean => status === 'dead' || status === 'unknown';
 
 function verdictOn(

@@ -25,7 +25,7 @@ const RECOVERY_TIMEOUT_MS = 60_000;
 export interface PodFate {
   readonly pod: Pod;
   readonly action: 'stay' | 'supersede' | 'evict';
-  /** When the action changes unless something else does. Infinity for never. */
+  /** The time until the action changes if nothing else happens; Infinity for never. */
   readonly changesInMs: number;
 }
 
@@ -40,7 +40,7 @@ export interface NodeSituation {
 export const isDeclaredOff = (node: Node | undefined): boolean =>
   (node?.spec?.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 
-/** Whether no peer that the zone can reach would end the pod. */
+/** Whether the pod has no reachable peer that would terminate it. */
 export const isUnattended = (pod: Pod, node: Node | undefined): boolean =>
   node === undefined || isLost(node) || runsOnFormerPeer(pod, peerOfNode(node));
 
@@ -50,7 +50,7 @@ export function fateOf(pod: Pod, situation: NodeSituation): PodFate {
   if (node === undefined || runsOnFormerPeer(pod, peerOfNode(node))) return evict;
   if (isPodTerminating(pod)) return isLost(node) ? evict : { ...evict, action: 'stay' };
   const taints = node.spec?.taints ?? [];
-  // The policy handles this taint, unless the pod has a toleration for it.
+  // The zone's eviction policy handles the taint for a lost node, unless the pod has a toleration for it.
   const byPolicy = taints.find((taint) => isLossTaint(taint) && !isTolerated(pod, taint));
   const others = taints.filter((taint) => taint !== byPolicy);
   const dueInMs = evictionDueMs(pod, others, nowMs) - nowMs;
@@ -67,7 +67,7 @@ const isLossTaint = ({ key, effect }: Taint): boolean =>
 const isTolerated = ({ spec }: Pod, taint: Taint): boolean =>
   (spec?.tolerations ?? []).some((toleration) => tolerates(toleration, taint));
 
-/** A clock that was set back gives no more time. */
+/** The time left of `totalMs` since `sinceMs`. A clock that was set back does not extend it. */
 const remainingMs = (totalMs: number, sinceMs: number | undefined, nowMs: number): number =>
   totalMs - Math.abs(nowMs - (sinceMs ?? -Infinity));
 
@@ -96,7 +96,7 @@ function fateOnLostNode(
 }
 
 function fateOnLiveNode(pod: Pod, node: Node, nowMs: number): PodFate {
-  // The node has yet to report the pod. No timeout decides before that, since clocks may differ.
+  // The returned node has not reported the pod's status yet. Wait without a timeout, since clocks may differ.
   if (
     isSuperseded(pod) &&
     findCondition(pod.status?.conditions, 'Ready')?.reason === NODE_NOT_READY

@@ -18,7 +18,10 @@ import { lossHandling, silenceOf, withSilence } from './node-silence.ts';
 import type { Silence } from './node-silence.ts';
 
 const PROBE_INTERVAL_MS = 1_000;
-/** For lost nodes on which no pod waits: the policy may change, or a pod may be bound to one by name. */
+/**
+ * The check interval for lost nodes without waiting pods: the policy may change, or a pod may be bound to such a node
+ * by name.
+ */
 const IDLE_INTERVAL_MS = 10_000;
 /** A kernel that has responded counts as unreachable after this many probes in a row have failed. */
 const FAILED_PROBES_LIMIT = 3;
@@ -38,13 +41,13 @@ export type SilenceMessage =
   | { readonly type: 'probed'; readonly node: UnreachableNode; readonly responds: boolean }
   | { readonly type: 'written'; readonly node: UnreachableNode };
 
-/** Times are monotonic. */
+/** The leader's tracking state for one unreachable node. Times are monotonic. */
 interface UnreachableNode {
-  /** Undefined while its peer is only suspected. */
+  /** When the node was declared lost; undefined while its peer is only suspected. */
   lostAtMs: number | undefined;
   kernelResponds: boolean | undefined;
   failedProbes: number;
-  /** Infinity while a probe runs. */
+  /** When the next kernel probe is due; Infinity while a probe is running. */
   nextProbeMs: number;
   isWriting: boolean;
 }
@@ -59,7 +62,7 @@ interface SilenceState {
 
 type SilenceContext = Context<SilenceMessage>;
 
-/** Runs on every peer, but acts only on the leader's. */
+/** Runs on every peer, but acts only while the peer is the Raft leader. */
 export const silenceActor: Actor<SilenceMessage, SilenceState, SilenceArguments> = {
   start: (args, ctx) => {
     const wake = (): void => ctx.self.tell({ type: 'check' });

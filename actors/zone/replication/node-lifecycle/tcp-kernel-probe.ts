@@ -43,7 +43,7 @@ function parsed(address: string): readonly Target[] {
 
 const isLoopback = (host: string): boolean => host.startsWith('127.') || host === '::1';
 
-/** An answer from this machine's own kernel says nothing about another peer. */
+/** Whether the address is this machine's own. A response from the local kernel proves nothing about another peer. */
 const isOwn = (address: string): boolean =>
   isLoopback(address) ||
   Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === address));

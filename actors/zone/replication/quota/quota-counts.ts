@@ -12,14 +12,14 @@ export interface QuotaCounts {
 }
 
 interface Count {
-  /** Its spec determines what is counted. */
+  /** The quota whose spec determines what is counted. */
   readonly quota: Stored<'ResourceQuota'>;
   readonly sums: Sums;
 }
 
-/** Follows the view for its whole life. Only quotas that were asked for are counted. */
+/** Watches the object view for the view's whole lifetime. A quota is counted only once it has been queried. */
 export function createQuotaCounts(view: Pick<ObjectView, 'list' | 'watch'>): QuotaCounts {
-  /** By namespace and name. */
+  /** The usage counts, keyed by namespace and quota name. */
   const counts = new Map<string, Map<string, Count>>();
 
   view.watch('all', ({ kind, key: { namespace, name }, object, previous }) => {

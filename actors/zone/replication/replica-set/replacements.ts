@@ -3,7 +3,10 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isPodReady } from '../../../kinds/pod/pod-status.ts';
 
-/** On a replacement: the uid of the original. The replacement of a replacement names the same original. */
+/**
+ * The annotation on a replacement pod with the uid of the original pod. The replacement of a replacement names the same
+ * original.
+ */
 const REPLACES = 'skein.dev/replaces';
 
 const isReplacement = ({ metadata }: Pod): boolean =>

@@ -30,7 +30,7 @@ import { hasCreationFailure, podAvailability, replicaSetStatus } from './replica
 /** The most pods that one transaction creates or deletes; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
 
-/** They differ only in their selector, and a ReplicationController is read as a set. */
+/** The two kinds differ only in their selector, so a ReplicationController is read as a ReplicaSet. */
 type SetKind = 'ReplicaSet' | 'ReplicationController';
 
 interface Read {
@@ -79,7 +79,7 @@ interface Scaling {
   readonly pods: readonly Pod[];
   readonly writes: readonly ObjectWrite[];
   readonly notes: readonly Note[];
-  /** Why the namespace did not admit all of them. */
+  /** Why the namespace did not admit all new pods. */
   readonly refusal?: string | undefined;
 }
 
@@ -92,8 +92,8 @@ const failure = ({ kind, set: about }: Read, refusal: string): Note => ({
 });
 
 /**
- * Creates missing pods or deletes surplus ones; `pods` are those that remain or are created. `lingering` are single
- * writers that are ending, whose successors must wait for that.
+ * Creates missing pods or deletes surplus pods; the returned `pods` remain or are created. `lingering` lists
+ * terminating single writers, whose replacements must wait until they have stopped.
  */
 function scale(
   view: ObjectView,
@@ -133,7 +133,7 @@ function scale(
   };
 }
 
-/** Reconciles one of them. */
+/** Reconciles one ReplicaSet or ReplicationController. */
 export function reconcileReplicas(
   view: ObjectView,
   kind: SetKind,
@@ -144,7 +144,8 @@ export function reconcileReplicas(
   const found = read(view, kind, namespace, name);
   if (found === undefined) return NO_PLAN;
   const { set } = found;
-  // Validation refuses such a set. Without this check, it would create pods and release them endlessly.
+  // Validation refuses a set whose selector does not match its template. Without this check, such a set would create
+  // and release pods endlessly.
   const selector = selectorOf(set.spec?.selector);
   if (!matchesLabels(selector, set.spec?.template?.metadata?.labels)) return NO_PLAN;
   const { owned, changed } = claim(
@@ -202,7 +203,8 @@ const controllerFor = (name: string, kind: SetKind): Controller => ({
     const { namespace, name: changed } = change.key;
     if (change.kind === 'Pod') return keysOfPod(kind, change, view);
     if (change.kind !== 'ResourceQuota') return [workKey(namespace, changed)];
-    // A quota releases a lost pod a moment after its set has tried to replace it.
+    // Retry the sets whose pod creation failed: a quota frees a lost pod's usage shortly after the set has tried to
+    // replace the pod.
     return view
       .list(kind, namespace)
       .filter(({ status }) => hasCreationFailure(status))

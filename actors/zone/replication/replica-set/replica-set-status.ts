@@ -14,7 +14,7 @@ import { readyElsewhere } from '../remote-readiness.ts';
 /** A ready pod becomes available after it has been ready for `minReadySeconds`. */
 export interface Availability {
   readonly isAvailable: boolean;
-  /** The time until it becomes available if it stays ready; undefined when it is available already, or not ready. */
+  /** The time until the pod becomes available if it stays ready; undefined if it is already available, or not ready. */
   readonly inMs?: number;
 }
 
@@ -34,7 +34,10 @@ const FAILURE = 'ReplicaFailure';
 export const hasCreationFailure = (status: Pick<ReplicaSetStatus, 'conditions'> = {}): boolean =>
   findCondition(status.conditions, FAILURE) !== undefined;
 
-/** The first refusal stays in its words until all pods are there, since each attempt names another pod. */
+/**
+ * The failure condition keeps its first message until all pods exist, because each attempt's message names a different
+ * pod.
+ */
 function conditionsOf(
   { status }: ReplicaSet,
   refusal: string | undefined,
@@ -50,7 +53,7 @@ function conditionsOf(
   return withCondition(known, failed, timestamp(nowMs));
 }
 
-/** Computes the status from these active pods. `refusal` says why there are not more. */
+/** Computes the status from these active pods. `refusal` is the reason why more pods could not be created. */
 export function replicaSetStatus(
   set: ReplicaSet,
   pods: readonly Pod[],

@@ -14,7 +14,10 @@ import { canonicalJson, sameJson, sortedJson } from '../../../kinds/values/canon
 import { encodeSafely } from '../deployment/safe-encoding.ts';
 
 const DEFAULT_HISTORY_LIMIT = 10;
-/** It can be as long as the whole object, and says nothing about the revision. */
+/**
+ * This annotation is not copied to revisions: it can be as long as the whole object, and does not describe the
+ * revision.
+ */
 const NOT_COPIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /** The owner of the template. */
@@ -42,7 +45,9 @@ export interface TemplateRevisions {
 
 const nameOf = ({ metadata }: ControllerRevision): string => metadata?.name ?? '';
 
-/** With sorted keys, because kubectl compares the bytes to find the revision of the present template. */
+/**
+ * A revision's data, with sorted keys, because kubectl compares the bytes to find the revision of the current template.
+ */
 const dataOf = ({ spec }: DaemonSet | StatefulSet): RevisionData =>
   sortedJson({
     spec: { template: { ...spec!.template, $patch: 'replace' } },

@@ -66,7 +66,7 @@ export function claimWrites(
       }
       const references = claim.metadata?.ownerReferences ?? [];
       const others = references.filter((reference) => !isOurs(reference));
-      // If another controller owns the claim, it is deleted with that one.
+      // If another controller owns the claim, the claim is deleted together with that owner.
       const isControlled = others.some(({ controller }) => controller === true);
       const ownerReferences = owner === undefined || isControlled ? others : [...others, owner];
       if (sameJson(references, ownerReferences)) return [];

@@ -11,18 +11,18 @@
 export interface MemberState {
   readonly ordinal: number;
   readonly isTerminating: boolean;
-  /** Succeeded or Failed, so that it must be replaced. */
+  /** Whether the pod is Succeeded or Failed, and so must be replaced. */
   readonly hasEnded: boolean;
-  /** Whether it has been ready for minReadySeconds. */
+  /** Whether the pod has been ready for minReadySeconds. */
   readonly isAvailable: boolean;
-  /** Whether it has the set's present template. */
+  /** Whether the pod has the StatefulSet's current template. */
   readonly isUpdated: boolean;
   /**
    * Whether the pod can be deleted without loss: it was never ready, or its template was replaced before the set was
    * updated.
    */
   readonly isBroken: boolean;
-  /** Whether it has been unready for so long that an update does not wait for it any more. */
+  /** Whether the pod has been unready for so long that an update no longer waits for it. */
   readonly isGivenUp: boolean;
 }
 
@@ -93,7 +93,8 @@ function outdated(
     isLeaving(ordinal) || members.get(ordinal)?.isAvailable !== true;
   const ordinals = Array.from({ length: replicas }, (_, i) => start + replicas - 1 - i);
   let away = ordinals.filter(isAway).length;
-  // Pods that the update itself has taken down. An old pod may be unready only until they are back.
+  // Count the pods that the update itself has taken down. An old pod may be unready only because these pods are not
+  // back yet.
   let changing = ordinals.filter(
     (ordinal) => isLeaving(ordinal) || (isAway(ordinal) && members.get(ordinal)!.isUpdated),
   ).length;

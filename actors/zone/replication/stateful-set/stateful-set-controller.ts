@@ -48,7 +48,7 @@ function wasNeverReady({ status }: Pod): boolean {
 /** How long an update waits for a pod that was ready before. */
 const RECOVERY_MS = 60_000;
 
-/** How much of that time an unready pod has left. */
+/** How much of `RECOVERY_MS` an unready pod has left. */
 function recoveryMs({ status }: Pod, nowMs: number): number {
   const ready = findCondition(status?.conditions, 'Ready');
   if (ready?.status === 'True') return 0;
@@ -99,7 +99,7 @@ interface Made {
   readonly pods: readonly Pod[];
   readonly writes: readonly ObjectWrite[];
   readonly notes: readonly Note[];
-  /** The namespace did not admit all of them. */
+  /** Whether the namespace refused some of the pods. */
   readonly isShort: boolean;
 }
 
@@ -137,7 +137,10 @@ function make(
   return { pods, writes, notes, isShort: refusal !== undefined };
 }
 
-/** The most claims written together with pods, which also cause notes. */
+/**
+ * The maximum number of claims written in one transaction with pods. The rest of the plan is left for the pods and
+ * their Events.
+ */
 const CLAIMS_LIMIT = PLAN_LIMIT / 2;
 
 const HASH_LABEL = 'controller.kubernetes.io/hash';
@@ -178,7 +181,7 @@ function plan(
   const claims = isEnding
     ? []
     : all.flatMap((pod) => claimWrites(view, set, pod, isCondemned(pod), moment));
-  // The claims alone fill a transaction, so they are written first, and the pods once these exist.
+  // The claims alone fill a transaction, so they are written first, and the pods in a later transaction.
   const firstClaims = takeBurst(claims, CLAIMS_LIMIT);
   if (firstClaims.length < claims.length) return { writes: firstClaims, requeueAfterMs: 0 };
   const ending = pods.filter((pod) => step.end.includes(ordinalOf(set, pod)!));
@@ -246,7 +249,7 @@ function keysOf(
     });
     if (owners.length > 0) return [...new Set(owners)];
   } else if (object !== undefined) return [];
-  // For a pod without a controller or a deleted claim, the name shows which set may wait for it.
+  // For an orphaned pod or a deleted claim, the object's name shows which StatefulSet may be waiting for it.
   return view
     .list('StatefulSet', key.namespace)
     .filter(({ metadata }) => key.name.includes(`${metadata?.name}-`))

@@ -23,7 +23,7 @@ import type { Moment, Plan } from '../../duties/controller.ts';
 /** The same name as in Kubernetes. */
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 const OWN = 'kubernetes';
-/** This controller is not notified when Services are deleted. */
+/** The polling interval while a range is closed, because this controller is not notified when Services are deleted. */
 const CHECK_INTERVAL_MS = 5_000;
 const LEVEL_CHECK_INTERVAL_MS = 30_000;
 /**
@@ -72,7 +72,7 @@ const machineIn = (view: ObjectView, range: string): string | undefined =>
     .find(({ status }) => status?.addresses?.some((one) => has([range], one.address)))?.metadata
     ?.name;
 
-/** Addresses that belong to Services, and that no other range has. */
+/** The allocated cluster IPs in this range that no other range contains. */
 function heldIn(one: Range, others: readonly string[], records: StoreView): readonly string[] {
   const prefix = addressKey('');
   return records

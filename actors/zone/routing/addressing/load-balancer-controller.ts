@@ -46,9 +46,15 @@ import type { Controller, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
 
-/** Clients use only the first few addresses anyway, and each change of a machine rewrites them all. */
+/**
+ * The maximum number of machine addresses in a Service's status. Clients use only the first few anyway, and each change
+ * of a machine rewrites them all.
+ */
 const MACHINES_LIMIT = 64;
-/** The work keys for the ports of all machines. Those of Services have a slash. */
+/**
+ * The work keys for port ordering and port conflicts. They cannot collide with the keys of Services, which contain a
+ * slash.
+ */
 const [ORDER, CONFLICTS] = ['order', 'conflicts'];
 
 /** The addresses at which a machine is reachable; none while it is not ready. */

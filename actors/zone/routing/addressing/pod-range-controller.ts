@@ -24,10 +24,10 @@ const NODES_LIMIT = 50;
 
 const KEY = 'nodes';
 
-/** Says whether a machine may come back. */
+/** Reports whether a machine is still a member, and so may come back. */
 export interface Membership {
   readonly isMember: (node: string) => boolean;
-  /** The prefix of the records that this depends on. */
+  /** The key prefix of the membership records. */
   readonly prefix: string;
 }
 

@@ -34,7 +34,7 @@ interface Refusal {
 }
 
 interface PoolState extends PoolOptions {
-  /** By address and Service. */
+  /** The leader-election actors, keyed by address and Service. */
   readonly seats: Map<string, ActorRef<DutyMessage>>;
   /** Counts the duty actors, since an earlier one for the same address may still be stopping. */
   seated: number;
@@ -42,7 +42,7 @@ interface PoolState extends PoolOptions {
   readonly refusals: Map<string, Refusal>;
   /** Addresses that are left to other machines for a while. */
   readonly unable: Set<string>;
-  /** Notified when that set has changed. */
+  /** Listeners that are notified when `unable` changes. */
   readonly listeners: Set<() => void>;
   readonly unsubscribe: () => void;
 }
@@ -52,7 +52,10 @@ export type PoolMessage =
   | { readonly type: 'unable'; readonly address: string; readonly why: string }
   | { readonly type: 'try-again'; readonly address: string };
 
-/** A machine that could not claim an address leaves it to the others, for longer each time. They may fail too. */
+/**
+ * A machine that could not claim an address leaves it to other machines for this long, and for longer after each
+ * failure. It then tries again, since they may fail too.
+ */
 const RETRY_MS = 5_000;
 const RETRY_LIMIT_MS = 60_000;
 /** After this time, a failure is unrelated to the previous one. */
@@ -60,7 +63,10 @@ const FORGET_MS = 600_000;
 
 const isCordoned = ({ spec }: Stored<'Node'>): boolean => spec?.unschedulable === true;
 
-/** A cordoned machine is about to go, so the others take over first. */
+/**
+ * Whether this machine should hold pool addresses. A cordoned machine is about to go down, so other machines take over
+ * first.
+ */
 function isWanted({ node, view }: PoolOptions): boolean {
   const nodes = view.list('Node');
   const own = nodes.find(({ metadata }) => metadata?.name === node);

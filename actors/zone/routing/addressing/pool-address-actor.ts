@@ -10,11 +10,17 @@ import type { AddressAnnouncer } from '../../../objects/routing/address-announce
 /** How long a machine whose peer was killed still answers for the address. Its rules keep routing to pods. */
 const HELD_SECONDS = 20;
 const RENEW_INTERVAL_MS = 6_000;
-/** Few enough failures that the kernel still has the address when another machine takes over. */
+/**
+ * The number of failed renewals after which the address is given up. It is small enough that the kernel still has the
+ * address when another machine takes over.
+ */
 const FAILURES_LIMIT = 3;
 /** How long the address stays after the duty has ended, so that clients are served until they know the next machine. */
 const LEFT_SECONDS = 3;
-/** Neighbours may miss an announcement, and switches forget. */
+/**
+ * The times at which the address is announced. Announcements are repeated because neighbours may miss one, and switches
+ * age out entries.
+ */
 const ANNOUNCED_AT_MS: readonly number[] = [0, 1_000, 4_000];
 const ANNOUNCE_INTERVAL_MS = 60_000;
 
@@ -45,7 +51,7 @@ interface PoolAddressState extends PoolAddressOptions {
 
 type PoolAddressContext = Context<PoolAddressMessage>;
 
-/** By then another machine has the address. */
+/** Whether the kernel has expired the address, in which case another machine holds it by now. */
 const isLost = ({ clock, untilMs }: PoolAddressState): boolean =>
   untilMs !== undefined && clock.monotonicMs() >= untilMs;
 

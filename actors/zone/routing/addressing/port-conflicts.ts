@@ -105,8 +105,8 @@ export function planConflictEvents(
 }
 
 /**
- * The status entries of a LoadBalancer for these addresses of machines. A new Service waits for all its ports. A port
- * that is added later waits alone, and the entry names it.
+ * The status entries of a LoadBalancer Service for these machine addresses. A new Service gets no entry until all its
+ * ports are free. If a port that is added later is taken, only that port waits, and the entry names it.
  */
 export function reachableEntries(
   { metadata, spec, status }: Stored<'Service'>,

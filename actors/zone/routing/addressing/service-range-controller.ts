@@ -12,7 +12,7 @@ import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { SERVICE_RANGE_DUTY } from '../../../objects/routing/added-ranges.ts';
 import { reconcileAddedRange } from './added-range-plan.ts';
 
-/** Its ranges are those that the zone was created with. */
+/** The name of the built-in ServiceCIDR, which has the ranges that the zone was created with. */
 const NAME = 'kubernetes';
 
 function reconcileOwnRange(

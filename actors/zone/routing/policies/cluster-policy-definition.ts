@@ -260,7 +260,7 @@ export const clusterPolicyDefinition: CustomResourceDefinition = {
           { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
         ],
         schema: {
-          // The published types lack the fields with a prefix.
+          // The published TypeScript types lack the schema fields with the `x-kubernetes-` prefix.
           openAPIV3Schema: fields(
             'A cluster-wide network policy for pods.',
             {

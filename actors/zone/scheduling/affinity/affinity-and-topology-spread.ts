@@ -22,11 +22,11 @@ import type { PodSet, SpreadConstraint, ExistingPodTerm, Term } from './terms.ts
 export interface AffinityRules {
   /** The topology keys that divide the nodes into domains. */
   readonly dividedBy: string;
-  /** Equal for nodes that are in the same topology domain by these keys. */
+  /** A key that is equal for nodes in the same topology domain under the `dividedBy` keys. */
   readonly domainOf: (nodeState: NodeState) => string;
   /** Whether the pod is currently refused by every node of this topology domain. */
   readonly refusesDomain: (nodeState: NodeState) => boolean;
-  /** Whether individual nodes may be refused within a domain that is not. */
+  /** Whether individual nodes may be refused even though their topology domain is allowed. */
   readonly dependsOnNode: boolean;
   /** Why the pod cannot be on this node now, in Kubernetes' words; undefined when it can. */
   readonly refuses: (nodeState: NodeState) => string | undefined;
@@ -38,13 +38,13 @@ export interface AffinityRules {
 
 /** The affinity and spread rules among the pods of a batch, and between them and running pods. */
 export interface BatchAffinity {
-  /** Equal for pods that the same rules apply to; '' for pods without any. */
+  /** A key that is equal for pods to which the same affinity rules apply; '' for pods without rules. */
   readonly likenessOf: (pending: PendingPod) => string;
   /** Undefined when no rule concerns the pod. */
   readonly rulesFor: (pending: PendingPod) => AffinityRules | undefined;
   /** Counts a placement. */
   readonly settle: (pending: PendingPod, nodeState: NodeState) => void;
-  /** The result of `look` if these running pods were gone from the node. */
+  /** Evaluates the callback as if these running pods were gone from the node. */
   readonly without: <T>(
     gone: readonly Stored<'Pod'>[],
     nodeState: NodeState,
@@ -100,7 +100,7 @@ export function batchAffinity(
   const coming = new Map(
     pods.flatMap(({ affinityTerms }) => affinityTerms.existing.map((term) => [term.text, term])),
   );
-  /** The terms of other pods that match this pod, with the pods that have them. */
+  /** The affinity terms of other pods that match this pod, each with the pods that have the term. */
   const termsAbout = ({ pod }: PendingPod): ReadonlyMap<string, [ExistingPodTerm, Counts]> => {
     const found = new Map<string, [ExistingPodTerm, Counts]>();
     for (const { term, counts } of podCounts.termsAbout(pod)) found.set(term.text, [term, counts]);
@@ -244,7 +244,7 @@ function firstReason(rules: readonly Rule[], nodeState: NodeState): string | und
   return undefined;
 }
 
-/** From 0 for the lowest to 1 for the highest. */
+/** Scales the values from 0 for the lowest to 1 for the highest. */
 function scaled(values: readonly number[]): readonly number[] {
   const low = values.reduce((a, b) => Math.min(a, b), Infinity);
   const range = values.reduce((a, b) => Math.max(a, b), -Infinity) - low;
@@ -276,7 +276,7 @@ function evenness(
   });
 }
 
-/** Adds the placements so far, and all that follow. */
+/** Adds the batch's placements so far to the domain counts, and keeps adding later placements. */
 function opened(
   batch: Batch,
   domainCounts: DomainCounts,
@@ -301,7 +301,7 @@ function countsOfTerm(batch: Batch, sets: readonly PodSet[], { topologyKey }: Te
   );
 }
 
-/** The pods that have this term. */
+/** Counts the pods that have this affinity term, by topology domain. */
 function countsOfHolders(
   batch: Batch,
   { topologyKey, text }: ExistingPodTerm,

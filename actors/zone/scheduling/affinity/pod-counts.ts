@@ -20,12 +20,12 @@ type Pod = Stored<'Pod'>;
 export type Counts = ReadonlyMap<string, number>;
 
 export interface PodQuery {
-  /** Equal for equal queries. */
+  /** A cache key that is equal for equal queries. */
   readonly text: string;
   readonly isAbout: (pod: Pod, labelsOf: NamespaceLabels) => boolean;
   /** Finds all pods that may match. */
   readonly candidates: (view: PodCountsView) => readonly Pod[];
-  /** Lists of index marks, such as `app=web`. Each matching pod has one mark of each list. */
+  /** Lists of index keys, such as `app=web`. Each matching pod has at least one key from each list. */
   readonly marks: readonly (readonly string[])[];
   /** Whether the labels of namespaces matter. */
   readonly readsNamespaces: boolean;
@@ -45,7 +45,7 @@ export interface PodCounts {
   readonly count: (query: PodQuery) => Counts;
   /** The terms of running pods that match this pod. */
   readonly termsAbout: (pod: Pod) => readonly HeldTerm[];
-  /** The firmness of the running pod that is easiest to preempt; Infinity when no pod runs. */
+  /** The lowest preemption rank (`firmnessOf`) among running pods; Infinity when no pod runs. */
   readonly lowestFirmness: () => number;
   /** Call this for each changed pod and namespace. Returns whether the change matters to any query. */
   readonly follow: (change: ObjectChange) => boolean;
@@ -99,7 +99,7 @@ const marksOf = (selector: Selector | undefined): readonly (readonly string[])[]
     operator === 'in' ? [values.map((value) => `${key}=${value}`)] : [],
   );
 
-/** The mark of queries that require no particular mark of their pods. */
+/** The index key for queries that require no particular label or owner. */
 const ANY = '';
 
 const marksIn = (labels: Labels = {}): readonly string[] => [
@@ -107,7 +107,7 @@ const marksIn = (labels: Labels = {}): readonly string[] => [
   ...Object.entries(labels).map(([key, value]) => `${key}=${value}`),
 ];
 
-/** An index by marks. Each entry is filed under the rarest of its lists of marks. */
+/** An index by label and owner keys. Each entry is filed under the rarest of its key lists. */
 function createFinder<T>() {
   const index = createTermIndex();
   const things = new Map<string, T>();
@@ -193,8 +193,8 @@ export function createPodCounts(view: PodCountsView): PodCounts {
   for (const pod of view.list('Pod')) hold(pod, 1);
 
   /**
-   * Adds the pod to the results of the queries that it matches, or subtracts it. Returns whether pods may be waiting
-   * for one of them.
+   * Adds the pod to the results of the queries that it matches, or subtracts it. Returns whether pending pods may be
+   * waiting on any of these queries.
    */
   const record = (pod: Pod, change: 1 | -1): boolean => {
     if (nodeOf(pod) === '') return false;

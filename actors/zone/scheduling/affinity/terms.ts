@@ -7,9 +7,9 @@ import type { LabelRequirement, Labels, Selector } from '../../../kinds/values/l
 /** The pods that a term matches. */
 export interface PodSet {
   readonly namespaces: readonly string[];
-  /** Selects more namespaces. */
+  /** Selects namespaces in addition to those listed by name. */
   readonly namespaceSelector: Selector | undefined;
-  /** Undefined when the term matches no pod. */
+  /** The pod selector; undefined if the term matches no pod. */
   readonly selector: Selector | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface PreferredTerm extends Term {
 }
 
 export interface SpreadConstraint extends Term {
-  /** Whether the pod waits when no node satisfies it. */
+  /** Whether the pod stays pending when no node satisfies the constraint (`DoNotSchedule`). */
   readonly isRequired: boolean;
   readonly maxSkew: number;
   readonly minDomains: number;
@@ -37,9 +37,9 @@ export interface SpreadConstraint extends Term {
 
 /** A term of a running pod that constrains the pods scheduled after it. */
 export interface ExistingPodTerm extends Term {
-  /** Equal for equal terms. */
+  /** A key that is equal for equal terms. */
   readonly text: string;
-  /** Undefined for required anti-affinity: the pods may not share a domain. */
+  /** The term's weight; undefined for required anti-affinity, where the pods may not share a domain. */
   readonly weight: number | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface AffinityTerms {
   readonly preferred: readonly PreferredTerm[];
   readonly spreads: readonly SpreadConstraint[];
   readonly existing: readonly ExistingPodTerm[];
-  /** Equal for pods with the same terms. */
+  /** A key that is equal for pods with the same terms. */
   readonly text: string;
 }
 

@@ -9,12 +9,12 @@ import { isPodHolding } from '../../../kinds/pod/pod-status.ts';
 import type { ObjectChange } from '../../../objects/objects.ts';
 import type { ClusterView } from '../cluster-view.ts';
 
-/** By resource. */
+/** Quantities keyed by resource name. */
 export type Amounts = ReadonlyMap<string, number>;
 
 export const NOTHING: Amounts = new Map();
 
-/** What a pod asks for, or a node offers. */
+/** The resources that a pod requests or a node offers. */
 export const amountsOf = ({
   cpuMillis,
   memoryBytes,
@@ -50,13 +50,13 @@ export const shareOf = (held: Amounts, zone: Amounts): number =>
 export interface Holdings {
   /** Call this for each changed pod. Pods without a Job cost only one check. */
   readonly follow: (change: Pick<ObjectChange<'Pod'>, 'object' | 'previous'>) => void;
-  /** What the running pods of a namespace's Jobs hold. */
+  /** The resources held by the running pods of a namespace's Jobs. */
   readonly of: (namespace: string) => Amounts;
 }
 
 export function createHoldings(pods: readonly Stored<'Pod'>[]): Holdings {
   const byNamespace = new Map<string, Amounts>();
-  /** By the uid of the pod. */
+  /** The resources that each pod holds, keyed by pod uid. */
   const held = new Map<string, Amounts>();
   const follow: Holdings['follow'] = ({ object, previous }) => {
     const pod = object ?? previous;
@@ -76,6 +76,6 @@ export function createHoldings(pods: readonly Stored<'Pod'>[]): Holdings {
   return { follow, of: (namespace) => byNamespace.get(namespace) ?? NOTHING };
 }
 
-/** What all nodes offer together. */
+/** The total allocatable resources of all nodes. */
 export const zoneAmounts = ({ nodes }: Pick<ClusterView, 'nodes'>): Amounts =>
   sumOf(nodes.map(({ traits }) => amountsOf(traits.allocatable)));

@@ -22,9 +22,9 @@ export interface JobView {
 const uidOfJob = (pod: Pod): string => jobOf(pod)?.uid ?? '';
 
 interface GangProgress {
-  /** Whether some of its pods have a node. */
+  /** Whether some of the gang's pods are bound to a node. */
   readonly hasBegun: boolean;
-  /** How many of its pods wait for a node. Pods with scheduling gates do not count. */
+  /** How many of the gang's pods wait for a node. Pods with scheduling gates do not count. */
   readonly waiting: number;
 }
 

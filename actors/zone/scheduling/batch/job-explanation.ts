@@ -22,9 +22,9 @@ import type { WaitingJob } from './job-order.ts';
 
 type Pod = Stored<'Pod'>;
 
-/** The maximum number of Jobs ahead of it to list. */
+/** The maximum number of Jobs to list as ahead in the queue. */
 const NAMES_LIMIT = 20;
-/** The maximum number of those Jobs to name in the summary. */
+/** The maximum number of Jobs ahead in the queue to name in the summary. */
 const SUMMARY_NAMES_LIMIT = 3;
 
 export interface JobExplanationRequest {
@@ -66,7 +66,7 @@ export function explainJob(request: JobExplanationRequest, job: Stored<'Job'>): 
 const endedText = ({ type, reason, message }: JobCondition): string =>
   type === 'Complete' ? 'It is complete' : `It has failed: ${reason}: ${message}`;
 
-/** For Jobs that wait for no node. */
+/** The summary for a Job that is not waiting for a node. */
 function settledSummary({ metadata, spec, status }: Stored<'Job'>): string | undefined {
   const end = ['Complete', 'Failed']
     .map((type) => findCondition(status?.conditions, type))

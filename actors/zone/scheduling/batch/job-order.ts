@@ -9,7 +9,7 @@ export interface WaitingJob {
   readonly priority: number;
   /** When the Job was created, Unix ms. */
   readonly sinceMs: number;
-  /** What its waiting pods ask for. */
+  /** The resources that the Job's waiting pods request. */
   readonly asked: Amounts;
 }
 

@@ -29,11 +29,11 @@ export interface JobOfPod extends Omit<WaitingJob, 'asked'> {
 
 interface Entry extends JobOfPod {
   asked: Amounts;
-  /** What each waiting pod asks for, by its key. */
+  /** The resources that each waiting pod requests, keyed by the pod's work key. */
   readonly pods: Map<string, Amounts>;
   /** The pods that were not tried yet. */
   readonly fresh: Set<string>;
-  /** The number of changes at the last try. */
+  /** The value of the queue's change counter when the Job was last tried. */
   triedAt: number;
 }
 
@@ -41,7 +41,7 @@ interface Entry extends JobOfPod {
 export interface Turn {
   readonly keys: readonly string[];
   readonly isOfJobs: boolean;
-  /** The uid of their Job if it is a gang. */
+  /** The uid of the pods' Job, if the Job is a gang. */
   readonly gang?: string;
 }
 
@@ -54,7 +54,7 @@ export interface JobQueue {
   readonly remove: (key: string) => void;
   /** Requeues a gang that was incomplete. */
   readonly renew: (uid: string) => void;
-  /** Call this when something changed that may help. */
+  /** Call this when a change in the zone may have made waiting Jobs schedulable. */
   readonly stir: () => void;
   /** When the next pass is due; undefined when there is nothing to try. */
   readonly dueMs: (nowMs: number) => number | undefined;

@@ -1,6 +1,6 @@
-// Reserves capacity for a Job that smaller Jobs would otherwise starve. After a minute, no queued Job may take the
-// capacity that it needs, on nodes where only Jobs are in its way. At each priority, one Job at a time has a
-// reservation. A Job that could not start even then gets none, so that it blocks no other Job.
+// Reserves capacity for a Job that smaller Jobs would otherwise starve. After it has waited a minute, no queued Job may
+// take the capacity that it needs, on nodes where only Jobs block it. At each priority, one Job at a time has a
+// reservation. A Job that could not start even with a reservation gets none, so that it blocks no other Job.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isInGang, jobOf } from '../../../kinds/batch/batch-options.ts';
@@ -29,7 +29,7 @@ export function createJobReservations(
   view: JobView & { readonly nowMs: number },
   nominated: readonly Pod[],
 ): JobReservations {
-  /** The holder of the reservation, by rank. */
+  /** The holder of the reservation at each priority rank. */
   const keepers = new Map<number, string>();
   const keep = (pod: Pod): void => {
     if (jobOf(pod) !== undefined) keepers.set(rankOf(pod), reservationHolderOf(pod));

@@ -23,7 +23,7 @@ type Claim = Stored<'ResourceClaim'>;
 
 /** The most devices that one claim gets. */
 const DEVICES_LIMIT = 32;
-/** After so many steps a search ends without a result. */
+/** A search for devices gives up after this many steps. */
 const STEPS_LIMIT = 20_000;
 
 /** One way to fulfil a request. */
@@ -168,7 +168,7 @@ function keepsConstraints(pick: Chosen, before: readonly Chosen[]): boolean {
   });
 }
 
-/** As text with its type; undefined when the device does not have the attribute. */
+/** The value of a device's attribute as text, with its type; undefined if the device lacks the attribute. */
 function constrainedValue(
   { matchAttribute, distinctAttribute }: DeviceConstraint,
   { driver, device }: OfferedDevice,
@@ -181,7 +181,7 @@ function constrainedValue(
   return found && JSON.stringify(found);
 }
 
-/** What is missing for a request by itself; undefined when only the combination is impossible. */
+/** Why a request cannot be met even on its own; undefined if only the combination of requests is impossible. */
 function lackOf({ claim, options }: Wanted, { isInUse }: Sources): string | undefined {
   const lacks = options.map(({ name, wish, count, isAll, isAdmin, candidates }) => {
     const free = candidates.filter(({ key }) => isAdmin || !isInUse(key)).length;

@@ -29,7 +29,10 @@ export interface DeviceChoice {
   readonly claim: Claim;
   readonly allocation: AllocationResult;
   readonly consumer: ClaimConsumer;
-  /** Devices that several nodes can use are compared with what other nodes got meanwhile, up to this revision. */
+  /**
+   * The store revision of the decision. Devices that several nodes can use must not have been allocated elsewhere
+   * since.
+   */
   readonly decidedAt: number;
 }
 
@@ -37,7 +40,7 @@ export interface DeviceChoice {
 export interface DeviceChoices {
   /** Why the pod cannot have its devices on this node, in Kubernetes' words; undefined when it can. */
   readonly refuses: (pending: PendingPod, node: NodeView) => string | undefined;
-  /** More about such a reason: which claim, and what is missing. */
+  /** Details for a refusal by `refuses`: which claim cannot be met, and what is missing. */
   readonly lackOf: (pending: PendingPod, node: NodeView) => string | undefined;
   /** Call this only for a node that was not refused. */
   readonly take: (pending: PendingPod, node: NodeView) => readonly DeviceChoice[];
@@ -57,7 +60,7 @@ interface Chosen {
 }
 
 export function createDeviceChoices(devices: DeviceView): DeviceChoices {
-  /** By the uid of the claim. */
+  /** The batch's device choices, keyed by claim uid. */
   const chosen = new Map<string, Chosen>();
   const taken = new Set<string>();
   const isInUse = (device: string): boolean => taken.has(device) || devices.isInUse(device);
@@ -79,7 +82,7 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
     return consumers < CONSUMERS_LIMIT ? claim : 'resourceclaim in use';
   };
 
-  /** The claims that have no devices yet, or a reason why the pod cannot be here. */
+  /** The pod's claims that have no devices yet, or the reason why the pod cannot run on this node. */
   const openClaims = (pod: Stored<'Pod'>, { traits }: NodeView): readonly Claim[] | string => {
     const open: Claim[] = [];
     for (const entry of podClaims(pod.spec)) {
@@ -90,7 +93,7 @@ export function createDeviceChoices(devices: DeviceView): DeviceChoices {
       if (allocation === undefined) open.push(claim);
       else if (
         !matchesNodeSelector(allocation.nodeSelector, traits) ||
-        // One transaction cannot write a claim twice, so a batch uses a new one on one node only.
+        // One transaction cannot write a claim twice, so a batch uses a newly allocated claim on one node only.
         (earlier !== undefined && earlier.node !== traits.name)
       ) {
         return 'resourceclaim not available on the node';
@@ -143,8 +146,8 @@ const isOnOneNode = ({ nodeSelector }: AllocationResult): boolean =>
   (nodeSelector?.nodeSelectorTerms ?? []).some(({ matchFields = [] }) => matchFields.length > 0);
 
 /**
- * The record of the node, which binding compares, guards the devices of that node. Those that other nodes can use as
- * well must not have been given there meanwhile: no claim may have changed.
+ * The comparisons that prevent double allocation. Node-local devices are guarded by the node's allocation record, which
+ * binding compares. For devices that other nodes can use too, no ResourceClaim may have changed since the decision.
  */
 export function deviceCompares(choices: readonly DeviceChoice[]): readonly Compare[] {
   const shared = choices.find(
@@ -155,7 +158,7 @@ export function deviceCompares(choices: readonly DeviceChoice[]): readonly Compa
   return [{ target: 'mod', key, end: prefixEnd(key), is: '<', to: shared.decidedAt + 1 }];
 }
 
-/** Each claim once, with all pods that use it from now on. */
+/** The updates of the chosen claims: one write per claim, listing all pods that now use it. */
 export function deviceWrites(choices: readonly DeviceChoice[]): readonly ObjectWrite[] {
   const claims = new Set(choices.map(({ claim }) => claim));
   return [...claims].map((claim) => {

@@ -10,7 +10,7 @@ import { createPools } from './pools.ts';
 
 export interface DeviceView {
   readonly revision: number;
-  /** Always the same object for one claim. */
+  /** Looks up a ResourceClaim. Always returns the same object for the same claim. */
   readonly claim: (namespace: string, name: string) => Stored<'ResourceClaim'> | undefined;
   readonly deviceClass: (name: string) => Stored<'DeviceClass'> | undefined;
   /** The pools with devices that can be used on this node. */
@@ -19,7 +19,7 @@ export interface DeviceView {
   readonly isInUse: (device: string) => boolean;
 }
 
-/** Reflects a single moment, so make a new one for each view of the zone. */
+/** The device view is a snapshot, so create a new one for each view of the zone. */
 export function deviceView(objects: Pick<ObjectView, 'get' | 'list' | 'revision'>): DeviceView {
   let used: ReadonlySet<string> | undefined;
   let pools: DeviceView['poolsOn'] | undefined;

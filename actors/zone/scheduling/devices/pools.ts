@@ -65,7 +65,7 @@ function offeredBy({ spec }: Slice, node: Selectable, rules: readonly Rule[]) {
     });
 }
 
-/** All slices of one pool that count. */
+/** The ResourceSlices of one pool's newest generation. */
 interface KnownPool {
   readonly name: string;
   readonly slices: readonly Slice[];

@@ -11,11 +11,11 @@ const onlyNode = (name: string): NodeSelector => ({
 const different = (all: readonly NodeSelectorRequirement[]): NodeSelectorRequirement[] =>
   all.filter((one, i) => all.findIndex((other) => sameValue(one, other)) === i);
 
-/** Undefined when they can be used on all nodes. */
+/** The node selector for the nodes that can use all of these devices; undefined if every node can. */
 export function reachOfAll(reaches: readonly DeviceReach[]): NodeSelector | undefined {
   const named = reaches.find(({ nodeName }) => nodeName !== undefined)?.nodeName;
   if (named !== undefined) return onlyNode(named);
-  // The rules for slices allow one term only.
+  // A ResourceSlice's node selector may have only one term.
   const terms = reaches.flatMap(({ nodeSelector }) => nodeSelector?.nodeSelectorTerms[0] ?? []);
   const matchExpressions = different(terms.flatMap((term) => term.matchExpressions ?? []));
   const matchFields = different(terms.flatMap((term) => term.matchFields ?? []));

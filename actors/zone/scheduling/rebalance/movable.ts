@@ -10,17 +10,17 @@ import type { ObjectView } from '../../../objects/objects.ts';
 
 type Pod = Stored<'Pod'>;
 
-/** A pod that has been ready for a shorter time is left alone, and so are nodes. */
+/** Rebalancing ignores pods and nodes that have been ready for less than this time. */
 export const SETTLED_SECONDS = 60;
 
-/** A pod with any other volume, or with a device, may keep something on its node. */
+/** The volume types that hold no data. A pod with any other volume, or with a device, may have state on its node. */
 const HARMLESS = ['configMap', 'secret', 'projected', 'downwardAPI', 'image'];
 
 const keepsNothing = ({ spec }: Pod): boolean =>
   (spec?.resourceClaims ?? []).length === 0 &&
   (spec?.volumes ?? []).every((volume) => HARMLESS.some((type) => type in volume));
 
-/** The sets that replace a pod with one that can be anywhere. */
+/** The controller kinds whose replacement pods can run on any node. */
 const SETS = ['ReplicaSet', 'ReplicationController'] as const;
 
 export interface Owner {
@@ -49,7 +49,7 @@ export function ownerOf(view: ObjectView, pod: Pod): Owner | undefined {
   return deployment === undefined ? set : { kind: 'Deployment', object: deployment };
 }
 
-/** Whether all of its pods are there and ready, and no rollout is under way. */
+/** Whether all of the owner's pods exist and are ready, and no rollout is under way. */
 export function isCalm(view: ObjectView, { kind, object }: Owner): boolean {
   const { metadata } = object;
   const { spec, status } = object as Stored<'Deployment'>;

@@ -15,10 +15,10 @@ export interface Appraisal extends FilterVerdict {
   readonly isForGood: boolean;
   /** The score for the pod's own node and pod affinity preferences. */
   readonly preferences: number;
-  /** For being apart from other pods of its controller. */
+  /** The score for being apart from other pods of the same controller. */
   readonly spread: number;
   readonly freeCapacity: number;
-  /** For how busy the node is at this moment. */
+  /** The score for the node's current load. */
   readonly load: number;
 }
 
@@ -57,7 +57,7 @@ export function appraise(view: ClusterView, pending: PendingPod): readonly Appra
   });
 }
 
-/** The same zone without what a running pod takes of its node. */
+/** The zone's view without the resources that this running pod holds on its node. */
 function vacated(view: ClusterView, { pod, demand }: PendingPod): ClusterView {
   const nodes = view.nodes.map((one) =>
     one.traits.name === pod.spec?.nodeName

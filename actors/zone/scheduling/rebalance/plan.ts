@@ -15,7 +15,7 @@ export interface PlanLimits {
 
 export interface MovePlan {
   readonly moves: readonly Move[];
-  /** Whether nothing is left to move after these. */
+  /** Whether no further pod would gain from a move after these moves. */
   readonly isWhole: boolean;
 }
 
@@ -53,7 +53,7 @@ const placedOn = (pending: PendingPod, nodeName: string): PendingPod => {
   return { ...pending, pod: { ...pod, spec: { containers: [], ...pod.spec, nodeName } } };
 };
 
-/** The zone once the pod has moved. */
+/** The view of the zone after the pod has moved. */
 function afterMove(view: ClusterView, pending: PendingPod, { from, to }: Move): ClusterView {
   const { allocation } = pending.demand;
   const nodes = view.nodes.map((one) => {

@@ -179,7 +179,7 @@ const rebalanceActor: Actor<RebalanceMessage, RebalanceState, RebalanceArguments
   receive: (state, message, ctx) => {
     if (message.type === 'written') return written(state, message, ctx);
     if (isRebalanced(state.store.view)) return checkForMove(state, ctx);
-    // The duty ends with its work, and no peer takes it until rebalancing is enabled again.
+    // Stop the duty once it is idle. No peer takes it until rebalancing is enabled again.
     if (!state.isBusy) ctx.stop(ctx.self);
     return state;
   },

@@ -32,7 +32,7 @@ type Records = Pick<StoreView, 'get'>;
 
 export const isRebalanced = (view: Records): boolean => view.get(settingKey) !== undefined;
 
-/** The newest last. */
+/** The recent rebalancing moves, newest last. */
 export function pastMoves(view: Records): readonly PastMove[] {
   const kv = view.get(reportKey);
   return kv === undefined ? [] : (JSON.parse(kv.value) as readonly PastMove[]);

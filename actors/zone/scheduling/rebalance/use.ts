@@ -1,4 +1,4 @@
-// What a node has in use once a pod has come or gone, while moves are planned.
+// Updates a node's resource usage for an added or removed pod, while rebalancing moves are planned.
 
 import type { PodAllocation } from '../../../kinds/pod/pod-requests.ts';
 import type { NodeUse } from '../cluster-view.ts';

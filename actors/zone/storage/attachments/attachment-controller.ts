@@ -57,7 +57,7 @@ const hasDriver = (view: ObjectView, { spec }: StorageVolume, node: string): boo
   view.get('CSINode', '', node)?.spec?.drivers.some(({ name }) => name === spec?.csi?.driver) ===
   true;
 
-/** The same object if no machine was declared off. */
+/** The volume without the mounts of machines that were declared powered off; the same object if there are none. */
 function withoutMachinesOff(view: ObjectView, volume: StorageVolume): StorageVolume {
   const holders = holdersOf(volume);
   const left = holders.filter((node) => !isDeclaredOff(view, volume, node));
@@ -193,7 +193,7 @@ function keysOf(
           .map(({ metadata }) => volumeKey(metadata?.name)),
       ];
     default:
-      // A driver has come, gone or changed.
+      // A CSIDriver was created, deleted or changed.
       return allKeys(view);
   }
 }

@@ -28,7 +28,7 @@ const GROWING = {
   message: 'the volume is expanded once a pod uses it and its data is on two machines',
 };
 
-/** The same objects where nothing changes. */
+/** Advances the expansion of a replicated volume. Returns the same objects if nothing changes. */
 export function grow(
   view: ObjectView,
   { replicas, volume, claim }: Omit<Grown, 'notes'>,
@@ -50,7 +50,8 @@ export function grow(
       notes: [],
     };
   }
-  // The claim may have been bound to a larger volume, which says so itself.
+  // No resize is in progress: the claim may simply have been bound to a larger volume, whose own capacity shows its
+  // size.
   if (findCondition(claim.status.conditions, RESIZING) === undefined) return same;
   const capacity = { ...volume.spec?.capacity };
   const conditions = [...withoutCondition(claim.status.conditions ?? [], RESIZING)];

@@ -21,7 +21,7 @@ export const replicaId = (random: Random): string => randomHex(random, 4);
 export interface NewVolume {
   readonly name: string;
   readonly sizeBytes: number;
-  /** If there is a data source, the first node has it. */
+  /** The nodes for the two replicas. If there is a data source, it is on the first node. */
   readonly nodes: readonly [string, string];
   readonly data: InitialData | undefined;
 }
@@ -55,7 +55,7 @@ export function newRecord(
   return {
     compare: [
       { target: 'create', key, is: '=', to: 0 },
-      // Another volume that is created concurrently may have the same number.
+      // This comparison guards against a concurrently created volume taking the same number.
       {
         target: 'create',
         key: VOLUME_REPLICAS_PREFIX,

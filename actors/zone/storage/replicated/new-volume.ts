@@ -34,7 +34,7 @@ import { newRecord } from './new-record.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 
-/** Changes of machines and disks do not trigger this claim's reconciliation. */
+/** The retry interval, needed because changes of machines and disks do not trigger the claim's reconciliation. */
 const RETRY_MS = 60_000;
 
 /** Whether the claim waits for a replicated volume. */

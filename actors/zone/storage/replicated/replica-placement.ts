@@ -19,7 +19,7 @@ const NAMED_LIMIT = 5;
 export interface ReplicaCandidates {
   /** The nodes that can host a replica, the best first. */
   readonly nodes: readonly string[];
-  /** Why the other nodes cannot; empty when there are no others. */
+  /** Why the remaining nodes cannot host a replica; empty if all nodes can. */
   readonly others: string;
 }
 
@@ -40,7 +40,10 @@ export function freeStorage(
   return (node) => (localCapacityBytes(node) ?? 0) - (promised.get(node.metadata?.name ?? '') ?? 0);
 }
 
-/** `besides` already has the first replica, or is about to get it. */
+/**
+ * Finds the nodes that can host a volume replica. `besides` is the node that has, or is about to get, the first
+ * replica.
+ */
 export function replicaCandidates(
   view: Pick<ObjectView, 'get' | 'list'>,
   records: StoreView,

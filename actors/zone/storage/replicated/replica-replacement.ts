@@ -19,13 +19,19 @@ import type { Moment, Plan } from '../../duties/controller.ts';
 import { replicaCandidates } from './replica-placement.ts';
 import { replicaId } from './new-record.ts';
 
-/** Most machines return within this time, and then need only an incremental resync. */
+/**
+ * How long a machine may be lost before its volume replica is replaced. Most machines return within this time, and then
+ * need only an incremental resync.
+ */
 const LOSS_MS = 10 * 60_000;
-/** Without data, nothing is lost by choosing another machine. */
+/** The shorter delay for a volume without data, where nothing is lost by choosing another machine. */
 const EMPTY_LOSS_MS = 30_000;
 const RETRY_MS = 60_000;
 
-/** Returns the same replicas if none is given up now. If one is lost, `requeueAfterMs` then says when it may be. */
+/**
+ * Replaces a volume replica whose machine has been lost for too long. Otherwise returns the replicas unchanged; if a
+ * machine is lost, `requeueAfterMs` is then the time until its replica may be replaced.
+ */
 export function replaceLost(
   view: ObjectView,
   records: StoreView,
@@ -39,7 +45,7 @@ export function replaceLost(
   return moved === undefined ? { replicas, requeueAfterMs: RETRY_MS } : { replicas: moved };
 }
 
-/** Writes the record, unless it is the one that was read. */
+/** Writes the volume's replica record, unless it is unchanged since it was read. */
 export const recording = (
   name: string,
   read: ReadVolumeReplicas,
@@ -75,7 +81,7 @@ function lostReplica(
   return lost.length === 1 && isKept ? one : undefined;
 }
 
-/** Undefined when no other machine can host a replica. */
+/** The replicas with the lost replica moved to another machine; undefined if no other machine can host it. */
 function elsewhere(
   view: ObjectView,
   records: StoreView,

@@ -20,7 +20,7 @@ import { dataOf, isBeingCopied } from './data-source.ts';
 import { recording, replaceLost } from './replica-replacement.ts';
 import { newRecord } from './new-record.ts';
 
-/** Changes of machines and disks do not trigger the snapshot's reconciliation. */
+/** The retry interval, needed because changes of machines and disks do not trigger the snapshot's reconciliation. */
 const RETRY_MS = 60_000;
 
 export function reconcileReplicatedSnapshot(

@@ -34,7 +34,9 @@ import { recording, replaceLost } from './replica-replacement.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 type StorageVolume = Stored<'PersistentVolume'>;
 
-/** How often a deletion that waits for a clone is retried. A machine makes the clone as soon as it is there. */
+/**
+ * How often a volume deletion that waits for a clone is retried. A machine makes the clone as soon as it is available.
+ */
 const COPYING_MS = 2_000;
 
 export function maintainVolume(
@@ -126,7 +128,7 @@ function reportLocation(
   return { writes, notes: said === undefined ? [] : [said.note] };
 }
 
-/** Undefined if the claim says so already. */
+/** The claim with the current location of its data; undefined if the claim already shows that location. */
 function withLocation(
   view: ObjectView,
   claim: Claim,

@@ -29,7 +29,7 @@ import type { SnapshotClass, SnapshotContent, VolumeSnapshot } from './snapshot-
 
 const MARKS = 'snapshot.storage.kubernetes.io';
 const DEFAULT_CLASS = `${MARKS}/is-default-class`;
-/** Snapshotters delete only what has this annotation. */
+/** CSI snapshotters delete only snapshot contents that have this annotation. */
 const BEING_DELETED = `${MARKS}/volumesnapshot-being-deleted`;
 const CONTENT_FINALIZER = `${MARKS}/volumesnapshotcontent-bound-protection`;
 const SNAPSHOT_FINALIZERS = [
@@ -162,7 +162,10 @@ function classFor(
     : `volumesnapshotclass "${named}" is for the driver ${found.driver}, but the volume uses ${driver}`;
 }
 
-/** Copies what the driver says. A content that was made by hand is bound first. */
+/**
+ * Copies the driver's status from the VolumeSnapshotContent to the VolumeSnapshot. A pre-provisioned content is bound
+ * first.
+ */
 function follow(snapshot: VolumeSnapshot, content: SnapshotContent, moment: Moment): Plan {
   const { namespace, name, uid = '' } = snapshot.metadata ?? {};
   const reference = content.spec.volumeSnapshotRef;

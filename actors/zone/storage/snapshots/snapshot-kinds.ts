@@ -47,7 +47,7 @@ export interface SnapshotContent extends KubernetesObject {
     /** Nanoseconds since the Unix epoch. */
     readonly creationTime?: number;
     readonly readyToUse?: boolean;
-    /** Bytes. */
+    /** The size of a restored volume, in bytes. */
     readonly restoreSize?: number;
     readonly error?: SnapshotError;
   };
@@ -61,7 +61,7 @@ export interface SnapshotClass extends KubernetesObject {
 
 type Reads = Pick<ObjectView, 'get' | 'list'>;
 
-/** Undefined where there is none, or no such kind. */
+/** Looks up a VolumeSnapshot; undefined if it does not exist, or its CRD is not installed. */
 export const getSnapshot = (
   view: Reads,
   namespace: string,
