@@ -126,8 +126,8 @@ export function straysReleased(outcome: Result<unknown>, ctx: ActorContext): voi
 async function releaseStrays(state: ContainersState): Promise<Result<void>> {
   let outcome: Result<void> = ok(undefined);
   for (const resources of [state.devices, state.volumes]) {
-    const handlePodLeft = await resources?.pods();
-    for (const uid of handlePodLeft?.ok === true ? handlePodLeft.value : []) {
+    const left = await resources?.pods();
+    for (const uid of left?.ok === true ? left.value : []) {
       if (isStaticUid(uid) && !state.statics.isRead) continue;
       const isKnown = state.pods.has(uid) || state.found.has(uid);
       if (isKnown || isHere(state, state.objects.view.getByUid('Pod', uid), uid)) continue;

@@ -50,10 +50,10 @@ function slotsIn(
   market: CapacityOffers,
   zone: string,
   capacity: number,
-  removeReplicas: number,
+  assigned: number,
 ): readonly Slot[] {
   const fits = market.offers?.get(zone)?.fits ?? [];
-  let [skip, left] = [removeReplicas, Math.max(0, capacity - removeReplicas)];
+  let [skip, left] = [assigned, Math.max(0, capacity - assigned)];
   const slots = fits.map((tranche, at): Slot => {
     const size = capacity === Infinity && at === fits.length - 1 ? Infinity : tranche.count;
     const count = Math.min(left, Math.max(0, size - skip));
